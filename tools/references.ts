@@ -5,10 +5,16 @@ import { posix } from 'node:path'
 const LINK = /\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g
 /** A file mentioned in prose, with an optional anchor: `docs/go/rpc.md#headers`, `core/types.ts`. */
 const NAMED_FILE = /(?<![\w/.:*@-])((?:[\w.-]+\/)*[\w.-]+\.(?:md|tsx?))\b(?:#([\w-]+))?(?:,? §?(\d))?/g
-/** An item number from a list outside the repository: `(S7)`, `(C5, C8)`, `it('R2: …')`. */
+/**
+ * Matches an item number that refers to a list outside the repository, which readers cannot look up: `(S7)`, `(C5,
+ * C8)`, `it('R2: …')`.
+ */
 const NUMBER = /[('][CNQRSW]\d{1,2}(?:, [CNQRSW]\d{1,2})*(?:\)|: )/g
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*$/gm
-/** Paths starting with these are resolved from the root, even if a package has a directory of the same name. */
+/**
+ * Matches paths that start with a top-level directory. They are resolved from the repository root, even if a package
+ * has a directory of the same name.
+ */
 const FROM_ROOT = /^(apps|docs|packages|tests|tools)\//
 const FENCE = /^( *)```[\s\S]*?^\1```/gm
 

@@ -5,7 +5,7 @@ import { createClient, RestError } from '@cluster/rest-api/client'
 const [, , hosts = '/ip4/127.0.0.1/tcp/9094'] = process.argv
 const client = createClient({ host: hosts.split(',') })
 const mirror = new Map<string, Pin>()
-/** Log index of the last mirrored change. After a failover, the next peer resumes from it. */
+/** Log index of the last mirrored change. After a failover, the client resumes from this index on the next peer. */
 let index = 0
 
 const readAll = async () => {

@@ -18,7 +18,7 @@ const stored = (cid: string): Pin => {
 
 const toy: Partial<ClusterApi> = {
   version: () => '0.0.1-toy',
-  // Reads report their staleness. A single process is never stale.
+  // Every read reports how stale the pinset may be. This toy has no replication, so the age is always 0.
   stateAge: () => ({ appliedIndex: log.length, ageMs: 0 }),
   readBarrier: async () => {},
   pin: async (pin) => {
@@ -50,7 +50,7 @@ const toy: Partial<ClusterApi> = {
         })
     }
   },
-  // Lists are yielded in chunks, to avoid one promise per pin.
+  // The API yields pins in arrays rather than one by one, to avoid one promise per pin.
   pins: async function* (filter, { after = '' } = {}) {
     yield [...pinset.values()].filter((pin) => (pin.type & filter) !== 0 && pin.cid > after)
   },
@@ -63,4 +63,4 @@ export const cluster = new Proxy(toy, {
     (() => {
       throw new ClusterError('INTERNAL', { why: `this toy does not implement ${String(name)}` })
     }),
-}) as ClusterApi // the proxy supplies the missing methods
+}) as ClusterApi // the Proxy object supplies the missing methods

@@ -31,8 +31,9 @@ const asFunction = (source: string): string =>
   )}\n})`
 
 /**
- * esbuild names each module's function after its file, so V8 would keep a string and a hidden class for each of two
- * thousand modules. The replacement name is padded with spaces to keep the source map valid.
+ * Gives all module wrapper functions the same name. esbuild names each one after its file, so V8 would keep a string
+ * and a hidden class for each of two thousand modules. The replacement name is padded with spaces to keep the source
+ * map valid.
  */
 const withoutModuleNames = (source: string): string =>
   source.replace(/(?<=__(?:esm|commonJS)\(\{)"[^"]+"/g, (name) => 'module'.padEnd(name.length))
@@ -54,7 +55,7 @@ const separateModules = (files: readonly string[]): Plugin => ({
  * `separate`, which get their own files.
  */
 export async function bundleProgram({ entry, folder, external = [], separate = [] }: BundleOptions): Promise<void> {
-  // V8 only compares the source length to detect a stale cache.
+  // Delete old code caches. V8 only compares the source length to detect a stale cache, so it could accept one.
   for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
   const options = {
     metafile: true,
@@ -63,12 +64,14 @@ export async function bundleProgram({ entry, folder, external = [], separate = [
     platform: 'node',
     format: 'cjs',
     target: 'node24',
-    // Code that runs from a code cache cannot use `import()` without printing a warning.
+    // Compile `import()` to `require`, because code that runs from a V8 code cache cannot use `import()` without
+    // printing a warning.
     supported: { 'dynamic-import': false },
     conditions: ['@cluster/source'],
     minifyWhitespace: true,
     minifySyntax: true,
-    // Names appear in messages, logs and stack traces. `keepNames` would set the name on every closure it creates.
+    // Keep identifiers, because they appear in messages, logs and stack traces. esbuild's `keepNames` is no substitute:
+    // it would set the name at run time whenever a closure is created.
     minifyIdentifiers: false,
     legalComments: 'none',
     sourcemap: 'linked',
@@ -81,7 +84,7 @@ export async function bundleProgram({ entry, folder, external = [], separate = [
   const file = join(folder, 'program.cjs')
   const program = await build({ ...options, entryPoints: [entry], outfile: file })
   await writeFile(file, asFunction(withoutModuleNames(await readFile(file, 'utf8'))))
-  // These are loaded without a code cache.
+  // The modules in `separate` are loaded without a code cache, so they can keep using `import()`.
   const supported = { 'dynamic-import': true }
   const others = separate.map((file) =>
     build({ ...options, supported, entryPoints: [file], outfile: join(folder, nameOf(file)) }),

@@ -1,7 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import type { Plugin } from 'esbuild'
 
-/** Source of `lazily`, for the bundle's banner. It returns a proxy that loads a module on first property access. */
+/**
+ * The source code of the `lazily` helper, which is prepended to the bundle. The helper returns a proxy that loads a
+ * module on first property access.
+ */
 export const LAZILY = 'const lazily=load=>{let m;return new Proxy({},{get:(_,name)=>(m??=load())[name]})};'
 
 /** Matches the `require` statements in oclif's files. */
@@ -11,8 +14,8 @@ const COMMAND = /^import \{ (\w+) \} from ('\.\/(?!base-command)[^']+')$/gm
 const LISTED = /^( {2}(?:\w+|'[^']+')): (\w+),$/gm
 
 /**
- * Loads a program's commands and oclif's files on first use. A command needs only a few of them, and loading them all
- * would take longer than running it.
+ * An esbuild plugin that makes a program load its commands and oclif's modules on first use. A command needs only a few
+ * of those modules, and loading them all would take longer than running the command.
  */
 export const lazyModules: Plugin = {
   name: 'lazy-modules',

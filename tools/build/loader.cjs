@@ -10,7 +10,7 @@ const { join } = require('node:path')
 
 const file = join(__dirname, 'program.cjs')
 const isDaemon = process.argv.includes('daemon')
-// The daemon runs ten times as much code as other commands, so it has its own cache to keep theirs small.
+// The daemon runs ten times as much code as other commands, so it has its own code cache to keep their cache small.
 // Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
 const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : 'program'}.${process.arch}.cache`)
 // biome-ignore lint/suspicious/noUndeclaredEnvVars: only set by the build for its warm-up run
@@ -39,7 +39,7 @@ function lazily(load) {
   )
 }
 
-/** The daemon uses all of these modules heavily, so it loads them directly. */
+/** Returns a `require` that loads `RARELY_USED` modules lazily. The daemon needs them all, so it gets a plain one. */
 function requireOf() {
   const load = createRequire(file)
   return isDaemon ? load : (name) => (RARELY_USED.test(name) ? lazily(() => load(name)) : load(name))
@@ -52,8 +52,8 @@ function load(cachedData) {
     cachedData,
     importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   })
-  // V8 has consumed the cache, so free these megabytes now: an idle peer never triggers garbage collection. Skip tiny
-  // (invalid) cache files, whose buffer is a slice of Node's shared pool.
+  // V8 has consumed the code cache, so free its buffer of several megabytes now: an idle peer never triggers garbage
+  // collection. Skip tiny (invalid) cache files, whose buffer is a slice of Node's shared pool.
   if (cachedData?.buffer.byteLength === cachedData?.length) cachedData?.buffer.transfer(0)
   // Write the cache on exit, so that it includes every function that has run.
   if (isWarmUp) process.on('exit', () => writeFileSync(cacheFile, script.createCachedData()))

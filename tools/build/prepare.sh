@@ -5,10 +5,10 @@ case $npm_execpath in
 esac
 
 # npm runs this part when installing from a git URL. It does not understand the workspace, so pnpm does the install.
-# npm then packs `programs`, which holds both programs and their dependencies.
+# npm then packs the `programs` directory, which holds both programs and their dependencies.
 set -e
 if [ ! -e programs ]; then
-  # Inherited from `npm install --global`.
+  # `npm install --global` sets this variable, but the install below must be local.
   unset npm_config_global
   npx --yes pnpm@12 install --frozen-lockfile --ignore-scripts
   PATH=$PWD/node_modules/.bin:$PATH
@@ -17,6 +17,6 @@ if [ ! -e programs ]; then
 fi
 
 # npm runs this script again before packing. With `--global`, it has by then symlinked this temporary directory at the
-# path where it is about to unpack the package.
+# path where it is about to unpack the package. Replace that symlink with an empty directory.
 place=$npm_config_global_prefix/lib/node_modules/ipfs-cluster-typescript
 if [ -L "$place" ]; then rm "$place" && mkdir "$place"; fi

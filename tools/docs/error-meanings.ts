@@ -1,6 +1,9 @@
 import type { ErrorCode } from '../../packages/interface/src/errors.ts'
 
-/** Describes each error code for the reference. The error messages are unsuitable because they need an error's data. */
+/**
+ * The meaning of each error code, for docs/reference/errors.md. The runtime messages cannot be used there, because they
+ * are built from the data of a specific error.
+ */
 export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   NOT_LEADER: 'a request that only the leader can serve was sent to another peer',
   NO_LEADER: 'no leader was found in time, because a quorum of voters is not reachable',

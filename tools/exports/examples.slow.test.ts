@@ -8,7 +8,10 @@ import { exampleOf } from './exports.ts'
 
 const PACKAGES = join(import.meta.dirname, '../../packages')
 
-/** Runs the program as a module of the package, so that it imports what a user of the package does. */
+/**
+ * Runs example code as a module inside the package's directory, so that its imports resolve as they do for a user of
+ * the package.
+ */
 async function run(program: string, cwd: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'example-'))
   onTestFinished(() => rm(folder, { recursive: true }))

@@ -17,7 +17,7 @@ describe.each([
       ...values.split(' ').filter((name) => name !== '' && names.get(name) !== 'value'),
       ...types.split(' ').filter((name) => name !== '' && !names.has(name)),
     ]
-    expect(missing, 'keep the names, in a file deprecated.ts if they are internals').toEqual([])
+    expect(missing, 'keep exporting these names; move internal ones to deprecated.ts').toEqual([])
   })
 })
 

@@ -1,9 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** Reads from sources what a package exports, types included, which are gone when the program runs. */
+/**
+ * Finds the exports of a package by reading its source files. Importing the package would miss types, which do not
+ * exist at run time.
+ */
 
-/** What an entry of `exports` in a package.json names for sources. */
+/** A value in the `exports` map of a package.json: a path, or targets keyed by condition. */
 type Target = string | { readonly [condition: string]: Target }
 
 const COMMENT = /^\s*(?:\/\*[\s\S]*?\*\/|\/\/.*$)/gm
@@ -11,12 +14,15 @@ const DECLARED = /^export (?:abstract |async )*(const|function\*?|class|type|int
 const LISTED = /^export (type )?\{([^}]*)\}/gm
 const WHOLE = /^export \* (?:as (\w+) )?from '([^']+)'/gm
 
-/** The source file of an import: `@cluster/rest-api/client`, or `@cluster/rest-api/client (browser)`. */
+/**
+ * Resolves an import specifier, such as `@cluster/rest-api/client`, to its source file. An export condition may follow
+ * in parentheses: `@cluster/rest-api/client (browser)`.
+ */
 export function sourceOf(root: string, specifier: string): string {
   const [path = '', condition] = specifier.split(/ \((\w+)\)/)
   const [name = '', ...rest] = path.slice('@cluster/'.length).split('/')
   const folder = ['packages', 'apps'].map((kind) => join(root, kind, name)).find(existsSync)
-  if (folder === undefined) throw new Error(`there is no package ${path}`)
+  if (folder === undefined) throw new Error(`package ${path} does not exist`)
   const { exports }: { exports: Readonly<Record<string, Target>> } = JSON.parse(
     readFileSync(join(folder, 'package.json'), 'utf8'),
   )
@@ -27,7 +33,7 @@ export function sourceOf(root: string, specifier: string): string {
   return join(folder, target)
 }
 
-/** The names that a module exports. `type` is what cannot be used as a value. */
+/** Returns the names that a module exports. Each name maps to `'value'`, or to `'type'` if it is a type-only export. */
 export function exportsOf(file: string): Map<string, 'value' | 'type'> {
   const code = readFileSync(file, 'utf8').replace(COMMENT, '')
   const names = new Map<string, 'value' | 'type'>()
@@ -50,9 +56,9 @@ export function exportsOf(file: string): Map<string, 'value' | 'type'> {
 
 const EXAMPLE = /^\/\*\*(?:(?!\*\/)[\s\S])*?```ts\n((?:(?!\*\/)[\s\S])*?) \* ```/
 
-/** The example at the top of a module. Throws if there is none. */
+/** Extracts the `@example` code from the comment at the top of a module. Throws if there is none. */
 export function exampleOf(code: string): string {
   const [, example] = EXAMPLE.exec(code) ?? []
-  if (example === undefined) throw new Error('the module begins without an example')
+  if (example === undefined) throw new Error('the module has no @example in its leading comment')
   return example.replace(/^ \* ?/gm, '')
 }

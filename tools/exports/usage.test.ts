@@ -5,7 +5,10 @@ import { VARIABLES } from '../../apps/service/src/config/environment.ts'
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
 import firstRelease from './first-release-usage.json' with { type: 'json' }
 
-/** What the first release took from its users must be taken for ever: scripts, clients and files depend on it. */
+/**
+ * Checks that the flags, routes and settings of the first release are still accepted. Users' scripts, clients and
+ * configuration files depend on them.
+ */
 
 const wordsIn = (text: string): readonly string[] => text.split(' ').filter((word) => word !== '')
 
@@ -24,16 +27,16 @@ describe('each command of the first release has all its flags', () => {
 describe('the REST API of the first release', () => {
   const { paths, components }: Document = JSON.parse(JSON.stringify(openApiDocument('')))
 
-  it.each(Object.entries(firstRelease.routes))('%s takes what it took', (route, parameters) => {
+  it.each(Object.entries(firstRelease.routes))('%s still accepts its parameters', (route, parameters) => {
     const [method = '', path = ''] = route.split(' ')
     const operation = paths[path]?.[method.toLowerCase()]
-    if (operation === undefined) expect.unreachable('the route is gone')
+    if (operation === undefined) expect.unreachable('the route no longer exists')
     expect((operation.parameters ?? []).map(({ name }) => name)).toEqual(
       expect.arrayContaining([...wordsIn(parameters)]),
     )
   })
 
-  it.each(Object.entries(firstRelease.schemas))('%s has the fields that it had', (name, fields) => {
+  it.each(Object.entries(firstRelease.schemas))('%s still has its fields', (name, fields) => {
     expect(components.schemas).toHaveProperty(name)
     expect(Object.keys(components.schemas[name]?.properties ?? {})).toEqual(
       expect.arrayContaining([...wordsIn(fields)]),
@@ -41,7 +44,7 @@ describe('the REST API of the first release', () => {
   })
 })
 
-it('each setting of the first release has its key, its kind and its variable', () => {
+it('each setting of the first release keeps its key, type and environment variable', () => {
   const settings = Object.keys(firstRelease.settings).map((variable) => {
     const { path = [], kind } = VARIABLES.get(variable) ?? {}
     return [variable, `${path.join('.')} ${kind}`]

@@ -22,7 +22,7 @@ beforeEach(async () => {
 })
 
 afterEach(async () => {
-  // The peers would keep running if the program were killed.
+  // Stop each launcher gracefully. If it were killed, the peers that it started would keep running.
   for (const child of running) {
     child.kill('SIGTERM')
     await once(child, 'close')

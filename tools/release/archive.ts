@@ -68,7 +68,10 @@ async function installPrograms(root: string, to: string, platform: Platform): Pr
   for (const path of await readdir(to, { recursive: true })) if (isForeignCache(path, arch)) await rm(join(to, path))
 }
 
-/** Code caches are only valid for the CPU architecture of the build machine. */
+/**
+ * Whether a file is a V8 code cache for a CPU architecture other than `arch`. Caches are only valid for the
+ * architecture of the build machine.
+ */
 const isForeignCache = (path: string, arch: string): boolean =>
   path.endsWith('.cache') && !path.endsWith(`.${arch}.cache`)
 

@@ -6,7 +6,10 @@ import { nodeFlags } from './node-flags.ts'
 import { setRunPath } from './run-path.ts'
 
 const POSTJECT = join(import.meta.dirname, '../../node_modules/postject/dist/cli.js')
-/** Node only runs an embedded script if this sentinel has been flipped in its binary. */
+/**
+ * The sentinel string of Node's single executable applications. Node only runs an embedded script if the flag after
+ * this string is set in its binary.
+ */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
 
 /** The embedded script. It picks the program from the name that the executable was invoked with. */

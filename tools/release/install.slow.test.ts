@@ -7,7 +7,9 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { packPackages, publishedPackages } from './packages.ts'
 import { LOOPBACK, ROOT, sandbox } from './sandbox.ts'
 
-/** Tests the packages and programs as users install them. Nothing here may come from the checkout. */
+/**
+ * Tests the packages and programs as users install them. The tests must not load any code from the repository checkout.
+ */
 
 /** The third-party packages that the README examples import. */
 const OTHERS = [
@@ -33,7 +35,10 @@ beforeAll(async () => {
   await run('npm', 'install', '--no-audit', '--no-fund', ...ours, ...others)
 })
 
-/** Returns the call to a README example's export that makes the example runnable. */
+/**
+ * If a README example exports a `main` or `run` function, returns a line of code that calls it. Otherwise returns an
+ * empty string.
+ */
 const callOf = (code: string): string => {
   if (code.includes('export async function main(words')) return "console.log(await main(['greet', 'ada']))\n"
   const [signature = ''] = /^export const run = .*$/m.exec(code) ?? []
@@ -53,7 +58,8 @@ describe('the README examples run against the installed packages', async () => {
     }))
   })
   const isWhole = ({ name, language, code }: { name: string; language: string; code: string }) =>
-    // The REST API snippets are fragments of the programs tested below. The Kubo example has its own test.
+    // Skip the REST API snippets, which are fragments of the example programs tested below, and the Kubo example, which
+    // has its own test.
     !(/^(rest-api|dashboard)/.test(name) && language === 'ts') && !code.includes('kuboAddress')
 
   it.concurrent.each((await Promise.all(examples)).flat().filter(isWhole))(

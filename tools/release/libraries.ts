@@ -5,7 +5,10 @@ import { join } from 'node:path'
 /** The shared libraries that Node needs on Linux, besides libc. */
 const NAMES = ['libstdc++.so.6', 'libgcc_s.so.1']
 
-/** Debian's directories and packages for these libraries: the native package first, then the cross-compilation one. */
+/**
+ * For each platform, the Debian directories and packages that provide libstdc++ and libgcc: the native package first,
+ * then the cross-compilation package.
+ */
 const SOURCES: Readonly<Record<string, readonly (readonly [folder: string, name: string])[]>> = {
   'linux-x64': [
     ['/usr/lib/x86_64-linux-gnu', 'libstdc++6'],
@@ -18,8 +21,8 @@ const SOURCES: Readonly<Record<string, readonly (readonly [folder: string, name:
 }
 
 /**
- * Copies the libraries, for root file systems that only have libc, and returns their licence. If this machine lacks
- * them, only warns: nearly every Linux system has its own.
+ * Copies libstdc++ and libgcc for systems that only have libc, and returns their licence text. If the build machine
+ * lacks the libraries, this only prints a warning, since nearly every Linux system has its own copies.
  */
 export async function copyLibraries(platform: string, to: string): Promise<readonly string[]> {
   const sources = SOURCES[platform] ?? []

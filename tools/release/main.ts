@@ -42,10 +42,12 @@ installNodes(platforms)
 const folder = resolve(values.folder)
 await mkdir(folder, { recursive: true })
 execFileSync('turbo', ['run', 'build', '--output-logs=errors-only'], { cwd: ROOT, stdio: 'inherit' })
-// Build the plugin types, which take longer than everything else.
+// Build the type declarations for plugin authors. The regular build omits them, because they take longer than the rest
+// of the build.
 for (const name of ['ctl', 'service'])
   execFileSync('pnpm', ['run', 'prepack'], { cwd: join(ROOT, 'apps', name), stdio: ['ignore', 'ignore', 'inherit'] })
-// Stage the files, so that anything else in the output directory is kept and gets no checksum.
+// Write the artifacts to a staging directory first, so that unrelated files in the output directory are kept and get no
+// checksum.
 const staging = await mkdtemp(join(tmpdir(), 'release-files-'))
 try {
   await packPackages(ROOT, staging)

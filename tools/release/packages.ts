@@ -42,7 +42,10 @@ export async function packPackages(root: string, to: string): Promise<void> {
   }
 }
 
-/** The manifest of the package that contains both programs. It has the service's dependencies. */
+/**
+ * Builds the package.json of the npm package that contains both programs. Its dependencies are those of
+ * ipfs-cluster-service.
+ */
 async function programsManifest(root: string): Promise<Manifest> {
   const { name, version, description, license } = await manifestOf(root)
   const { engines, dependencies = {}, optionalDependencies } = await manifestOf(join(root, 'apps/service'))

@@ -15,7 +15,10 @@ const FOLDER = join(import.meta.dirname, 'nodes')
 
 export const isPlatform = (name: string): name is Platform => Object.hasOwn(PLATFORMS, name)
 
-/** Returns the directory of a platform's Node package. The one for this machine is installed in the workspace. */
+/**
+ * Returns the directory of the npm package with a platform's Node binary. For this machine's platform, that is the
+ * package installed in the workspace.
+ */
 export const nodeOf = (platform: Platform): string =>
   [ROOT, FOLDER].map((folder) => join(folder, 'node_modules', PLATFORMS[platform])).find(existsSync) ??
   join(FOLDER, 'node_modules', PLATFORMS[platform])
@@ -28,8 +31,8 @@ export function thisPlatform(): Platform {
 }
 
 /**
- * Installs Node for each platform. These packages have their own package.json outside the workspace, so they are only
- * downloaded for releases. Works offline once they are in pnpm's store.
+ * Installs the npm package with the Node binary for each platform. These packages are listed in a package.json outside
+ * the workspace, so they are only downloaded for releases. Works offline once they are in pnpm's store.
  */
 export function installNodes(platforms: readonly Platform[]): void {
   if (platforms.every((platform) => existsSync(nodeOf(platform)))) return

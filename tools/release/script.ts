@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path'
 import { nodeFlags } from './node-flags.ts'
 
 /**
- * A launcher that runs the bundled Node with the program matching its own name. It avoids `uname`, which reports the
- * wrong architecture in a shell running under Rosetta.
+ * A launcher script that runs the bundled Node. The name that the script is invoked with selects the program. The
+ * script avoids `uname`, which reports the wrong architecture in a shell running under Rosetta.
  */
 const script = (home: string, node: string, flags: readonly string[]): string => `#!/bin/sh
 name=\${0##*/}

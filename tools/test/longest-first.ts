@@ -1,7 +1,10 @@
 import { basename } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** The slowest test files in a fresh clone. Starting one of these last would leave the other CPUs idle. */
+/**
+ * The slowest test files, for a fresh clone that has no recorded timings. Starting one of these files last would leave
+ * the other CPUs idle.
+ */
 const long: readonly string[] = [
   'networks.test.ts',
   'hosts.test.ts',

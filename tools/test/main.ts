@@ -30,7 +30,7 @@ interface Report {
   }[]
 }
 
-/** Number of lines of each error to repeat. */
+/** Number of lines of each error message to repeat in the final summary. */
 const SHOWN = 12
 
 const failuresOf = ({ testResults }: Report): readonly string[] =>

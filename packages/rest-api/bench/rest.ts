@@ -12,9 +12,12 @@ import { parseArgs } from 'node:util'
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '2' } }, strict: false })
 const SECONDS = Number(values.seconds)
 const RECORDS = 100_000
-/** The servers alternate for this many rounds, and the median ratio counts, so background load affects both alike. */
+/**
+ * The two servers are measured alternately for this many rounds, so that background load affects both alike. The result
+ * is the median ratio of their costs.
+ */
 const ROUNDS = 9
-/** Maximum allowed cost, as a multiple of the bare handler's. */
+/** Maximum allowed cost of a request to the REST server, as a multiple of its cost with the bare fastify handler. */
 const LIMIT = 1.5
 
 interface Server {

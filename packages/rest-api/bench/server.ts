@@ -1,4 +1,7 @@
-/** A benchmark server: `rest` is ours over an in-memory ClusterApi, `bare` is plain fastify with the same output. */
+/**
+ * A server process for benchmarks. In `rest` mode, it runs the REST server on an in-memory ClusterApi. In `bare` mode,
+ * it runs plain fastify with the same output.
+ */
 import { Readable } from 'node:stream'
 import { type Logger, pinOf } from '@cluster/interface'
 import { FakeClusterApi, systemClock } from '@cluster/testkit'

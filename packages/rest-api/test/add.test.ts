@@ -98,7 +98,7 @@ describe('an upload', () => {
     const next = Promise.withResolvers<void>()
     async function* sources(): AsyncIterable<AddSource> {
       yield file('first', 'x')
-      // The headers of this part show the server that the first part is complete.
+      // The server only knows that the first file is complete once the headers of this second part arrive.
       yield { type: 'file', path: 'second', content: waiting() }
     }
     async function* waiting() {

@@ -9,7 +9,7 @@ import { startServer } from './server-for-test.ts'
 
 const open = (port: number): Socket => {
   const socket = connect(port, '127.0.0.1')
-  // Other tests check what the server does with the connection.
+  // Ignore socket errors. Whether the server closes the connection is covered by other tests.
   socket.on('error', () => undefined)
   onTestFinished(() => void socket.destroy())
   return socket
@@ -26,7 +26,7 @@ const sendWithoutEnd = async (socket: Socket): Promise<void> => {
 }
 
 describe('an endless request body does not block the response', () => {
-  // Uploads and backups are streamed rather than buffered, so they have no size limit.
+  // Skip `add` and `restore`: their bodies are streamed rather than buffered, so they have no size limit.
   for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => name !== 'add' && name !== 'restore')) {
     test(name, async () => {
       const { port } = await startServer(await busyCluster())
@@ -39,7 +39,7 @@ describe('an endless request body does not block the response', () => {
       socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
-      // A write must not ignore an option in its body, so it rejects a body that is too long to check.
+      // Write routes check their body for misplaced options, so they reject a body that is too long to check.
       expect(response).toMatch(
         route.method !== 'GET' || name.startsWith('plan') ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /,
       )
@@ -50,7 +50,7 @@ describe('an endless request body does not block the response', () => {
 })
 
 describe('a client that sends requests but never reads', () => {
-  // Socket buffers can absorb small responses for a long time.
+  // Only routes with large responses are tested, because socket buffers can absorb small responses for a long time.
   test.each(['/allocations', '/pins', '/health/bandwidth', '/openapi.json', '/events'])(
     'gets a bounded number of responses to GET %s',
     async (path) => {
@@ -59,10 +59,10 @@ describe('a client that sends requests but never reads', () => {
       const { port } = await startServer(api)
       const socket = open(port)
       socket.pause()
-      // Long headers, so that the client soon notices that the server has stopped reading.
+      // The requests have long headers to fill the socket buffers quickly once the server stops reading.
       const request = `GET ${path} HTTP/1.1\r\nHost: x\r\nX: ${'x'.repeat(2_000)}\r\n\r\n`.repeat(30)
       let isTaken = true
-      // The server may also close the connection.
+      // An error is tolerated, because the server may close the connection instead of just pausing.
       const isDrained = () => Promise.race([once(socket, 'drain').catch(() => undefined), quiet()])
       for (let n = 0; isTaken && n < 1_000; n++) isTaken = socket.write(request) || (await isDrained()) !== undefined
       expect(isTaken).toBe(false)

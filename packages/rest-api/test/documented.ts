@@ -31,14 +31,14 @@ const inlined = (schema: unknown): unknown => {
   if (typeof schema !== 'object' || schema === null) return schema
   if ('$ref' in schema && typeof schema.$ref === 'string')
     return inlined(document.components.schemas[schema.$ref.replace('#/components/schemas/', '')])
-  // `JSON.parse` rounds integers beyond 53 bits.
+  // Accept any number for an int64, because `JSON.parse` rounds integers beyond 53 bits.
   if ('format' in schema && schema.format === 'int64') return { type: 'number' }
   return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, inlined(value)]))
 }
 
 const validators = new Map<object, z.ZodType>()
 const validatorOf = (schema: object): z.ZodType => {
-  // Inlining yields a valid schema again.
+  // The cast is safe: a schema with its `$ref`s inlined is still a valid JSON schema.
   const made = validators.get(schema) ?? z.fromJSONSchema(inlined(schema) as Parameters<typeof z.fromJSONSchema>[0])
   validators.set(schema, made)
   return made
@@ -79,7 +79,7 @@ export const checkDocumented = (name: RouteName, res: RawResponse): void => {
   const type = res.headers.find(([key]) => key === 'Content-Type')?.[1] ?? ''
   const content = response.content[type]
   if (content === undefined) throw new Error(`content type ${type} is not documented`)
-  // OpenAPI describes events as plain text. Their data has the same schema as an NDJSON line.
+  // OpenAPI describes server-sent events as plain text, so validate their data against the schema of an NDJSON line.
   const { schema } = type === 'text/event-stream' ? (response.content['application/x-ndjson'] ?? content) : content
   for (const value of valuesOf(name, type, res.body)) validatorOf(schema).parse(value)
 }

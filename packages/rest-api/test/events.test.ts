@@ -91,7 +91,8 @@ test('a stopping server ends subscriptions immediately, with the reason', async 
   const following = Array.fromAsync(createClient({ host: url, timeoutMs: 1 }).changes())
   const failed = expect(following).rejects.toMatchObject({ code: 'STOPPED', status: 503 })
   await until(() => reader.text !== '' && api.calls.length === 2)
-  // The clock is virtual, so the grace period never elapses.
+  // The clock is virtual, so the shutdown grace period never elapses. `stop` only resolves if it ends the subscription
+  // itself.
   await server.stop()
   await failed
   await until(() => reader.isOver)

@@ -115,7 +115,10 @@ const headersOf = (random: SeededRandom): [string, string][] =>
     random.chance(0.7) ? random.pick(HEADER_VALUES) : anything(random).replace(/[^\x20-\x7e]/g, ''),
   ])
 
-/** The fake cannot resolve paths, and reports that as an error of the IPFS daemon. */
+/**
+ * Whether an error body comes from the fake cluster, which cannot resolve IPFS paths and reports that as an IPFS daemon
+ * error.
+ */
 const blamesIpfs = (body: string): boolean => /no link named/.test(body)
 
 describe('no request makes the server fail or hang', () => {
@@ -139,6 +142,9 @@ describe('no request makes the server fail or hang', () => {
   }
 })
 
-/** Without streaming every failed add is a 500 (docs/go/rest.md#responses-to-an-add). */
+/**
+ * Whether a 500 is expected: if the response is not streamed, every failed add gets that status
+ * (docs/go/rest.md#responses-to-an-add).
+ */
 const lateAddError = (name: string, body: string): boolean =>
   name === 'add' && /multipart|no files|symlink|CAR|CID Version|MIME/.test(body)

@@ -1,4 +1,4 @@
-/** The settings shared by the API sections of the recorded peer that has credentials. */
+/** The API settings of the Go peer that was recorded with authentication enabled. All its API sections share them. */
 export const RECORDED_AUTH = {
   basic_auth_credentials: { alice: 'secret1', bob: 'secret2', empty: '' },
   headers: { 'X-Golden': ['v1', 'v2'] },

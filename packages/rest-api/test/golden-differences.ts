@@ -39,7 +39,7 @@ const NOT_A_TIME =
   'parsing time "tomorrow" as "2006-01-02T15:04:05Z07:00": cannot parse "tomorrow" as "2006": expected a time such as 2030-12-31T23:59:59Z'
 const NO_PEERS = 'is not a number of peers, such as 2, or -1 for all'
 
-/** Recordings that we deliberately respond to differently. */
+/** The recorded Go responses that this server deliberately differs from, by recording name. */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
   ['badopt-expire-at', rejectedOption(`expire-at cannot be parsed: ${NOT_A_TIME}`)],
   [

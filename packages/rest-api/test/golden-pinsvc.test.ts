@@ -77,7 +77,9 @@ const lines = (headers: readonly (readonly [string, string])[]) =>
     .map(([name, value]) => `${name}: ${value}`)
     .sort()
 
-/** Normalizes a body: drops timestamps, to which we add milliseconds, and sorts lists. */
+/**
+ * Normalizes a body for comparison. Sorts lists, and drops timestamps because this server adds milliseconds to them.
+ */
 const comparable = (body: string): string => {
   const text = body.replaceAll(/"created":"[^"]+"/g, '"created":""')
   if (!text.includes('"results":[{')) return text

@@ -17,7 +17,7 @@ const recordings: Recording[] = JSON.parse(readFileSync(new URL('golden/rest.jso
 const folder = mkdtempSync(join(tmpdir(), 'golden-'))
 const socket = join(folder, 'api.sock')
 const LISTEN = { http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/0', `/unix${socket}`] }
-/** The section `restapi` of the recorded peer with credentials. */
+/** The `restapi` settings of the Go peer that was recorded with authentication enabled. */
 const AUTH = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...RECORDED_AUTH }
 
 /** The fake API for the recording that is being replayed. */
@@ -48,7 +48,7 @@ const bodyOf = ({ body, body_base64, body_gzip_base64 }: Recording['request']): 
 const play = async (recording: Recording): Promise<RawResponse> => {
   const { request, cluster } = recording
   current = recordedApi(recording)
-  // Go does not rate-limit failed logins, so let our limit expire.
+  // Advance the clock to reset this server's rate limit for failed logins. The recorded Go peer had no such limit.
   if (cluster === 'auth') await clock.advance(60_000)
   const server = cluster === 'auth' ? withCredentials : plain
   const target = request.over === 'unix socket' ? socket : portOf(server.addresses[0] ?? '')
@@ -72,7 +72,7 @@ describe('recorded responses of the Go cluster', () => {
       const difference = DIFFERENCES.get(recording.name)
       const { status, headers, body, trailers } = { ...recording.response, ...difference?.response }
       const ignored = ['x-cluster-error', 'x-cluster-applied-index', 'x-cluster-age-ms']
-      // The length follows from the body, which is compared separately.
+      // Ignore `Content-Length` where the body may differ from the recording. The body is compared separately.
       if (isStatus(body) || difference !== undefined) ignored.push('content-length')
       if (res.status === 204) ignored.push('trailer')
       expect(res.status).toBe(status)

@@ -12,7 +12,7 @@ function guarded() {
   const login = (text: string | undefined, remoteAddress = '192.0.2.7') => {
     const authorization = text && `Basic ${Buffer.from(text).toString('base64')}`
     const request = { method: 'GET', headers: { ...(authorization && { authorization }) }, socket: { remoteAddress } }
-    // The guard reads no other fields of the request.
+    // The casts are safe: the guard only reads the fields that this fake request has.
     const identity = guard.check(request as never, () => authentication.identify(request as never, false))
     if (identity.ok) return 200
     return identity.retryAfter === undefined ? 401 : `wait ${identity.retryAfter}`

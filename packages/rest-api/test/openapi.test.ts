@@ -48,7 +48,7 @@ describe('the recorded responses of Go peers match the document', () => {
 
 describe('the responses of this server match the document', () => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
-    // The key of the table is the name of the route.
+    // The cast is safe: `name` is a key of `ROUTES`.
     const check = (answer: RawResponse) => checkDocumented(name as RouteName, answer)
 
     test.each(['application/json', 'application/x-ndjson'])(`${name}, as %s`, async (accept) => {

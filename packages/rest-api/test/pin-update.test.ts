@@ -10,7 +10,8 @@ const IDS = ['one', 'two', 'three']
 const SECOND = 1_000_000_000n
 
 /**
- * Three peers that report scripted statuses for the new pin. The old pin is on the first `replicas` peers, or on all.
+ * Sets up three peers that report scripted statuses for the new pin. The old pin is allocated to the first `replicas`
+ * peers, or to all peers if `replicas` is -1.
  */
 const start = (replicas = -1) => {
   const clock = new VirtualClock()

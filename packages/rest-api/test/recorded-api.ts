@@ -32,7 +32,7 @@ export const routeNameOf = ({ method, path }: Recording['request']): RouteName |
   const entry = Object.entries<Route>(ROUTES).find(
     ([, route]) => route.method === method && patternOf(route.path).test(plain),
   )
-  return entry?.[0] as RouteName | undefined // a key of the table
+  return entry?.[0] as RouteName | undefined // a key of ROUTES
 }
 
 export const routeOf = (request: Recording['request']): Route | undefined => {
@@ -59,7 +59,7 @@ async function* listWith(values: readonly unknown[], error: Error | undefined) {
   if (error !== undefined) throw error
 }
 
-/** The recorded result, usable both as a stream and as a promise. */
+/** Wraps the recorded values and error in an object that can be both iterated and awaited. */
 const resultOf = (values: readonly unknown[], error: Error | undefined) => {
   const [first] = values
   const iterate = async function* () {
@@ -81,7 +81,7 @@ const consume = async (source: AsyncIterable<unknown>) => {
   }
 }
 
-/** An add that consumes its upload first, as a real one does. */
+/** Consumes the whole upload, as a real add does, and then yields the recorded result. */
 async function* afterUpload(source: AsyncIterable<unknown>, result: AsyncIterable<unknown>) {
   await consume(source)
   yield* result
@@ -103,7 +103,7 @@ export const recordedApi = (recording: Recording): ClusterApi => {
     get: (_target, method) => {
       if (method === 'stateAge') return () => ({ appliedIndex: 1, ageMs: 0 })
       return (source: AsyncIterable<unknown>) => {
-        // `cids=` looks up one status per call.
+        // A request with `cids=` calls `status` once per CID, so each call gets the next recorded value.
         const remaining = method === 'status' ? values.slice(calls++) : values
         const error = errorOf(recording)
         if (SYNC.has(method)) return remaining[0]

@@ -45,7 +45,10 @@ const consume = async (source: AsyncIterable<unknown>) => {
   }
 }
 
-/** A fake ClusterApi with the data that the Go cluster must have had for a recording of its IPFS proxy. */
+/**
+ * Builds a fake ClusterApi from a recorded response of Go's IPFS proxy. The fake returns the data that appears in that
+ * response.
+ */
 export const clusterBehind = ({ response }: Recording): ClusterApi => {
   const { status, body, trailers } = response
   const isClusters = response.headers.some(([name, value]) => name === 'Server' && value.startsWith('ipfs-cluster'))

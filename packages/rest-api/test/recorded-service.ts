@@ -85,7 +85,10 @@ const pingOf = (addresses: readonly string[]): Metric => ({
   receivedAt: 0n,
 })
 
-/** A fake ClusterApi with the data that the Go cluster must have had for a recording of its pinning service. */
+/**
+ * Builds a fake ClusterApi from a recorded response of Go's pinning service. The fake returns the data that appears in
+ * that response.
+ */
 export const clusterBehindService = ({ response: { status, body } }: Recording): ClusterApi => {
   const { pins, count } = pinsIn(body)
   const [first] = pins

@@ -109,7 +109,10 @@ describe('each route makes exactly the expected call to the cluster', () => {
   }
 })
 
-/** Decoding base58 and base36 is quadratic, and would take seconds if large headers are allowed. */
+/**
+ * Decoding base58 and base36 takes quadratic time, so an overlong id could take seconds if the header size limit is
+ * high.
+ */
 describe('an overlong id is rejected before it is decoded', () => {
   const long = '1'.repeat(3_000)
   test.each([
@@ -140,7 +143,7 @@ describe('an overlong id is rejected before it is decoded', () => {
     const body = JSON.stringify({ peer_id: long.repeat(20) })
     const started = performance.now()
     expect((await rawRequest(port, { method: 'POST', path: '/peers', body })).status).toBe(400)
-    // Decoding it would take half a minute.
+    // The id must be rejected without being decoded, which would take half a minute.
     expect(performance.now() - started).toBeLessThan(5_000)
     expect(api.calls).toEqual([])
   })

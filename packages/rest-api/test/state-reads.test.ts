@@ -18,7 +18,7 @@ const setUp = async (age = AGE) => {
   await api.pin(pinOf(CID))
   api.calls.length = 0
   api.age = age
-  // Make the feed finite, so that there is a complete response to check.
+  // Make the change feed finite, so that there is a complete response to check.
   api.changes = async function* () {
     yield [{ type: 'replaced', index: 1 }]
   }

@@ -8,11 +8,17 @@ import { createApiHost, LIBP2P_HTTP } from '../src/libp2p/index.ts'
 import { StreamSocket } from '../src/libp2p/stream-socket.ts'
 
 const MIB = 2 ** 20
-/** `StreamState.Paused`, which yamux does not export. In any other state it grants a window for each frame. */
+/**
+ * The value of `StreamState.Paused`, which yamux does not export. In any other state, yamux sends a window update for
+ * each frame that it receives.
+ */
 const YAMUX_PAUSED = 5
 const PIECE = Buffer.alloc(64 * 1024)
 
-/** Returns both ends of a stream. With `delayMs`, yamux soon grants its largest window, as on a busy machine. */
+/**
+ * Returns both ends of a libp2p stream. A link latency of `delayMs` makes yamux grow its receive window to the maximum
+ * quickly, as it does on a busy machine.
+ */
 async function connect(delayMs: number) {
   const server = await createApiHost({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   const client = await createApiHost()

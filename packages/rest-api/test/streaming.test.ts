@@ -14,7 +14,7 @@ const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const PIN = { ...pinOf(CID, { name: 'a name' }), timestamp: 1_767_225_600_000_000_000n }
 const CHUNK = Array.from({ length: 100 }, () => PIN)
 
-/** A list that counts the items consumed, and records whether it was closed. */
+/** A fake pin listing that counts the items consumed, and records whether it was closed. */
 const countedPins = (chunks: number) => {
   const state = { taken: 0, left: false, aborted: false }
   const pins = async function* (
@@ -308,7 +308,7 @@ test('an HTTP/1.0 client gets no trailers, and a failed list never looks complet
     yield* pins(0)
     throw new Error('broken')
   }
-  // Most of it has been sent by then.
+  // The request must fail even though most of the pins are sent before the error occurs.
   await expect(rawRequest(port, { path: '/allocations', version: '1.0' })).rejects.toThrow()
 })
 

@@ -38,7 +38,7 @@ async function serve({ method, path, body: kind }: Route) {
     .replace(':namespace', 'ipfs')
     .replace(/:hash|\*/, CID)
     .replace(/:\w+/, '1')
-  /** Returns the calls, or the error if there was none. */
+  /** Sends a request. Returns the calls that reached the cluster, or the response status and body if no call did. */
   return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
     calls = []
     const headers = kind === 'multipart' ? MULTIPART : body === undefined ? [] : FORM

@@ -5,7 +5,10 @@ import type { UnaryMethod } from './methods.ts'
 import type { OutgoingCall } from './outgoing-call.ts'
 import { NOT_FOUND, remoteError } from './remote-error.ts'
 
-/** How long to send single calls to a peer of an earlier release that rejected a batch. It may be upgraded later. */
+/**
+ * After a peer rejects a batch because it runs an earlier release, it only gets single calls for this long. Batching is
+ * then tried again, in case the peer was upgraded.
+ */
 const RETRY_BATCHES_MS = 60_000
 
 interface Target<A = unknown, R = unknown> {
@@ -99,7 +102,8 @@ function encodedIfSmall(method: Target['method'], arg: unknown): Uint8Array | un
     const encoded = method.arg.encode(arg)
     return encoded.length <= BATCHED_BYTES_MAX ? encoded : undefined
   } catch {
-    // The call is then sent alone, which reports the encoding error.
+    // An argument that cannot be encoded is left out of the batch. Its call is sent alone, which reports the encoding
+    // error.
     return undefined
   }
 }

@@ -9,7 +9,7 @@ import { type Failure, failureOf, serverFailure } from './remote-error.ts'
 /** Appended to a method name to mark a batch. No Go method can have such a name. */
 export const BATCH_MARK = '[]'
 export const BATCH_CALLS_MAX = 64
-/** A call with a larger argument is sent alone. */
+/** Maximum argument size of a batched call, in bytes. A call with a larger argument is sent alone. */
 export const BATCHED_BYTES_MAX = 8 << 10
 
 const failure = struct('ugorji', {
@@ -26,11 +26,14 @@ const outcome = struct('ugorji', {
 })
 export type Outcome = CodecOf<typeof outcome>
 
-/** Arguments and replies are encoded individually, so that an invalid one only fails its own call. */
+/**
+ * The RPC method that carries a batch. Each argument and reply is encoded separately, so that an invalid value only
+ * fails its own call.
+ */
 export const batchMethod = unary({
   arg: array(bytes(), { maxLength: BATCH_CALLS_MAX }),
   reply: array(outcome, { maxLength: BATCH_CALLS_MAX }),
-  // Unused: the server checks access to the batched method instead.
+  // This value is unused: the server checks the access level of the method that the batch calls.
   access: 'closed',
   replyBytesMax: 64 << 20,
 })
@@ -38,7 +41,10 @@ export const batchMethod = unary({
 type Method = UnaryMethod<unknown, unknown>
 type Handle = (arg: unknown) => Promise<unknown>
 
-/** Runs all calls concurrently, and yields the outcomes of each event-loop iteration to avoid head-of-line blocking. */
+/**
+ * Runs the calls of a batch concurrently. Yields the outcomes that are ready after each event-loop iteration, so that a
+ * slow call does not delay the other replies.
+ */
 export async function* outcomesOf(
   method: Method,
   args: readonly Uint8Array[],

@@ -14,8 +14,8 @@ export interface RpcClientDeps<M extends Methods> {
   readonly protocol: string
   readonly openStream: OpenStream
   /**
-   * Whether the peer is known to support a protocol. If it supports `keptProtocol(protocol)`, as all TypeScript peers
-   * do, streams are reused for consecutive calls. Default: always false.
+   * Whether a peer is known to support a protocol. The client reuses streams for consecutive calls if the peer supports
+   * `keptProtocol(protocol)`, as all TypeScript peers do. Default: always false.
    */
   readonly speaks?: (peer: PeerId, protocol: string) => boolean
   readonly clock?: Clock
@@ -35,7 +35,10 @@ export class RpcClient<M extends Methods> {
   readonly #timeouts: StreamTimeouts
   /** Whether a peer is known to be a TypeScript peer, and so has methods that Go peers lack. */
   readonly isOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? false
-  /** Lists and uploads have their own concurrency limits, so that they cannot block unary calls. */
+  /**
+   * Unary calls, calls that stream replies (`list`) and calls that stream arguments (`upload`) have separate
+   * concurrency limits, so that long streams cannot block unary calls.
+   */
   readonly #slots = {
     unary: new Slots(GO_CONCURRENCY.unary, this.isOurs),
     list: new Slots(GO_CONCURRENCY.list, this.isOurs),
@@ -72,7 +75,8 @@ export class RpcClient<M extends Methods> {
     options: CallOptions = {},
   ): AsyncGenerator<ReplyOf<M[K]>, void, undefined> {
     const method = this.#deps.methods[name] as StreamingMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
-    // Async arguments indicate an upload. The arguments of a list are known in advance.
+    // A call whose arguments are an async iterable counts against the upload concurrency limit. Other streaming calls
+    // count against the list limit.
     const slots = Symbol.asyncIterator in args ? this.#slots.upload : this.#slots.list
     const open = () => OutgoingCall.open(this.#callDeps(slots), peer, name, options)
     return OutgoingCall.streaming(open, method, args)

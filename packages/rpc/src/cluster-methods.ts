@@ -14,18 +14,27 @@ import { requiredCid, requiredPeerId } from './scalars.ts'
 /** The protocol between cluster peers. Its version is independent of the program's. */
 export const CLUSTER_RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
-/** Blocks are up to 2 MiB, and a pin with a lot of metadata can be just as large. */
+/**
+ * Maximum size of a message that carries a block or a pin. Blocks are up to 2 MiB, and a pin with a lot of metadata can
+ * be just as large.
+ */
 const BLOCK_BYTES_MAX = 8 << 20
-/** A Go peer lists all blocks that it has removed in a single reply. */
+/**
+ * Maximum size of a garbage collection reply. It is large because a Go peer lists all removed blocks in a single reply.
+ */
 const GC_BYTES_MAX = 64 << 20
 
-/** For methods that take an id, a CID, a number or nothing. The limit keeps a peer from exhausting our memory. */
+/**
+ * The argument size limit for methods that take an id, a CID, a number or nothing. It keeps a caller from exhausting
+ * this peer's memory.
+ */
 const small = { argBytesMax: 1_024 }
 const nothing = { arg: empty(), reply: empty(), ...small }
 
 /**
- * All RPC methods between cluster peers, under Go's names (docs/go/rpc.md#methods). `as` names the functions that call
- * and handle a method. `closed` methods are those that Go only calls in-process; remote calls are rejected.
+ * All RPC methods between cluster peers, under Go's names (docs/go/rpc.md#methods). The `as` option is the name of the
+ * method's client stub and handler function. Methods marked `closed` are only called in-process in Go, so remote calls
+ * to them are rejected.
  */
 export const clusterMethods = defineMethods({
   'Cluster.ID': unary({ as: 'id', ...nothing, reply: peerInfoCodec, access: 'open' }),

@@ -84,9 +84,9 @@ export const pinOptionsFields: FieldsFor<PinOptions> = {
 }
 
 /**
- * All 16 keys of a pin. `allocations` is always written, because a Go peer would otherwise reuse those of the
- * previously decoded pin (docs/go/raft.md#omitted-fields). For the same reason, a log entry must have
- * all keys: `struct('ugorji', pinFields, { explicit: true })`.
+ * The codec fields for all 16 keys of a pin. `allocations` is written even if empty, because a Go peer would otherwise
+ * keep the allocations of the previously decoded pin (docs/go/raft.md#omitted-fields). For the same reason, a raft log
+ * entry must contain all keys: `struct('ugorji', pinFields, { explicit: true })`.
  */
 export const pinFields: FieldsFor<Pin> = {
   ...pinOptionsFields,
@@ -174,7 +174,7 @@ export const blockCodec: Codec<SentBlock> = struct('ugorji', blockFields)
 
 const repoStatFields: FieldsFor<RepoStat> = {
   repoSize: optional('r', uint64()),
-  // Go's struct tag has a stray space, which disables `omitempty`.
+  // This field is written even if it is zero, as in Go, where a stray space in the struct tag disables `omitempty`.
   storageMax: field('s', uint64()),
 }
 export const repoStatCodec: Codec<RepoStat> = struct('ugorji', repoStatFields)

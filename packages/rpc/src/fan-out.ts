@@ -3,7 +3,7 @@ import type { RpcClient } from './client.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingName, UnaryName } from './methods.ts'
 
 export interface FanOutOptions extends AbortOptions {
-  /** Timeout per peer, or per reply of a streaming call. */
+  /** Timeout for each peer's reply. In a streaming call, the timeout restarts with every reply. */
   timeoutMs: number
 }
 
@@ -82,7 +82,8 @@ export async function* streamAll<M extends Methods, K extends StreamingName<M>>(
     }
     options.signal?.throwIfAborted()
   } finally {
-    // Resume the calls that are blocked on handing over a reply, so that they notice the cancellation.
+    // Cancel all calls. Calls that are blocked on handing over a reply are resumed, so that they notice the
+    // cancellation.
     ended.abort(new Error('the caller stopped reading replies'))
     resume()
     for (const waiting of ready) waiting.resume()

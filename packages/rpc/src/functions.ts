@@ -4,10 +4,13 @@ import type { RpcClient } from './client.ts'
 import type { ArgOf, CallContext, Methods, ReplyOf } from './methods.ts'
 import type { CallOptions } from './outgoing-call.ts'
 
-/** The calling peer, and a signal that aborts when it stops waiting. */
+/** The id of the calling peer, and a signal that aborts when the caller stops waiting. */
 export type CallerOptions = Pick<CallContext, 'from'> & AbortOptions
 
-/** Only methods with `as` become functions. Without `as`, TypeScript infers `string`, which is filtered out here. */
+/**
+ * The function name that a unary method declares in its `as` option. For a method without that option, TypeScript
+ * infers `string`, which this type maps to `never`.
+ */
 type FunctionName<T> = T extends { readonly kind: 'unary'; readonly as?: infer N extends string }
   ? string extends N
     ? never
@@ -17,7 +20,10 @@ type FunctionName<T> = T extends { readonly kind: 'unary'; readonly as?: infer N
 type Arguments<T> = [ArgOf<T>] extends [undefined] ? [] : [arg: ArgOf<T>]
 type Result<T> = Promise<[ReplyOf<T>] extends [undefined] ? void : ReplyOf<T>>
 
-/** Client stubs: for each method with `as`, a function that calls it on a remote peer. */
+/**
+ * Client stubs: for each method that has a function name (the `as` option), a function that calls the method on a
+ * remote peer.
+ */
 export type Callers<M> = {
   readonly [K in keyof M as FunctionName<M[K]>]: (
     peer: PeerId,
@@ -25,12 +31,12 @@ export type Callers<M> = {
   ) => Result<M[K]>
 }
 
-/** The server-side implementations of the methods with `as`. */
+/** The server-side implementations of the methods that have a function name (the `as` option). */
 export type Answers<M> = {
   readonly [K in keyof M as FunctionName<M[K]>]: (...rest: [...Arguments<M[K]>, options: CallerOptions]) => Result<M[K]>
 }
 
-/** The handlers that `answers` creates. */
+/** The RPC handlers that the `answers` function creates. */
 export type AnswerHandlers<M> = {
   readonly [K in keyof M as FunctionName<M[K]> extends never ? never : K]: (
     arg: ArgOf<M[K]>,
@@ -58,7 +64,10 @@ export function callers<M extends Methods>(client: Pick<RpcClient<M>, 'call'>, m
   return Object.fromEntries(functions) as Callers<M>
 }
 
-/** Creates handlers that delegate to the object returned by `local`, which is called per request and may throw. */
+/**
+ * Creates RPC handlers that delegate to the object that `local()` returns. `local` is called for each request, and may
+ * throw.
+ */
 export function answers<M extends Methods>(methods: M, local: () => Answers<NoInfer<M>>): AnswerHandlers<M> {
   const handlers = named(methods).map(([name, as, hasArgument]) => [
     name,

@@ -10,9 +10,12 @@ export type Access = 'open' | 'trusted' | 'closed'
 /** A method with one argument and one reply. */
 export interface UnaryMethod<A, R> {
   readonly kind: 'unary'
-  /** The function name for this method in `callers` and `answers`. */
+  /** The name of this method's client stub (see `callers`) and server-side implementation (see `answers`). */
   readonly as?: string
-  /** Batches calls to a TypeScript peer made in one event-loop iteration. Each call gets its own reply or error. */
+  /**
+   * If true, calls made to the same TypeScript peer in one event-loop iteration share one message. Each call still gets
+   * its own reply or error.
+   */
   readonly isBatched?: boolean
   readonly access: Access
   readonly arg: Codec<A>
@@ -32,7 +35,10 @@ export interface StreamingMethod<A, R> {
   readonly replyBytesMax: number
 }
 
-/** A Go method that no peer may call. It is listed so that callers get "not allowed" rather than "does not exist". */
+/**
+ * A method of Go peers that must not be called remotely. It is listed so that callers get "not allowed" rather than
+ * "does not exist".
+ */
 export interface ClosedMethod {
   readonly kind: 'closed'
   readonly access: 'closed'

@@ -7,7 +7,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 
 export interface StreamOpenerDeps {
   readonly libp2p: Pick<Libp2p, 'dialProtocol' | 'getConnections' | 'peerStore'>
-  /** Additional addresses that libp2p may not know. */
+  /** Returns additional addresses of a peer, which libp2p may not know. */
   readonly addressesOf?: (peer: PeerId) => readonly MultiaddrText[]
 }
 
@@ -20,8 +20,9 @@ interface Attempt {
 export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
   const { libp2p } = deps
   /**
-   * Until the remote is ready, a new connection accepts only ten streams and resets the rest. So the first stream to a
-   * peer is opened alone, while the others wait. `first` holds that attempt, which resolves with its error if it fails.
+   * The connections on which a stream has been opened successfully. Until the remote side is ready, a new connection
+   * accepts only ten streams and resets the rest. So the first stream to a peer is opened alone, while other calls wait
+   * for its promise in `first`. That promise resolves with the error if opening fails.
    */
   const proven = new WeakSet<Connection>()
   const first = new Map<PeerId, Promise<unknown>>()
@@ -32,7 +33,8 @@ export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
       const before = first.get(peer)
       if (before === undefined) break
       const failure = await unlessAborted(before, signal)
-      // Share the failure. If the waiting calls each retried in sequence, the last one would wait a very long time.
+      // If the first attempt could not reach the peer, fail with the same error. If the waiting calls each redialled in
+      // turn, the last call would wait a very long time.
       if (isClusterError(failure, 'PEER_UNREACHABLE') && libp2p.getConnections(id).length === 0) throw failure
     }
     if (isProven()) return open(deps, id, protocol, signal)

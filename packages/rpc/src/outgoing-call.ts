@@ -59,7 +59,10 @@ export class OutgoingCall {
     return OutgoingCall.#connect(deps, peer, name, options, isReusable, free)
   }
 
-  /** Waits for a slot, unless `free` already holds one, and opens a stream. */
+  /**
+   * Waits for a slot in the peer's concurrency limit, and opens a stream. If the caller already has a slot, `free` is
+   * the function that releases it.
+   */
   static async #connect(
     deps: CallDeps,
     peer: PeerId,
@@ -133,14 +136,16 @@ export class OutgoingCall {
 
   readonly #cancel = (): void => this.#stream.abort(new Error('the call was cancelled'))
 
-  /** Releases the slot and the listeners once the call no longer needs the stream. */
+  /** Releases the call's concurrency slot and removes its listeners, once the call no longer needs the stream. */
   readonly #detach = (): void => {
     this.#release()
     this.#stream.removeEventListener('close', this.#detach)
     this.#options.signal?.removeEventListener('abort', this.#cancel)
   }
 
-  /** Reads replies until `isLast` returns true. Only a batch has more than one. */
+  /**
+   * Sends a unary call, and reads replies until `isLast` returns true. Only a batch of calls gets more than one reply.
+   */
   unary<A, R>(method: UnaryMethod<A, R>, arg: A, isLast: (reply: R) => boolean = () => true): Promise<R> {
     return this.#guarded(async () => {
       this.#writer.send((writer) => {
@@ -165,7 +170,8 @@ export class OutgoingCall {
   ): AsyncGenerator<R, void, undefined> {
     const call = await open()
     const sending = call.#sendAll(method, args)
-    // Awaited below. An earlier failure also makes reading the replies fail.
+    // Avoid an unhandled rejection. `sending` is awaited below, and if it fails before then, reading the replies fails
+    // too.
     sending.catch(() => {})
     let isComplete = false
     try {
@@ -216,7 +222,8 @@ export class OutgoingCall {
     try {
       await this.#reader.read(ignored(), maxBytes)
     } catch {
-      // The error is already known, and the body is not needed.
+      // Ignore a failure to read the body. The header has already delivered the remote error, so the body is not
+      // needed.
     }
   }
 
@@ -226,8 +233,8 @@ export class OutgoingCall {
       for await (const arg of args) {
         if (this.#stream.writeStatus !== 'writable') return
         if (this.#writer.send((writer) => method.arg.write(writer, arg))) continue
-        // No timeout: the remote peer may be waiting for its IPFS daemon to finish garbage collection. If the peer is
-        // down, libp2p's pings close the connection.
+        // Wait for the peer to read the arguments, without a timeout: it may be waiting for its IPFS daemon to finish
+        // garbage collection. If the peer is down, libp2p's pings close the connection.
         await this.#writer.drained()
       }
       await this.#writer.close()

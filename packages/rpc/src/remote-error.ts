@@ -10,14 +10,14 @@ export const serverFailure = (error: string): Failure => ({ error, errorType: Er
 export const NOT_FOUND = "rpc: can't find"
 
 export const notAuthorized = (method: string): Failure => ({
-  // Go's message. Go callers only check the error type.
+  // The message is the same as Go's, although Go callers only check the error type.
   error: `client does not have permissions to call ${method}`,
   errorType: ErrorType.authorization,
   code: '',
   data: '',
 })
 
-/** An empty error message would signal success. */
+/** The message for an error that has none. On the wire, an empty error message would signal success. */
 const FALLBACK_TEXT = 'unknown error'
 
 export const failureOf = (err: unknown): Failure => {

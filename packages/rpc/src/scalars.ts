@@ -14,7 +14,9 @@ import { bytesView, type Codec, compactTime, mapped, nullable } from '@cluster/m
  * in the program. Nil means undefined. Empty bytes are an error, as in Go.
  */
 
-/** Real CIDs have a few dozen bytes. The limit bounds memory use, since the string form is even longer. */
+/**
+ * Maximum size of a binary CID, to bound memory use: the string form is even longer. Real CIDs have a few dozen bytes.
+ */
 const CID_BYTES_MAX = 1_024
 
 const cidText = (bytes: Uint8Array): CidText => {

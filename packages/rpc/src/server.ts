@@ -15,8 +15,8 @@ export interface RpcServerDeps<M extends Methods> {
   readonly methods: M
   readonly handlers: Handlers<NoInfer<M>>
   /**
-   * Whether a peer may call trusted methods. Checked before the argument is read; an error that it throws is sent to
-   * the caller. By default no peer is trusted.
+   * Whether a peer may call methods with `trusted` access. The server calls this function before reading the argument,
+   * and sends any error that it throws to the caller. By default no peer is trusted.
    */
   readonly isTrusted?: (peer: PeerId) => boolean | Promise<boolean>
   readonly clock?: Clock
@@ -27,7 +27,10 @@ export interface RpcServerDeps<M extends Methods> {
 type UnaryHandler = (arg: unknown, context: CallContext) => Promise<unknown>
 type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => AsyncIterable<unknown>
 
-/** Serves one call per stream (docs/go/rpc.md#streams), or consecutive calls on a `keptProtocol` stream. */
+/**
+ * An RPC server. It serves one call per stream as Go does (docs/go/rpc.md#streams), or consecutive calls on a stream
+ * that uses the reusable protocol variant (`keptProtocol`).
+ */
 export class RpcServer<M extends Methods> {
   readonly #deps: Required<RpcServerDeps<M>>
   readonly #timeouts: StreamTimeouts
@@ -135,7 +138,7 @@ interface CallStream {
   readonly stream: Stream
   readonly reader: StreamReader
   readonly writer: FrameWriter
-  /** Whether another call may follow a unary one. */
+  /** Whether the stream stays open for another call after a unary call. */
   readonly isKept: boolean
 }
 
@@ -172,7 +175,9 @@ class Call {
     this.#onGone(reason)
   }
 
-  /** Must be called when the call ends, because the stream may be reused. */
+  /**
+   * Removes this call's listeners from the stream. Must be called when the call ends, because the stream may be reused.
+   */
   detach(): void {
     this.#io.stream.removeEventListener('close', this.#gone)
   }
@@ -230,7 +235,7 @@ class Call {
     try {
       await this.#unlessGone(this.#sendAll(method.reply, replies))
     } catch (err) {
-      // Not awaited: the handler may hang, and the caller should not wait for it.
+      // Close the handler's iterator without awaiting it, because the handler may hang and must not delay the caller.
       replies.return?.().catch(() => {})
       this.signal.throwIfAborted()
       return this.fail(args.failure === undefined ? failureOf(err) : serverFailure(args.failure))
@@ -265,7 +270,7 @@ class Call {
     if (!this.#write(outcome, codec, body)) await this.#drained()
   }
 
-  /** If this returns false, await `#drained` before the next reply. */
+  /** Writes one reply. If the result is false, the send buffer is full: await `#drained` before the next reply. */
   #write<T>(outcome: Failure, codec: Codec<T>, body: T): boolean {
     return this.#io.writer.send((writer) => {
       if (outcome === SUCCESS) writer.verbatim(this.#success)

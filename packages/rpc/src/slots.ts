@@ -6,8 +6,9 @@ import { ClusterError, type PeerId } from '@cluster/interface'
  */
 export const GO_CONCURRENCY = { unary: 24, list: 16, upload: 24 } as const
 /**
- * Maximum concurrent calls of each kind to one TypeScript peer. The leader commits pending writes in one batch, and
- * this caps how many a follower can contribute, so a high limit improves write throughput.
+ * Maximum concurrent calls of each kind (unary, list, upload) to one TypeScript peer. A high limit improves write
+ * throughput: the raft leader commits pending writes in one batch, and this limit caps how many writes a follower can
+ * forward for that batch.
  */
 export const TS_CONCURRENCY = 256
 const WAITING_MAX = 4_096
@@ -37,8 +38,8 @@ export class Slots {
   }
 
   /**
-   * Waits for a slot, and returns the function that releases it. Throws BUSY if the queue is full, or the signal's
-   * reason.
+   * Waits for a slot, and returns the function that releases it. Throws BUSY if the queue is full. Throws the signal's
+   * reason if the signal aborts.
    */
   async take(peer: PeerId, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()

@@ -11,7 +11,7 @@ export class Channel {
   readonly stream: Stream
   readonly reader: StreamReader
   readonly writer: FrameWriter
-  /** When its last call ended. */
+  /** When the last call on this stream ended. */
   idleSince = 0
 
   constructor(stream: Stream) {
@@ -20,7 +20,10 @@ export class Channel {
     this.writer = new FrameWriter(stream)
   }
 
-  /** False if bytes follow the last reply, since they would be mistaken for the next one. */
+  /**
+   * Whether the stream can carry another call. It cannot if unread bytes follow the last reply, since they would be
+   * mistaken for the next reply.
+   */
   get isUsable(): boolean {
     const { status, writeStatus, remoteWriteStatus, readBufferLength } = this.stream
     const isOpen = status === 'open' && writeStatus === 'writable' && remoteWriteStatus === 'writable'

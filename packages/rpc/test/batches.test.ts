@@ -20,7 +20,7 @@ async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {
     libp2p: remote,
     protocol: PROTOCOL,
     methods,
-    // Access is checked once for each message.
+    // The server checks access once per message, so this callback counts the messages.
     isTrusted: () => ++seen.messages > 0 && isTrusted,
     handlers: {
       'Echo.Upper': async (arg, { signal }) => {

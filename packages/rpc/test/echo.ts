@@ -93,7 +93,7 @@ export interface EchoOptions {
   clock?: Clock
 }
 
-/** Nodes that serve the methods above, and a client on the first. */
+/** Starts libp2p nodes that serve the `Echo` test methods, and creates a client on the first node. */
 export const echoes = async (
   count: number,
   { timeouts = {}, isTrusted = true, isKept = false, clock = systemClock }: EchoOptions = {},

@@ -47,7 +47,10 @@ const codecs: [name: string, Codec<unknown>][] = [
 const SEEDS = 150
 /** Maximum size of one value in these tests. */
 const VALUE_MAX = 100_000
-/** Allowance for growth on decoding: an omitted key, or a 4-byte time, becomes a named field. */
+/**
+ * How much larger than its encoding a decoded value may be. Values grow because an omitted key, or a 4-byte time,
+ * becomes a named field.
+ */
 const ROOM = 1_000
 const BUFFERS_MAX = 64 << 20
 
@@ -82,7 +85,7 @@ describe('well-formed but oversized ids and addresses', () => {
   const varint = (n: number): number[] => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)])
   const raw = (bytes: Uint8Array): Uint8Array =>
     Buffer.concat([Uint8Array.of(0xdb, 0, bytes.length >> 16, (bytes.length >> 8) & 255, bytes.length & 255), bytes])
-  /** A peer id may inline its key with the identity multihash, which allows any length. */
+  /** Builds an identity multihash, which may have any length. A peer id uses this multihash to inline its key. */
   const multihash = (length: number) => Buffer.concat([Uint8Array.of(0, ...varint(length)), Buffer.alloc(length, 7)])
   const forms: [name: string, Codec<unknown>, (length: number) => Uint8Array, longest: number][] = [
     ['peer id', peerId(), multihash, 120],

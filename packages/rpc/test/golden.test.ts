@@ -110,7 +110,7 @@ const isSparse = (value: unknown): boolean => {
   if ('hex' in value) return value.hex !== ''
   return Object.values(value).every(isSparse)
 }
-/** Nil structs, lists and maps are written as empty ones. */
+/** Whether a recorded value contains a nil struct, list or map, which this package writes as an empty one. */
 const hasNil = (value: unknown): boolean =>
   value === null || (typeof value === 'object' && value !== undefined && Object.values(value ?? {}).some(hasNil))
 const SCALARS = new Set(['cid', 'time'])

@@ -27,7 +27,10 @@ import {
 /** Peer ids are encoded as strings when they are map keys. */
 const byPeer = <T>(value: Codec<T>): Codec<ReadonlyMap<string, T>> => map(text(), value)
 
-/** Types of methods that are never called over the network, and only appear in the recordings. */
+/**
+ * Codecs for the types of Go's in-process methods. These types are never sent over the network, and only appear in the
+ * test vectors recorded from Go.
+ */
 export const localTypes = {
   'api.GlobalPinInfo': struct('ugorji', {
     cid: field('c', cid()),

@@ -12,7 +12,7 @@ beforeAll(async () => {
 })
 afterAll(async () => void (await Promise.all(hosts.map((host) => host.stop()))))
 
-/** An opener whose dials are settled by the test. */
+/** Creates a stream opener whose dials stay pending until the test resolves or rejects them. */
 const dialing = () => {
   const [host] = hosts
   if (host === undefined) throw new Error('a node is needed')

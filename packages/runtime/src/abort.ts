@@ -41,8 +41,9 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
     }
   } finally {
     signal.removeEventListener('abort', onAbort)
-    // Not awaited: a generator only returns after producing its current value, and it may hang there. Errors during its
-    // cleanup are ignored: the caller already has the abort reason or has left the loop.
+    // Close the source without awaiting it: a generator only returns after producing its current value, and it may hang
+    // there. Errors during its cleanup are ignored, because the caller already has the abort reason or has left the
+    // loop.
     if (!ended) void Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }
@@ -50,7 +51,7 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
 /** Resolves after `ms`. Rejects with the reason of the signal if that fires first. */
 export function pause(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    // If the signal has fired already, there will be no event.
+    // Check the signal first, because a signal that has already aborted emits no further `abort` event.
     signal?.throwIfAborted()
     const onAbort = () => {
       timer.cancel()

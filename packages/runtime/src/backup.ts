@@ -10,13 +10,19 @@ import {
 
 /** Maximum line length in bytes, far more than any pin needs. */
 const LINE_MAX = 16 * 1024 * 1024
-/** Maximum bytes buffered for the trailer, which is much shorter in practice. */
+/** Maximum bytes buffered for the trailer, the last line of a backup. Real trailers are much shorter. */
 const TRAILER_MAX = 64 * 1024
-/** Line endings and blank lines that `withTrailer` never writes. JSON has no raw CR or LF within a value. */
+/**
+ * Matches the line endings and blank lines that an editor may introduce, but that `withTrailer` never writes. They
+ * cannot be part of a value, because JSON escapes CR and LF.
+ */
 const FOREIGN_LINE_ENDS = /\r[\r\n]*|\n[\r\n]+/g
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
-/** Passes complete pin lines through, then appends the trailer with the metadata and checksum. */
+/**
+ * Passes the lines of a backup through, one pin per line, and then appends the trailer: a last line with the backup's
+ * metadata and checksum.
+ */
 export async function* withTrailer(
   lines: AsyncIterable<string>,
   trailer: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
@@ -61,7 +67,10 @@ export async function* checked(
   throw new ClusterError('BACKUP_DAMAGED', { file, why: 'checksum mismatch' })
 }
 
-/** Hashes lines as `withTrailer` wrote them, in constant memory. Its strings are Latin-1, so a character is a byte. */
+/**
+ * Computes the checksum of a backup in constant memory, after restoring the line endings that `withTrailer` wrote. Text
+ * is handled as Latin-1, so that one character is one byte.
+ */
 class LineSum {
   readonly #hash = createHash('sha256')
   #beforeLast = this.#hash.copy()
@@ -79,7 +88,7 @@ class LineSum {
     return this.#beforeLast.digest('hex')
   }
 
-  /** The first non-empty chunk must contain the whole byte order mark, if there is one. */
+  /** Hashes the next chunk. If the input has a byte order mark, the first non-empty chunk must contain all of it. */
   add(bytes: Uint8Array): void {
     if (bytes.length === 0) return
     let text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
@@ -107,7 +116,7 @@ function trailerIn(line: string, file: string): BackupTrailer {
   try {
     value = JSON.parse(line)
   } catch {
-    // The backup is truncated mid-line.
+    // Invalid JSON means that the backup is truncated mid-line. That is reported below as a missing last line.
   }
   try {
     const trailer = backupTrailerOf(value)

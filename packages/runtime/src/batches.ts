@@ -1,6 +1,6 @@
 import type { AbortOptions } from '@cluster/interface'
 
-/** One call of a batch. Only its first outcome counts. */
+/** One call of a batch. As with a promise, only the first `resolve` or `reject` has an effect. */
 export interface BatchedCall<A, R> {
   readonly arg: A
   resolve(result: R): void
@@ -8,8 +8,9 @@ export interface BatchedCall<A, R> {
 }
 
 /**
- * Settles each call of a batch as soon as its outcome is known. If it throws, the unsettled calls are rejected with the
- * error. The signal fires once a caller has aborted and no other caller is still waiting.
+ * A function that executes a batch, and settles each call as soon as its outcome is known. If the function throws, the
+ * unsettled calls are rejected with that error. The signal fires once a caller has aborted and no other caller is still
+ * waiting.
  */
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 
@@ -28,7 +29,10 @@ export class Batches<A, R> {
     this.#run = run
   }
 
-  /** If the signal fires, rejects with its reason. The other calls in the batch continue. */
+  /**
+   * Adds a call to the next batch. If the signal fires, this call rejects with the signal's reason, and the other calls
+   * in the batch continue.
+   */
   call(arg: A, { signal }: AbortOptions = {}): Promise<R> {
     if (signal?.aborted) return Promise.reject(signal.reason)
     const call = new Call<A, R>(arg, signal)

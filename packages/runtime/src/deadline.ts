@@ -10,7 +10,8 @@ export interface DeadlineOptions {
 
 /**
  * A signal that fires after `ms` (0: no timeout) or when an outer signal fires. Call `end` when it is no longer needed.
- * This avoids `AbortSignal.any`: every cluster write has a deadline, and that would cost more CPU than raft itself.
+ * The class does not use `AbortSignal.any`, which would cost more CPU than raft itself, since every cluster write has a
+ * deadline.
  */
 export class Deadline implements Disposable {
   readonly #clock: Clock
@@ -40,7 +41,7 @@ export class Deadline implements Disposable {
     return this.#hasPassed
   }
 
-  /** Since the start, or the last `restart`. */
+  /** Milliseconds since the deadline was created or last restarted. */
   get elapsedMs(): number {
     return this.#clock.monotonic() - this.#since
   }

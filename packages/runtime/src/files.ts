@@ -45,15 +45,15 @@ export async function syncPath(path: string): Promise<void> {
 }
 
 /**
- * Atomically and durably replaces a file's content: after a crash the file has either the old or the new content, and
- * once this resolves, the new. Symbolic links are followed. The owner is preserved, since otherwise a peer could not
- * read a file that root wrote for it.
+ * Atomically and durably replaces a file's content. After a crash, the file has either the old or the new content; once
+ * the promise resolves, it has the new content. Symbolic links are followed. The file's owner is preserved, so that a
+ * peer can still read its file after root has rewritten it.
  */
 export async function writeDurably(path: string, content: string | Uint8Array, mode = 0o600): Promise<void> {
   const target = await realpath(path).catch(() => path)
   const temp = `${target}.tmp`
   try {
-    // A temporary file left by a crash would keep its old owner and mode.
+    // Remove any temporary file left by a crash, because reusing it would keep its old owner and mode.
     await rm(temp, { force: true })
     const old = statSync(target, { throwIfNoEntry: false })
     await writeThrough(temp, content, { mode, owner: process.getuid?.() === 0 ? old : undefined })
@@ -67,7 +67,8 @@ export async function writeDurably(path: string, content: string | Uint8Array, m
     }
     await syncPath(dirname(target))
   } catch (err) {
-    // Report the original error. A leftover temporary file is removed by the next write.
+    // Ignore a cleanup failure, so that the original error is reported. The next write removes a leftover temporary
+    // file.
     await rm(temp, { force: true }).catch(() => undefined)
     throw err
   }
@@ -120,7 +121,8 @@ export async function writeStream(content: AsyncIterable<string | Uint8Array>, f
     await rename(temp, path)
     await syncPath(dirname(path))
   } catch (err) {
-    // Report the original error. A leftover temporary file is overwritten by the next export.
+    // Ignore a cleanup failure, so that the original error is reported. The next export overwrites a leftover temporary
+    // file.
     if (isFile) await rm(temp, { force: true }).catch(() => undefined)
     throw failure === undefined ? diskFailed(file, err) : failure.err
   }

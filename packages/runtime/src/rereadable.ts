@@ -6,14 +6,17 @@ import type { Readable } from 'node:stream'
 import { ClusterError, errorText } from '@cluster/interface'
 
 const CHUNK_BYTES = 256 * 1024
-/** `/dev/stdin` cannot be opened if the standard input is a socket, as under ssh or Node's `spawn`. */
+/**
+ * Paths that mean the standard input. `/dev/stdin` is not opened as a file, because that fails if the standard input is
+ * a socket, as under ssh or Node's `spawn`.
+ */
 const STDIN_PATHS = ['-', '/dev/stdin']
 
 /** An input that can be read more than once: first to verify it, then to apply it. */
 export interface Rereadable extends AsyncDisposable {
   /** The name for messages: the path, or `stdin`. */
   readonly name: string
-  /** If true, the standard input is not available for a prompt. */
+  /** Whether the input is the standard input, which then cannot be used to prompt the user. */
   readonly isStdin: boolean
   /** The input from its first byte. Use one reader at a time. */
   read(): AsyncGenerator<Uint8Array>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 
-/** Batches that the test settles. */
+/** Creates a `Batches` instance whose batches stay pending until the test settles them. */
 function manualBatches(max = 10) {
   const started: { calls: readonly BatchedCall<number, string>[]; signal: AbortSignal }[] = []
   const batches = new Batches<number, string>(max, async (calls, { signal }) => void started.push({ calls, signal }))

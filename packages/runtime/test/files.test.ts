@@ -64,7 +64,7 @@ it.runIf(process.getuid?.() === 0)('preserves the owner when run as root', async
   expect(await stat(file)).toMatchObject({ uid: 65_534, gid: 65_533, size: 3 })
 })
 
-/** Requires Linux with unprivileged mount namespaces. */
+/** Whether this machine can create bind mounts, which requires Linux with unprivileged mount namespaces. */
 const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0
 
 it.skipIf(!canMount)('overwrites a bind-mounted file, as in a container', async () => {

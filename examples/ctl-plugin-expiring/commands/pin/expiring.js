@@ -14,7 +14,8 @@ so that they can be renewed before they are unpinned.`
     const { flags } = await this.parse(PinExpiring)
     const within = parseGoDuration(flags.within)
     if (within === undefined) throw new ClientError('parsing within', `${flags.within} is not a valid duration`)
-    // The session applies the global flags: --host, --basic-auth, --timeout and --enc.
+    // `session` returns a REST client and an output writer, configured by the global flags: --host, --basic-auth,
+    // --timeout and --enc.
     const { client, out } = await this.session(flags)
     const end = BigInt(Math.trunc(this.now() + within)) * MS
     const pins = []

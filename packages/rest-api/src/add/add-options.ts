@@ -23,13 +23,19 @@ const versionOf = (query: Query): number => {
   return Number(text)
 }
 
-/** Returns undefined for anything but a byte count: an invalid hint never fails an add. */
+/**
+ * Parses the expected size of an upload in bytes. Returns undefined for invalid input, so that a bad size hint never
+ * fails an add.
+ */
 export const sizeHintOf = (text: string | undefined): number | undefined =>
   /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined
 
 export interface ParsedAdd {
   readonly options: AddOptions
-  /** An error that Go only detects during the add. Without streaming, all such errors have status 500. */
+  /**
+   * An invalid option that Go only detects once the add is running, rather than while parsing. If the response is not
+   * streamed, such an error gets status 500.
+   */
   readonly lateError: ClusterError | undefined
 }
 

@@ -20,7 +20,10 @@ export const boundaryOf = (contentType: string): string => {
   return boundary
 }
 
-/** The path of an entry, decoded like a query (`+` is a space) and normalized so that it cannot escape the upload. */
+/**
+ * Returns the file path of a multipart part. The path is decoded like a query string (`+` is a space), and normalized
+ * so that it cannot escape the root of the upload.
+ */
 const pathOf = ({ headers }: Part): string => {
   const name = headerParameters(headers.get('content-disposition') ?? '').get('filename') ?? ''
   return cleanPath(`/${decodePercent(name.replaceAll('+', ' ')) ?? name}`).slice(1)
@@ -54,7 +57,9 @@ const rejectNoCopy = (part: Part, { noCopy }: AddOptions): void => {
   )
 }
 
-/** Yields the entries of an upload. Throws if there are none, unless `wrap` is set. */
+/**
+ * Yields the files, directories and symlinks of an upload. Throws if the upload is empty, unless `options.wrap` is set.
+ */
 export async function* addSources(
   stream: AsyncIterable<Uint8Array>,
   boundary: string,

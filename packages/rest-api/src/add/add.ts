@@ -17,8 +17,9 @@ export interface AddDeps {
 
 const RESPONSE_HEADERS = ['Cache-Control', 'no-cache', 'Connection', 'close']
 /**
- * How long the response headers are held back, so that an add that fails before its first line gets an error status.
- * Longer than allocation waits for enough peers, shorter than typical client timeouts.
+ * How long the response headers are held back, so that an add that fails before its first output line gets an error
+ * status. The delay is longer than the time that the allocator waits for enough peers, but shorter than typical client
+ * timeouts.
  */
 const HEADER_DELAY_MS = 10_000
 
@@ -62,7 +63,7 @@ export interface AddResponseFormat {
   encode(output: AddedOutput): string
   /** Responds to a streamed add that failed before its first line. */
   reject(res: ServerResponse, err: unknown, headers: readonly string[]): void
-  /** The error body of a non-streaming add. */
+  /** Builds the error body for an add whose response is not streamed. */
   failure(message: string): string
   /** Writes one JSON value and a newline. */
   json(res: ServerResponse, status: number, text: string, headers: readonly string[]): void
@@ -147,7 +148,7 @@ const collect = async (
     for await (const output of added) lines.push(responder.encode(output))
   } catch (err) {
     await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
-    // The status is 500 for every error (docs/go/rest.md#responses-to-an-add).
+    // If the response is not streamed, every error gets status 500, as in Go (docs/go/rest.md#responses-to-an-add).
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
   responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)

@@ -24,7 +24,8 @@ export const headerParameters = (value: string): ReadonlyMap<string, string> => 
     if (decoded === undefined) parameters.set(name.toLowerCase(), text)
     else extended.set(name.slice(0, -1).toLowerCase(), decoded)
   }
-  // The extended form wins if a client sends both: the plain form is only a fallback for older servers.
+  // If a client sends both `filename*` (extended) and `filename`, the extended value wins. The plain value is only a
+  // fallback for older servers.
   return new Map([...parameters, ...extended])
 }
 

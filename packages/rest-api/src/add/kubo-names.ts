@@ -6,8 +6,9 @@ import type { Query } from '../http/query.ts'
 const KUBO_NAMES = namesOf(['only-hash', 'pin', 'trickle'])
 
 /**
- * Translates `ipfs add` parameters to those of this API. Ignoring them would make every peer pin content that the
- * client did not want pinned, or even stored. Throws BAD_REQUEST for unsupported parameters.
+ * Translates the parameter names of Kubo's `ipfs add` to the names of this API. If Kubo's names were ignored, every
+ * peer would pin content that the client did not want pinned, or even stored. Throws BAD_REQUEST for unsupported
+ * parameters.
  */
 export function withoutKuboNames(query: Query): Query {
   const params = new Map(withCanonicalNames(query, KUBO_NAMES))

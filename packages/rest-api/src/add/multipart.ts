@@ -8,7 +8,7 @@ const MAX_PREAMBLE = 64 * 1024
 export interface Part {
   /** The headers of the part, with names in lower case. */
   readonly headers: ReadonlyMap<string, string>
-  /** The content. If it is not read completely, the rest is skipped. */
+  /** The content of the part. If the caller does not read all of it, the parser skips the rest. */
   readonly body: AsyncIterable<Uint8Array>
 }
 
@@ -64,7 +64,7 @@ class ByteReader {
 /** The content of one part. Reading consumes the line break before the next boundary, but not the boundary itself. */
 class PartBody {
   readonly #reader: ByteReader
-  /** CRLF followed by the marker. */
+  /** The bytes that end a part: CRLF, followed by `#marker` (two dashes and the boundary). */
   readonly #delimiter: Buffer
   readonly #marker: Buffer
   #started = false
@@ -157,7 +157,7 @@ const findFirst = async (reader: ByteReader, marker: string): Promise<boolean> =
   let left = MAX_PREAMBLE
   for (;;) {
     const line = await reader.line(left)
-    // The last boundary may have no line break.
+    // The last boundary may lack a line break, so at the end of the stream the remaining bytes count as a line.
     const text = line ?? reader.bytes.toString('latin1')
     if (text.trimEnd() === `${marker}--`) return false
     if (line === undefined) throw truncated()

@@ -13,15 +13,18 @@ import type { CallOptions, Exchange } from './exchange.ts'
 import { queryText } from './to-query.ts'
 
 /**
- * Calls that take peers out of service and move pins. Go peers respond with 404 or 405 to all but `peerRemove`.
- * Cancelling a removal, drain or rebalance call does not stop the operation; call again to resume watching it.
+ * Calls that take peers out of service and move pins. Go peers only support `peerRemove`, and respond to the other
+ * calls with 404 or 405. Cancelling a removal, drain or rebalance call does not stop the operation; call again to
+ * resume watching it.
  */
 export interface AdminCalls {
-  /** Resolves once other peers hold the peer's pins and it has been removed. */
+  /**
+   * Removes `peer` from the cluster. Resolves once its pins are replicated on other peers and the removal is complete.
+   */
   peerRemove(peer: PeerId, options?: CallOptions): Promise<void>
   /**
-   * Removes a peer and reports progress. Unless `isForced` is set, a reachable peer is only removed once other peers
-   * hold its pins. The last item has `isRemoved`.
+   * Removes a peer and reports progress. Unless `isForced` is set, a reachable peer is only removed once its pins are
+   * replicated on other peers. The last item has `isRemoved` set.
    */
   peerRemoval(peer: PeerId, options?: { readonly isForced?: boolean } & CallOptions): AsyncIterable<PeerRemoval>
   /**
@@ -40,19 +43,27 @@ export interface AdminCalls {
   adminStates(options?: CallOptions): AsyncIterable<PeerAdminState>
   /** @deprecated Use `adminStates`. */
   upkeep(options?: CallOptions): AsyncIterable<PeerAdminState>
-  /** Moves pins to peers that hold few for their capacity, and reports progress. The first item is the plan. */
+  /**
+   * Moves pins to peers that have few pins relative to their capacity, and reports progress. The first item describes
+   * the planned distribution.
+   */
   rebalance(
     options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
   ): AsyncIterable<Rebalance>
   /** Stops a running rebalance. Moves that have already started are completed. */
   rebalanceStop(options?: CallOptions): Promise<void>
-  /** Whether a peer can be stopped now, and whether its disk can be wiped. */
+  /** Checks whether a peer can safely be stopped now, and whether its disk can safely be wiped. */
   peerCheck(peer: PeerId, options?: CallOptions): Promise<PeerCheck>
-  /** Recounts under-replicated and unavailable pins. `ready` returns the cached counts without contacting any peer. */
+  /**
+   * Queries all peers to count under-replicated and unavailable pins. For the cached result of the last count, call
+   * `ready` instead.
+   */
   replicaHealth(options?: CallOptions): Promise<ReplicaHealth>
 }
 
-/** Uses the deprecated route, because earlier releases serve only that one. */
+/**
+ * Requests the deprecated route `GET /peers/upkeep`, because earlier releases do not serve `GET /peers/admin-state`.
+ */
 const adminStates = (exchange: Exchange, { signal }: CallOptions = {}): AsyncIterable<PeerAdminState> =>
   exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal })
 

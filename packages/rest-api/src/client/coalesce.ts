@@ -1,7 +1,7 @@
 /** Chunks below this size are coalesced before they are sent. */
 const WRITE_BYTES = 64 * 1024
 
-/** How long buffered bytes wait for more. Needed because the source may stall indefinitely. */
+/** How long to wait for another chunk before sending the buffered bytes. The source may stall indefinitely. */
 const WAIT_MS = 5
 
 /** Resolves to true if the next chunk does not arrive within WAIT_MS. Never rejects. */
@@ -15,7 +15,10 @@ const isLate = (next: Promise<unknown>): Promise<boolean> =>
     next.then(inTime, inTime)
   })
 
-/** Coalesces small chunks that arrive in quick succession. They are copied, because a source may reuse its buffer. */
+/**
+ * Coalesces small chunks that arrive in quick succession. The chunks are copied, because the source may reuse its
+ * buffer.
+ */
 export async function* coalesced(chunks: AsyncGenerator<Uint8Array>): AsyncIterable<Uint8Array> {
   let buffer = new Uint8Array(WRITE_BYTES)
   let size = 0
@@ -40,7 +43,7 @@ export async function* coalesced(chunks: AsyncGenerator<Uint8Array>): AsyncItera
     }
     if (size > 0) yield flush()
   } finally {
-    // Not awaited, because the source may hang. Its errors no longer matter.
+    // Close the source without awaiting it, because it may hang. An error while closing is ignored.
     chunks.return(undefined).catch(() => undefined)
   }
 }

@@ -19,7 +19,10 @@ export interface CallOptions {
 export interface ReadOptions extends CallOptions {
   /** If true, the response reflects every write that any peer acknowledged before the call. Go peers ignore this. */
   readonly consistent?: boolean
-  /** Receives the staleness of the response, before its first value or its error. Go peers do not report it. */
+  /**
+   * Called with the staleness of the pinset that the peer read, before the call returns a value or throws. Go peers do
+   * not report staleness.
+   */
   readonly onAge?: ((age: StateAge) => void) | undefined
 }
 
@@ -32,7 +35,10 @@ export interface Call extends CallOptions {
   readonly body?: string | AsyncIterable<Uint8Array>
   /** True for a response that never ends, which is exempt from the timeout. */
   readonly isEndless?: boolean
-  /** Fail unless the response is NDJSON. This detects older peers, which silently ignore the query. */
+  /**
+   * If true, the call fails unless the response is NDJSON. Peers that do not send NDJSON are Go peers or older
+   * releases, which would silently ignore the filters in the query.
+   */
   readonly requiresNdjson?: boolean
   readonly headers?: Readonly<Record<string, string>>
 }
@@ -45,12 +51,15 @@ export interface ExchangeDeps {
   readonly timeoutMs: number
 }
 
-/** Fills in the route's path, in one pass because a value may contain `*`. Throws TypeError for an empty value. */
+/**
+ * Substitutes `params` into the route's path, in a single pass because a value may itself contain `*`. Throws TypeError
+ * for an empty value.
+ */
 const pathOf = (route: Route, params: Readonly<Record<string, string>>): string =>
   route.path.replace(/:(\w+)|\*/g, (_, name?: string) => {
     if (name === undefined) return (params['*'] ?? '').split('/').map(encodeURIComponent).join('/')
     const value = params[name]
-    // An empty value would yield the path of another route, such as the one that lists all items.
+    // Reject an empty value, which would produce the path of another route, such as `/pins/` for `/pins/:hash`.
     if (!value) throw new TypeError(`the ${name} of ${route.method} ${route.path} is empty`)
     return encodeURIComponent(value)
   })
@@ -68,8 +77,8 @@ const transportError = (endpoint: Endpoint, err: unknown): RestError =>
     : new RestError(0, `${endpointText(endpoint)}: ${textOf(err)}`, undefined, { cause: err })
 
 /**
- * The message for a network error. Node's own is empty for a host with several addresses, and a misleading "wrong
- * version number" for a server without TLS.
+ * Returns a readable message for a network error. Node's message is empty if the host has several addresses, and is a
+ * misleading "wrong version number" if the server does not use TLS.
  */
 const textOf = (err: unknown): string => {
   if (err instanceof AggregateError) return err.errors.map(textOf).join('; ')
@@ -79,7 +88,10 @@ const textOf = (err: unknown): string => {
   return errorText(err)
 }
 
-/** Attaches the timeout as the cause when it interrupts a body, which would otherwise fail with a bare "aborted". */
+/**
+ * Passes a response body through. If the timeout interrupts the body, the timeout becomes the cause of the error, which
+ * would otherwise only say "aborted".
+ */
 async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): AsyncIterable<Uint8Array> {
   try {
     yield* body
@@ -88,7 +100,9 @@ async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): As
   }
 }
 
-/** Wraps an upload so that `failure` returns the error, if any, that reading it threw. */
+/**
+ * Wraps the content of an upload. If reading the content throws, the returned `failure` function reports that error.
+ */
 const watched = (content: AsyncIterable<Uint8Array>) => {
   let failure: unknown
   const body = async function* (): AsyncIterable<Uint8Array> {
@@ -125,14 +139,17 @@ export class Exchange {
     }
   }
 
-  /** Yields the items of a list. The request is sent when the iteration starts, and cancelled if it ends early. */
+  /**
+   * Yields the items of a streamed response. The request is sent when the iteration starts, and is cancelled if the
+   * iteration ends early.
+   */
   async *stream<T>(name: RouteName, codec: Codec<T>, call: Call = {}): AsyncIterable<T> {
-    // With NDJSON, errors arrive in the body. That beats trailers, which carry no error code and which some transports
-    // cannot read. Go peers always use trailers.
+    // Ask for NDJSON, in which the server reports errors in the body. The alternative is HTTP trailers, which carry no
+    // error code and which some transports cannot read. Go peers always use trailers.
     const headers = { ...call.headers, accept: NDJSON }
     const { response, endpoint } = await this.#send(name, { ...call, headers })
     if (call.requiresNdjson && response.status === 200 && response.header('content-type') !== NDJSON) {
-      // Leaving the loop cancels the request.
+      // Cancel the request, by starting to iterate over the body and leaving the loop immediately.
       for await (const _ of response.body) break
       throw new RestError(501, `${endpointText(endpoint)} does not support selecting pins, and would list all of them`)
     }
@@ -160,7 +177,7 @@ export class Exchange {
     }
   }
 
-  /** Yields the output of an add. A server may also send it as a single list. */
+  /** Yields the output records of an add, whether the server streams them or sends them as one JSON array. */
   async *added(
     codec: Codec<AddedOutput>,
     call: Call & { body: AsyncIterable<Uint8Array> },

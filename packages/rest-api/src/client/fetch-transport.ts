@@ -39,8 +39,8 @@ const explainFetchError = async (err: unknown, baseUrl: string): Promise<unknown
 }
 
 /**
- * A `fetch` transport for browsers. `fetch` does not expose trailers, so an error that a Go peer reports at the end of
- * a list goes unnoticed. Uploads are buffered in full before they are sent.
+ * A `fetch` transport for browsers. `fetch` does not expose HTTP trailers, so an error that a Go peer reports at the
+ * end of a streamed response goes unnoticed. Uploads are buffered in full before they are sent.
  */
 export const createFetchTransport =
   (): Transport =>

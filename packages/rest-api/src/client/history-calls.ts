@@ -16,12 +16,16 @@ import { type Entry, queryText } from './to-query.ts'
 
 type Changes = Iterable<BulkChange> | AsyncIterable<BulkChange>
 
-/** Bulk changes, and the history of unpins and overwrites. Go peers and older releases respond with 404. */
+/**
+ * Calls for bulk changes, and for the history of unpinned and overwritten pins. Go peers and older releases respond
+ * with 404.
+ */
 export interface HistoryCalls {
   /**
-   * Applies changes as one operation, and yields each step. Nothing changes unless `changes` completes without an error
-   * and every change is valid. Pins are applied first; if one fails, nothing is unpinned. A failed step is yielded with
-   * an `error` rather than thrown. `command` labels the operation in the history.
+   * Applies many pins and unpins as one operation, and yields the result of each. Nothing changes unless the `changes`
+   * iterable ends without an error and every change is valid. Pins are applied first; if one fails, nothing is
+   * unpinned. A failed change is yielded with an `error` rather than thrown. `command` labels the operation in the
+   * history.
    */
   bulk(
     changes: Changes,
@@ -29,11 +33,14 @@ export interface HistoryCalls {
   ): AsyncIterable<RestoredPin>
   /** The previous versions of unpinned and overwritten pins, newest first. */
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
-  /** The newest `limit` operations (100 by default), newest first. */
+  /** Lists the latest operations that unpinned or overwrote pins, newest first. `limit` defaults to 100. */
   operations(options?: { readonly limit?: number } & CallOptions): AsyncIterable<OperationSummary>
   /** Restores the pins that an operation unpinned or overwrote, and yields each step. Never removes a pin. */
   undo(operation: string, options?: { readonly isDryRun?: boolean } & CallOptions): AsyncIterable<RestoredPin>
-  /** Ends the grace period of one operation, or of all. A peer whose result has an `error` still holds the content. */
+  /**
+   * Ends the grace period during which unpinned content is protected from garbage collection, for one operation or for
+   * all. A peer whose result has an `error` still protects the content.
+   */
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }
 

@@ -1,8 +1,8 @@
 import type { AddedOutput, AddOptions, GlobalPinInfo, PinOptions, SizedPin } from '@cluster/interface'
 
 /**
- * Throws TypeError for unknown options. Otherwise a misspelled `host` would silently send all requests to the local
- * peer.
+ * Throws TypeError for unknown client options. If they were ignored, a misspelled `host` would silently send all
+ * requests to the default host, the local peer.
  */
 export function rejectUnknown(options: object, known: Readonly<Record<string, true>>): void {
   if (typeof options !== 'object')
@@ -25,19 +25,24 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   ...{ cidVersion: true, noCopy: true, sizeHint: true },
 }
 
-/** Keys of results that are not options. Callers may pass a result back in as options. */
+/**
+ * Properties of the objects that the client returns (pins, statuses, add output) that are not options. They are
+ * tolerated because callers may pass such an object back in as pin options.
+ */
 const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   ...{ cid: true, type: true, allocations: true, maxDepth: true, reference: true, timestamp: true, size: true },
   ...{ created: true, peerMap: true, replicas: true, bytes: true },
 }
 
 /**
- * Throws TypeError for unknown pin or add options: with a mistaken `expireIn`, the pin would never expire. Accepts a
- * complete pin, a status, add options, and an object that doubles as the call options.
+ * Throws TypeError for unknown pin or add options. For example, if `expireIn` were silently ignored, the pin would
+ * never expire. `options` may also be a pin or a status that the client returned, and may contain add options and
+ * `signal`.
  */
 export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): void {
   const names = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]))
-  // Without other result keys, these two are typos for `userAllocations` and the replication factors.
+  // Detect whether `options` is a pin or status that the client returned. `allocations` and `replicas` do not count,
+  // because on their own they are likely mistakes for `userAllocations` and the replication factors.
   const isResult = names.some((name) => !['allocations', 'replicas'].includes(name) && Object.hasOwn(RESULT_KEYS, name))
   const accepted = [PIN_OPTIONS, ADD_OPTIONS, { signal: true }, isResult ? RESULT_KEYS : {}]
   const unknown = names.filter((name) => !accepted.some((known) => Object.hasOwn(known, name)))
@@ -61,7 +66,10 @@ function rejectUnknownDryRun(call: string, options: unknown): void {
   }
 }
 
-/** Makes every call throw TypeError for an option such as `dryRun`, instead of ignoring it and applying the change. */
+/**
+ * Wraps the client so that a call throws TypeError for a misspelled or unsupported dry-run option, such as `dryRun`.
+ * Ignoring the option would apply a change that the caller only wanted to preview.
+ */
 export function withDryRunCheck<Client extends object>(client: Client): Client {
   const calls = Object.entries(client).map(([name, call]) => [
     name,

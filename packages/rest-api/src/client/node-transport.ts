@@ -37,7 +37,7 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
     isClosed = true
     wake()
   })
-  // The first chunk may take longer than the server's header timeout.
+  // Send the headers now, because producing the first chunk may take longer than the server's header timeout.
   req.flushHeaders()
   for await (const chunk of body) {
     if (isClosed) return
@@ -49,7 +49,10 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
   req.end()
 }
 
-/** Copies each chunk, for streams that do not signal when a write has been flushed. */
+/**
+ * Copies each chunk, because the source may reuse its buffer. Needed for streams that do not signal when a write has
+ * been flushed.
+ */
 async function* copied(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   for await (const chunk of body) yield new Uint8Array(chunk)
 }

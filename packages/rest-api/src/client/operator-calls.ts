@@ -9,21 +9,24 @@ import { queryText } from './to-query.ts'
 /** Backup, restore and configuration reload. Go peers respond with 404. */
 export interface OperatorCalls {
   /**
-   * Streams a backup: the pinset as of one log entry. The last line carries a checksum; a file without it is
-   * incomplete.
+   * Streams a backup, which is a snapshot of the pinset at one log index. The last line carries a checksum; a file
+   * without that line is incomplete.
    */
   backup(options?: CallOptions): AsyncIterable<Uint8Array>
   /**
-   * Restores the pinset from a backup, and yields each difference. Pins that are not in the backup stay, unless
-   * `removesOthers` is set. With `maxRemovals` or a replication factor, fails with 501 on older releases, which would
-   * ignore them.
+   * Restores the pinset from a backup, and yields each difference. Pins that are not in the backup are kept, unless
+   * `removesOthers` is set. If `maxRemovals` or a replication factor is set, the call fails with 501 on older releases,
+   * which would ignore those options.
    */
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
   /** Makes the peer reload its service.json. */
   reloadConfig(options?: CallOptions): Promise<ConfigReload>
 }
 
-/** Restore limits were released together with the history, so a peer without the history would ignore them. */
+/**
+ * Throws if the peer would ignore `maxRemovals` and the replication factors of a restore. Those options were released
+ * together with the history routes, so a 404 from a history route identifies such a peer.
+ */
 async function rejectOlderPeer(exchange: Exchange, options: CallOptions): Promise<void> {
   try {
     for await (const _ of historyCalls(exchange).operations({ ...options, limit: 1 }));

@@ -44,7 +44,10 @@ import type { Transport } from './transport.ts'
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
 
 export interface ClientOptions {
-  /** URL, multiaddress or `host:port`. With several, the client fails over to the next when one is unreachable. */
+  /**
+   * The address of the REST API: a URL, a multiaddress or `host:port`. Given several addresses, the client fails over
+   * to the next when one is unreachable.
+   */
   readonly host?: string | readonly string[]
   /** Use https for hosts given as multiaddress. */
   readonly tls?: boolean
@@ -72,39 +75,51 @@ export interface StatusOptions extends ReadOptions, LocalOptions {}
 export interface StatusSelection extends StatusOptions, SelectionOptions {
   /** Only pins with fewer confirmed replicas than required. */
   readonly isUnderReplicated?: boolean
-  /** Only pins without any confirmed replica. Older peers, without `replicaHealth`, list all under-replicated pins. */
+  /**
+   * Only pins without any confirmed replica. Older peers, which lack the `replicaHealth` call, return all
+   * under-replicated pins instead.
+   */
   readonly isUnavailable?: boolean
   /** @deprecated Use `isUnderReplicated`. */
   readonly isScarce?: boolean
 }
 
-/** Filters and pagination for lists. Go peers do not support them: the call fails before the first item. */
+/**
+ * Filters and pagination for listing pins or statuses. Go peers do not support these options, so the call fails before
+ * it yields an item.
+ */
 export interface SelectionOptions {
   readonly limit?: number
   /** The CID of the last item on the previous page. The last page has fewer than `limit` items. */
   readonly cursor?: CidText
   readonly name?: string
-  /** Case-insensitive substring of the name, the CID or the metadata. */
+  /** Only pins whose name, CID or metadata contains this text (case-insensitive). */
   readonly search?: string
-  /** Allocated to this peer. */
+  /** Only pins that are allocated to the peer with this id. */
   readonly holder?: PeerId
   readonly metadata?: Readonly<Record<string, string>>
-  /** Pinned at this time or later. */
+  /** Only pins created at or after this time. */
   readonly after?: UnixNanos
-  /** Pinned at this time or earlier. */
+  /** Only pins created at or before this time. */
   readonly before?: UnixNanos
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
   /** Number of pins to skip before the filters apply. Skipping is cheap. */
   readonly skip?: number
-  /** Requires `limit`. For the next page, set `cursor` and `before` to the CID and timestamp of the last pin. */
+  /**
+   * Sorts pins newest first. Requires `limit`. For the next page, set `cursor` and `before` to the CID and timestamp of
+   * the last pin.
+   */
   readonly isNewestFirst?: boolean
   /** Only pins that expire at or before this time. */
   readonly expiresBefore?: UnixNanos
 }
 
-/** All routes of the REST API. Calls throw RestError. The request for a list is sent when iteration starts. */
+/**
+ * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
+ * iterable sends its request when the iteration starts.
+ */
 export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
@@ -124,9 +139,10 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   /** `filter` is a bitmask of PinType values. */
   allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
   /**
-   * Yields changes of the pinset as they happen, indefinitely. `since` is the index of the last change seen; without
-   * it, only new changes are yielded. A `replaced` change means that the peer no longer has all changes since that
-   * index: re-read the whole pinset. If the connection drops, resume from the last index on any peer.
+   * Yields changes of the pinset as they happen, indefinitely. `since` is the log index of the last change seen; if it
+   * is omitted, only new changes are yielded. A change of type `replaced` means that the peer no longer has all changes
+   * since that index, so the caller must re-read the whole pinset. If the connection drops, the caller can resume from
+   * the last index on any peer.
    */
   changes(options?: ReadOptions & { since?: number }): AsyncIterable<StateChange>
   allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
@@ -171,9 +187,9 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   metricNames(options?: CallOptions): Promise<readonly string[]>
   token(options?: CallOptions): Promise<string>
   health(options?: CallOptions): Promise<void>
-  /** Resolves with the status even if the peer is not ready. */
+  /** Returns the peer's readiness status. Does not throw if the peer is not ready. */
   ready(options?: CallOptions): Promise<PeerStatus>
-  /** This peer's log levels, such as `info,pintracker:debug`. Go peers respond with 404. */
+  /** The log levels of the contacted peer, such as `info,pintracker:debug`. Go peers respond with 404. */
   logLevels(options?: CallOptions): Promise<string>
   /** Changes the given log levels until the next restart. Returns all levels. */
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
@@ -220,7 +236,10 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 
-/** `scarce` accompanies both filters, because older peers ignore the new names and would list every pin. */
+/**
+ * Builds the query parameters that filter by replica count. The deprecated `scarce` parameter is sent too, because
+ * older peers ignore `under-replicated` and `unavailable` and would list every pin.
+ */
 const replicaEntries = ({ isUnderReplicated, isUnavailable, isScarce }: StatusSelection): readonly Entry[] => [
   ['under-replicated', isUnderReplicated || undefined],
   ['unavailable', isUnavailable || undefined],

@@ -1,9 +1,9 @@
 import type { ErrorCode } from '@cluster/interface'
 
-/** A failed request: an error response, an interrupted list, or no response at all. */
+/** A failed request: an error response, a streamed response that ended with an error, or no response at all. */
 export class RestError extends Error {
   override readonly name = 'RestError'
-  /** The HTTP status. 500 for an error at the end of a list, 0 if there was no response. */
+  /** The HTTP status. It is 500 for an error at the end of a streamed response, and 0 if there was no response. */
   readonly status: number
   /** The error code from `@cluster/interface`, if the server sent one. Match on this, never on the message. */
   readonly code: ErrorCode | undefined
@@ -21,7 +21,7 @@ export class RestError extends Error {
  */
 export const isTransportError = (err: unknown): err is RestError => err instanceof RestError && err.status === 0
 
-/** Codes that can be derived from the status. Go peers do not send codes. */
+/** Error codes that can be derived from the HTTP status, for responses from Go peers, which send no error code. */
 const CODE_OF_STATUS: Readonly<Record<number, ErrorCode>> = {
   400: 'BAD_REQUEST',
   401: 'UNAUTHORIZED',
@@ -35,7 +35,7 @@ const messageOf = (body: string): string => {
       return json.message
     }
   } catch {
-    // If it is not JSON, the text itself is the message.
+    // If the body is not JSON, the body itself is the message.
   }
   return body.trim()
 }

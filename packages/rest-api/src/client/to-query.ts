@@ -7,7 +7,7 @@ export type Entry = readonly [string, string | number | bigint | boolean | undef
 /** Builds a query string from the values that are set. Empty if there are none. */
 export const queryText = (entries: readonly Entry[]): string => {
   const pairs = entries
-    // An empty value means the default, except for metadata, which may be empty.
+    // Omit empty values, which select the default anyway. Metadata is the exception: an empty value is meaningful.
     .filter(([name, value]) => value !== undefined && (value !== '' || name.startsWith('meta-')))
     .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`)
   return pairs.length === 0 ? '' : `?${pairs.join('&')}`
@@ -46,7 +46,10 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['size-hint', options.sizeHint],
 ]
 
-/** Converts pin options to query parameters. Unset ones get server defaults. Throws TypeError for unknown options. */
+/**
+ * Converts pin options to query parameters. Unset options are omitted, so the server applies its defaults. Throws
+ * TypeError for unknown options.
+ */
 export function pinOptionEntries(options: Partial<PinOptions>): readonly Entry[] {
   rejectUnknownPinOptions(options, 'pin')
   return pinEntries(options)

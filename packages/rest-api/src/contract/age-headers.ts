@@ -3,7 +3,7 @@ import type { StateAge } from '@cluster/interface'
 /** Response headers with the applied index and staleness of the pinset that was read. The age is omitted if unknown. */
 export const AGE_HEADERS = { appliedIndex: 'X-Cluster-Applied-Index', ageMs: 'X-Cluster-Age-Ms' } as const
 
-/** Node and fastify store header names in lower case. */
+/** The header names in lower case, which is how Node and fastify store them. */
 const APPLIED_INDEX = AGE_HEADERS.appliedIndex.toLowerCase()
 const AGE_MS = AGE_HEADERS.ageMs.toLowerCase()
 

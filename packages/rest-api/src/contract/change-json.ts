@@ -23,7 +23,8 @@ export const stateChange: Codec<StateChange> = {
     const o = asObject(json)
     const index = asNumber(o.index)
     if (o.type === 'pin') return { type: 'pin', index, pin: storedPin.decode(o.pin) }
-    // A change of an unknown type may have affected anything, so it is treated as `replaced`.
+    // A change of an unknown type may have affected any pin, so it is decoded as `replaced`, which tells the client to
+    // re-read the whole pinset.
     return o.type === 'unpin' ? { type: 'unpin', index, cid: asString(o.cid) } : { type: 'replaced', index }
   },
 }

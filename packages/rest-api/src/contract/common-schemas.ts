@@ -9,7 +9,7 @@ export const time = z
 export const cid = z.string().meta({ description: 'CID: version 0 in base58btc, version 1 in base32' })
 export const peerId = z.string().meta({ description: 'peer id in base58btc' })
 export const multiaddr = z.string().meta({ description: 'multiaddress' })
-/** Go writes an empty list as `null` or as `[]`. */
+/** A nullable array, because Go writes an empty list as either `null` or `[]`. */
 export const listOf = <T extends z.ZodType>(item: T) => z.array(item).nullable()
 export const mapOf = <T extends z.ZodType>(value: T) => z.record(z.string(), value)
 

@@ -50,7 +50,7 @@ const decodeOperation = (json: unknown): OperationExplanation => {
     lastProgressAt: orUndefined(o.last_progress_at, asMs),
     stalled: asBoolean(o.stalled),
     lastError: asString(o.last_error),
-    // A newer peer may send a code that this client does not know.
+    // The error code is not validated, because a newer peer may send a code that this client does not know.
     lastErrorCode: asOptionalString(o.last_error_code) as ErrorCode | undefined,
     nextTryAt: orUndefined(o.next_try_at, asMs),
   }

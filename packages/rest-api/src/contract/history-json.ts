@@ -62,7 +62,8 @@ export const purged: Codec<Purged> = {
 
 /**
  * Encodes one line of a `POST /bulk` body. A pin is sent as its CID and options, like a single pin request. Throws
- * TypeError for a part of sharded content, which would otherwise become a plain pin.
+ * TypeError for a pin that belongs to sharded content, such as a shard, because the server would store it as a plain
+ * pin.
  */
 export function encodeBulkChange(change: BulkChange): string {
   if (change.type !== 'pin') return JSON.stringify({ type: change.type, cid: change.cid })
@@ -85,5 +86,8 @@ export function encodeBulkChange(change: BulkChange): string {
   })
 }
 
-/** The last line of a `POST /bulk` body. Its count lets the server detect missing lines. */
+/**
+ * Encodes the last line of a `POST /bulk` body. The line has the number of changes, so that the server can detect
+ * missing lines.
+ */
 export const encodeBulkEnd = (changes: number): string => `{"type":"end","changes":${changes}}`

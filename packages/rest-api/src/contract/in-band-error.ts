@@ -2,10 +2,16 @@ import type { ErrorCode } from '@cluster/interface'
 import { jsonString } from '@cluster/interface'
 import { asNumber, asObject, asOptionalString, asString } from './json-values.ts'
 
-/** In lists of this media type, an error is sent as the last line, for clients that cannot read trailers. */
+/**
+ * The media type of newline-delimited JSON. In a streamed response of this type, an error is sent as the last line, for
+ * clients that cannot read HTTP trailers.
+ */
 export const NDJSON = 'application/x-ndjson'
 
-/** An error in place of an item. No item has the key `stream_error`. */
+/**
+ * An error that is sent as a line of a streamed response. It is recognized by the key `stream_error`, which no regular
+ * item has.
+ */
 export interface InBandError {
   readonly status: number
   readonly message: string

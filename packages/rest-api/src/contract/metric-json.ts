@@ -28,7 +28,7 @@ export const metrics: Codec<readonly Metric[]> = {
   decode: (json) => asList(json).map(decodeMetric),
 }
 
-/** Expired metrics, newest first. */
+/** A list of alerts, newest first. An alert is raised when a peer's metric expires. */
 export const alerts: Codec<readonly Alert[]> = {
   name: 'Alerts',
   encode: (list) =>

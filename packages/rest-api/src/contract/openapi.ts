@@ -56,7 +56,10 @@ const EVENTS =
 
 const FILE = 'One JSON object per line. On an error the connection is closed, so the last line is missing.'
 
-/** The two media types of a list. `alternatives` are other bodies that the `application/json` form may have. */
+/**
+ * Describes a streamed response in its two media types, JSON and NDJSON. `alternatives` are the schemas of other bodies
+ * that the `application/json` response may have.
+ */
 const lines = (item: Json, alternatives: readonly Json[] = []): { content: Json } => ({
   content: {
     'application/json': { schema: alternatives.length === 0 ? item : { anyOf: [item, ...alternatives] } },
@@ -138,7 +141,10 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
   },
 }
 
-/** Routes with these parameters also accept `meta-` parameters, whose names are not fixed. */
+/**
+ * Parameter sets whose routes also accept `meta-KEY` parameters, each with a sentence for the route's description.
+ * OpenAPI cannot list those parameters, because their names are not fixed.
+ */
 const WITH_METADATA: readonly (readonly [readonly Parameter[], string])[] = [
   [PIN_OPTIONS, 'Pass pin metadata as `meta-KEY=value` parameters.'],
   [SELECTION, 'Filter by metadata with `meta-KEY=value` parameters.'],
@@ -179,7 +185,7 @@ const schemasOf = (): Json => {
   )
 }
 
-/** The OpenAPI 3.1 document of the REST API, generated from the contract. */
+/** The OpenAPI 3.1 document of the REST API, generated from the route table and the schemas. */
 export const openApiDocument = (version: string): Json => ({
   openapi: '3.1.0',
   info: { title: 'IPFS Cluster REST API', version },

@@ -25,7 +25,10 @@ export const COMMAND = string('command', 'one-word label for the operation in th
 export const HISTORY_CID = string('cid', 'only entries for this CID')
 export const OPERATION = string('operation', 'only entries of this operation')
 export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, up to 10000; the default is 100')
-/** Routes with this parameter are served from the local pinset, and report its staleness. */
+/**
+ * Every route that accepts `consistent` reads the peer's local pinset, and reports in headers how stale that pinset may
+ * be.
+ */
 export const CONSISTENT = boolean('consistent', 'wait until this peer has applied every previously acknowledged write')
 export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')
 export const STATUS_FILTER = list('filter', 'statuses to list; error and queued match every status of that kind')

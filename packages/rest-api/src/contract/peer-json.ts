@@ -43,7 +43,7 @@ const decodeIpfsId = (json: unknown): IpfsId => {
   return { id: asOptionalString(o.id), addresses: asStrings(o.addresses), error: asString(o.error) }
 }
 
-/** For an unreachable peer, lists are `null`. */
+/** Encodes a peer's identity. For an unreachable peer, the address and peer lists are written as `null`. */
 const encodePeer = (peer: PeerInfo): string => {
   const list = (items: readonly string[]) => (items.length === 0 && peer.error !== '' ? 'null' : jsonStrings(items))
   return (
@@ -169,7 +169,7 @@ const decodeDivergence = (json: unknown): PinsetDivergence => {
   return { index: asNumber(o.index), majority, ...(o.file !== undefined && { file: asString(o.file) }) }
 }
 
-/** The status of a peer in its cluster. */
+/** A peer's readiness, raft role and replication progress. */
 export const peerStatus: Codec<PeerStatus> = {
   name: 'PeerStatus',
   encode: (s) =>

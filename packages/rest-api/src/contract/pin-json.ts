@@ -30,9 +30,9 @@ export const formatTypeFilter = (filter: number): string =>
         .join()
 
 /**
- * Decodes a pin from a peer's response. Does not use `pinReader` of `@cluster/interface`, which is meant for
- * user-edited files and rejects unknown keys, types and modes: a client must accept those from newer peers, and should
- * not need CID and multiaddress parsers.
+ * Decodes a pin from a peer's response. This does not use `pinReader` of `@cluster/interface`, which is meant for
+ * user-edited files. That reader rejects unknown keys, types and modes, which newer peers may send, and would make the
+ * client depend on CID and multiaddress parsers.
  */
 const decodePin = (json: unknown): SizedPin => {
   const o = asObject(json)
@@ -63,7 +63,10 @@ const decodePin = (json: unknown): SizedPin => {
 export const decodeMetadata = (json: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(asEntries(json).map(([key, value]) => [key, asString(value)]))
 
-/** The size is appended here rather than in `storedPinJson`, whose output also goes into exports and the state hash. */
+/**
+ * Encodes a pin with its content size. The size is appended here rather than in `storedPinJson`, whose output also goes
+ * into exports and the state hash, where the size does not belong.
+ */
 const encodeSizedPin = (pin: SizedPin): string =>
   pin.size === undefined ? storedPinJson(pin) : `${storedPinJson(pin).slice(0, -1)},"size":${pin.size}}`
 

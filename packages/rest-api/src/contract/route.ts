@@ -5,7 +5,7 @@ export type Method = 'GET' | 'POST' | 'DELETE'
 
 /** The shape of a route's successful response (docs/go/rest.md#responses, docs/go/rest.md#lists). */
 export type Answer<T> =
-  /** One JSON value. The status is 200, unless `status` computes another. */
+  /** A response with one JSON value. The HTTP status is 200, unless the `status` function derives it from the value. */
   | { readonly kind: 'one'; readonly codec: Codec<T>; status?(value: T): number }
   /** One JSON object per line with status 200, or 204 if empty. Errors after the first line are sent as trailers. */
   | { readonly kind: 'stream'; readonly codec: Codec<T> }

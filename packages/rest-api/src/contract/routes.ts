@@ -85,7 +85,8 @@ export const ROUTES = {
   peers: route('GET /peers', 'List all peers. Unreachable peers are listed with an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster, once other peers hold its pins.', nothing),
-  // Go lacks these three routes. Placed after Go's last DELETE route, they would change which other paths get 405.
+  // The next three DELETE routes do not exist in Go. They must precede Go's last DELETE route, because route order
+  // decides whether a request with a wrong method gets 404 or 405.
   undrain: route(
     'DELETE /peers/:peer/drain',
     'Make a drained peer eligible for new pins again. Also cancels a pending removal.',
@@ -121,8 +122,8 @@ export const ROUTES = {
   metricNames: route('GET /monitor/metrics', 'List metric names.', one(metricNames)),
   token: route('POST /token', 'Create a bearer token to use instead of username and password.', one(token)),
   health: route('GET /health', 'Liveness check: succeeds while the server is running.', nothing, { open: true }),
-  // Go lacks these routes. They come last and include no DELETE, so they do not change which other paths get 404 or
-  // 405.
+  // The remaining routes do not exist in Go. Route order decides whether a request with a wrong method gets 404 or 405.
+  // These routes come last and include no DELETE, so Go's paths keep their statuses.
   live: route('GET /health/live', 'Liveness check, the same as `GET /health`.', nothing, { open: true }),
   ready: route('GET /health/ready', 'Readiness check: whether this peer is a member and up to date.', READY, {
     open: true,
@@ -262,7 +263,8 @@ export const ROUTES = {
     'End the grace period of an operation on every peer, so that garbage collection can delete its content.',
     stream(purged),
   ),
-  // Not `/history/purge`: the route above would be redirected there if its operation id were empty.
+  // The path is not `/history/purge`, because a purge with an empty operation id (`/history//purge`) would be
+  // redirected there, and would purge everything.
   purgeAll: route('POST /history/purge-all', 'End the grace period of all operations on every peer.', stream(purged)),
   reloadConfig: route(
     'POST /config/reload',

@@ -30,10 +30,13 @@ const statusByName: ReadonlyMap<string, TrackerStatus> = new Map(
   Object.values(TrackerStatus).map((status) => [STATUS_NAMES[status], status]),
 )
 
-/** An unknown status is read as `undefined`. */
+/** Parses a status name. An unknown name yields `TrackerStatus.undefined`. */
 export const statusOfName = (name: string): TrackerStatus => statusByName.get(name) ?? TrackerStatus.undefined
 
-/** The status bits for a filter name. Undefined for an unknown name, and for the name `undefined`. */
+/**
+ * Returns the status bitmask for a filter name. Returns undefined for an unknown name, and for the literal name
+ * "undefined".
+ */
 export const filterBitsOf = (name: string): StatusFilter | undefined =>
   COMPOSITE_STATUSES[name] ?? (statusByName.get(name) || undefined)
 
@@ -50,7 +53,10 @@ export const formatStatusFilter = (filter: StatusFilter): string =>
     .map((status) => STATUS_NAMES[status])
     .join()
 
-/** The JSON prefix of a peer's pin status. It is cached because it is most of the text and the same for all pins. */
+/**
+ * The start of the JSON for a pin's status on one peer: the peer's name, IPFS id and IPFS addresses. This prefix is
+ * cached because it makes up most of the JSON and is the same for all pins.
+ */
 class PeerPrefix {
   readonly #status: PeerPinStatus
   readonly text: string
@@ -75,7 +81,8 @@ class PeerPrefix {
 }
 
 /**
- * Keyed by IPFS peer id, since peers on one host often share a name. Falls back to the peer name if the id is unknown.
+ * The cached JSON prefix of each peer. The key is the IPFS peer id, since peers on one host often share a name, or the
+ * peer name if the id is unknown.
  */
 const prefixes = new Map<string, PeerPrefix>()
 const PREFIXES_MAX = 1_000
@@ -108,7 +115,10 @@ const decodePeerStatus = (json: unknown): PeerPinStatus => {
   }
 }
 
-/** If all peers failed, even the pin's creation time is unknown. Go then writes some fields as `null`. */
+/**
+ * Encodes a pin's cluster-wide status. If no peer could report on the pin, even its creation time is unknown, and some
+ * fields are written as `null`, as in Go.
+ */
 const encodeStatus = (info: GlobalPinInfo): string => {
   const metadata = Object.entries(info.metadata)
   const emptyList = info.created === undefined ? 'null' : '[]'
@@ -123,7 +133,7 @@ const encodeStatus = (info: GlobalPinInfo): string => {
   )
 }
 
-/** The status of one pin on all peers, or on one. */
+/** The status of one pin on each peer, or only on the contacted peer. */
 export const globalPinInfo: Codec<GlobalPinInfo> = {
   name: 'GlobalPinInfo',
   encode: encodeStatus,

@@ -62,7 +62,10 @@ const watcher =
     )
   }
 
-/** Logs requests to `file`, or without one to the logger at debug level. Throws if the file cannot be opened. */
+/**
+ * Creates the access log. Requests are logged to `file`, or to `logger` at debug level if `file` is undefined. Throws
+ * if the file cannot be opened.
+ */
 export const createAccessLog = async (file: string | undefined, clock: Clock, logger: Logger): Promise<AccessLog> => {
   if (file === undefined) {
     const log = watcher(clock, (request) => logger.debug('request', { ...request }))

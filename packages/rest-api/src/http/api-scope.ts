@@ -22,7 +22,7 @@ declare module 'fastify' {
   }
 }
 
-/** The settings of an API section that affect request handling, as opposed to listeners. */
+/** The settings of an API's section in service.json that affect request handling, as opposed to listeners. */
 export type RequestConfig = Pick<
   RestApiConfig,
   | 'basic_auth_credentials'
@@ -36,21 +36,29 @@ export type RequestConfig = Pick<
 >
 
 export interface ScopeDeps {
-  /** Called for each request, so that configuration changes apply immediately. */
+  /** Returns the current settings. It is called for each request, so that configuration changes apply immediately. */
   readonly config: () => RequestConfig
   readonly clock: Clock
   readonly logger: Logger
   /** Builds the body of an error response. */
   readonly errorBody: (status: number, message: string) => string
-  /** 405 if the path has routes for other methods, otherwise 404. `path` excludes the prefix. */
+  /**
+   * Returns the status for a request that matches no route: 405 if the path has routes for other methods, otherwise
+   * 404. `path` excludes the plugin's prefix.
+   */
   readonly unmatchedStatus: (method: string, path: string) => 404 | 405
-  /** Whether this scope also handles paths that match no route. */
+  /**
+   * Whether this API also responds to paths that match no route, instead of leaving them to the fastify application.
+   */
   readonly answersAll: boolean
 }
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)
 
-/** As in Go, authentication is only skipped if the path matches the route literally. */
+/**
+ * Whether a request needs no credentials. As in Go, the route must be marked `isOpen`, and the request path must equal
+ * the route's path exactly.
+ */
 const isOpen = ({ config, url }: FastifyRequest['routeOptions'], originalUrl: string): boolean =>
   config.isOpen === true && originalUrl.split('?', 1)[0] === url
 
@@ -101,7 +109,8 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
     const target = parseTarget(request.originalUrl)
     if (target.kind === 'path') return undefined
     if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
-    // Most clients follow a 301 with GET, so a write would appear to succeed without being applied.
+    // Redirect writes with 307. Most clients follow a 301 with GET, so a write would appear to succeed without being
+    // applied.
     const status = request.method === 'GET' || request.method === 'HEAD' ? target.status : 307
     reply.code(status).header('location', target.location)
     if (status !== 307 || request.method !== 'GET') return reply.send()
@@ -112,18 +121,20 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
   disableBodyParsing(app)
   app.decorateRequest('clusterUser', undefined)
   app.addHook('onRequest', (request, reply, done) => {
-    // Fastify rebuilds `routeOptions` on every access.
+    // Read `routeOptions` only once, because fastify rebuilds it on every access.
     const { raw, routeOptions } = request
     const { authentication, cors, fixed } = rules()
     const identity = logins.check(raw, () => authentication.identify(raw, isOpen(routeOptions, request.originalUrl)))
     if (!identity.ok) {
-      // Without CORS headers, a web app could not distinguish a wrong password from a CORS misconfiguration.
+      // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
+      // misconfiguration.
       if (raw.headers.origin !== undefined) reply.headers(cors.headers(raw))
       if (identity.retryAfter !== undefined) {
         reply.header('retry-after', identity.retryAfter)
         return void reject(reply, 429, identity.message)
       }
-      // For requests made by scripts, a challenge would open the browser's login dialog, which the page cannot dismiss.
+      // Omit the authentication challenge if a script made the request (`X-Requested-With`). A challenge would open the
+      // browser's login dialog, which the page cannot dismiss.
       if (raw.headers['x-requested-with'] === undefined) reply.header('www-authenticate', identity.challenges)
       return void reject(reply, 401, identity.message)
     }

@@ -13,7 +13,7 @@ export type Identity =
       readonly challenges: readonly string[]
       /** Credentials were supplied, but are wrong. */
       readonly isWrong?: true
-      /** The client is rate-limited: its credentials were not checked. Seconds until it may retry. */
+      /** Set if the client is rate-limited and its credentials were not checked: the seconds until it may retry. */
       readonly retryAfter?: number
     }
 
@@ -37,8 +37,9 @@ const BAD_TOKEN: Identity = {
 }
 
 /**
- * An HttpOnly cookie with a token for the web pages of this server. Browsers also send it with requests from other
- * origins on the same host. Those cannot read the responses, and their writes are rejected (csrf.ts).
+ * The name of the HttpOnly session cookie, which holds a token for the web pages of this server. Browsers also send the
+ * cookie with requests from other origins on the same host. Pages from those origins cannot read the responses, and
+ * their writes are rejected (csrf.ts).
  */
 const COOKIE = 'cluster_session'
 const SESSION_SECONDS = 12 * 60 * 60
@@ -65,7 +66,7 @@ const basicOf = (value: string): readonly [string, string] | undefined => {
 export interface Authentication {
   /**
    * Authenticates a request (docs/go/rest.md#authentication). If credentials are configured, they are required for all
-   * paths, even nonexistent ones, unless the route is open.
+   * paths, even nonexistent ones, unless `isOpen` marks the route as public.
    */
   identify(request: IncomingMessage, isOpen: boolean): Identity
   /** Issues a token for a user. Returns undefined if no credentials are configured. */

@@ -1,7 +1,7 @@
 import { finished, type Readable } from 'node:stream'
 import { yieldToEventLoop } from '@cluster/runtime'
 
-/** Read-ahead limit. */
+/** Maximum bytes of the body that are buffered ahead of the reader. */
 const AHEAD_BYTES = 1024 * 1024
 
 /**

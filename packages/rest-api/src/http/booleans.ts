@@ -8,7 +8,7 @@ const FALSE = /^(0|f|false|n|no|off)$/i
 export const parseBooleanText = (text: string): boolean | undefined =>
   TRUE.test(text) || (FALSE.test(text) ? false : undefined)
 
-/** As in Kubo, where `?pin` without a value is true. */
+/** Parses a boolean parameter as Kubo does: a parameter without a value, such as `?pin`, is true. */
 export const parseKuboBoolean = (text: string): boolean | undefined => text === '' || parseBooleanText(text)
 
 /** Throws BAD_REQUEST if the value is not a boolean. */

@@ -12,11 +12,11 @@ const addresses = z
 
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
 const HEADER_VALUE = /^[\t -~]*$/
-/** An invalid header cannot be sent, and would make every response fail. */
+/** Whether a configured header is valid. An invalid header cannot be sent, and would make every response fail. */
 const isHeader = ([name, values]: readonly [string, readonly string[]]): boolean =>
   HEADER_NAME.test(name) && values.every((value) => HEADER_VALUE.test(value))
 
-/** Validated, because a malformed method name would silently allow nothing. */
+/** A list of HTTP methods. The names are validated, because a malformed name would silently match no request. */
 const methods = z.array(
   z
     .string()
@@ -24,7 +24,10 @@ const methods = z.array(
     .regex(/^[A-Za-z]+$/, { error: 'must be an HTTP method, such as GET or POST' }),
 )
 
-/** Trimmed, because these items are compared literally and would never match with surrounding spaces. */
+/**
+ * A list of strings that are trimmed, because they are compared literally and would never match with surrounding
+ * spaces.
+ */
 const trimmedStrings = z.array(z.string().trim())
 
 /**
@@ -122,8 +125,8 @@ export const initialCors = {
 const { shape } = httpApiSection
 
 /**
- * The settings of an embedded server. The keys are those of the section, but missing keys default to the values of a
- * new service.json.
+ * The settings of a REST server that is embedded in another program. The keys are those of `api.restapi` in
+ * service.json. Missing keys default to the values that `init` writes to a new service.json.
  */
 export const restApiConfig = httpApiSection
   .omit({ libp2p_listen_multiaddress: true, id: true, private_key: true })
@@ -135,7 +138,7 @@ export const restApiConfig = httpApiSection
   })
 export type RestApiConfig = z.output<typeof restApiConfig>
 
-/** Maps the section to the settings of the HTTP server. */
+/** Converts an API's section of service.json to the settings of its HTTP server. */
 export const httpSettingsOf = (
   config: RestApiConfig,
   labels: Pick<HttpServiceSettings, 'section' | 'what' | 'folder'>,

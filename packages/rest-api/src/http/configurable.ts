@@ -4,8 +4,8 @@ import type { HttpService } from './http-service.ts'
 /** An API whose users, headers, CORS settings and certificate can be changed at run time. */
 export interface ApiServer extends HttpService {
   /**
-   * Applies this section to future requests. Listener settings are ignored. Returns true if the certificate changed.
-   * Throws CONFIG_INVALID, and changes nothing, if the certificate cannot be read.
+   * Applies `config` to future requests. Listener settings are ignored. Returns true if the certificate changed. Throws
+   * CONFIG_INVALID, and changes nothing, if the certificate cannot be read.
    */
   configure(config: RestApiConfig): Promise<boolean>
 }

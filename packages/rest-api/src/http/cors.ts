@@ -1,7 +1,10 @@
 import type { IncomingMessage } from 'node:http'
 import type { RestApiConfig } from './config.ts'
 
-/** The defaults for empty lists, the same as in Go's CORS library (docs/go/rest.md#cors). */
+/**
+ * The methods and headers that are allowed if the configured list is empty, as in Go's CORS library
+ * (docs/go/rest.md#cors).
+ */
 const DEFAULT_METHODS = ['GET', 'POST', 'HEAD']
 const DEFAULT_HEADERS = ['accept', 'content-type', 'x-requested-with']
 
@@ -18,7 +21,7 @@ type CorsConfig = Pick<
   | 'cors_max_age'
 >
 
-/** An entry may contain one `*` wildcard. */
+/** Builds a matcher for one entry of `cors_allowed_origins`. The entry may contain one `*` wildcard. */
 const originRule = (entry: string): ((origin: string) => boolean) => {
   const star = entry.indexOf('*')
   if (star < 0) return (origin) => origin === entry
@@ -32,13 +35,13 @@ export interface Cors {
   /** Whether this is a preflight request. Preflights are handled before routing. */
   isPreflight(request: IncomingMessage): boolean
   /**
-   * Whether the request's origin may write. If all origins are allowed, the method must be allowed; otherwise the
-   * origin must be listed.
+   * Whether a cross-origin write is allowed. If the configuration allows all origins, the request's method must be in
+   * `cors_allowed_methods`. Otherwise, its origin must be in `cors_allowed_origins`.
    */
   allowsWrite(request: IncomingMessage): boolean
   /** The CORS headers of a preflight response. */
   preflightHeaders(request: IncomingMessage): Headers
-  /** The CORS headers of any other response. */
+  /** The CORS headers of a response to a request that is not a preflight. */
   headers(request: IncomingMessage): Headers
 }
 

@@ -15,8 +15,8 @@ const urlOf = (text: string): URL | undefined => (URL.canParse(text) ? new URL(t
  * Detects cross-site requests (CSRF). Any page in a user's browser can send requests to this server; the browser hides
  * the response, but the request would still take effect. Non-browser clients send no `Origin` header.
  *
- * A request is same-origin if its origin matches the `Host` header. Without TLS, a matching hostname is not enough,
- * because its owner could point it at this server (DNS rebinding).
+ * A request is same-origin if its origin matches the `Host` header. Without TLS, the host must also be an IP address or
+ * localhost, because an attacker could point their own domain at this server (DNS rebinding).
  */
 export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
   const { origin, host = '' } = headers
@@ -27,13 +27,14 @@ export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
 }
 
 /**
- * Whether a `GET` may be a DNS rebinding attack on a loopback listener. Browsers send no `Origin` in that case. A local
- * program that legitimately uses such a hostname can send a `POST` instead.
+ * Whether a `GET` may be a DNS rebinding attack: it arrives on a loopback listener without TLS, but its `Host` header
+ * is a public domain name. Browsers send no `Origin` header with such a request. A local program that legitimately uses
+ * a domain name can send a `POST` instead.
  */
 export function mayBeDnsRebinding({ method, headers: { host = '' }, socket }: IncomingMessage): boolean {
   if (method !== 'GET' || 'encrypted' in socket || !isLoopback(socket.localAddress)) return false
   const name = withoutBrackets(urlOf(`http://${host}`)?.hostname ?? '')
-  // LAN hostnames have no dot.
+  // Hostnames without a dot are LAN names, not public domains, so they are accepted.
   return name.includes('.') && isIP(name) === 0 && !isLocalName(name)
 }
 

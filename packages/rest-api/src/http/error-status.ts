@@ -1,6 +1,9 @@
 import { type ErrorCode, isClusterError } from '@cluster/interface'
 
-/** The HTTP status of each error code. Errors that also exist in Go map to 500, except for a missing pin. */
+/**
+ * The HTTP status of each error code. Errors that Go peers also have use Go's status, which is 500 except for a missing
+ * pin.
+ */
 export const STATUS: Readonly<Record<ErrorCode, number>> = {
   NOT_LEADER: 500,
   NO_LEADER: 500,

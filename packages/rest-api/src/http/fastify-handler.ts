@@ -4,17 +4,18 @@ import type { RequestHandler } from './http-service.ts'
 import { parseTarget } from './url.ts'
 
 /**
- * Fastify settings that parse paths as leniently as a cluster peer does: CIDs of any length, and content URLs or paths
- * in place of a CID.
+ * Fastify settings that parse paths as leniently as a cluster peer does. They accept CIDs of any length, and a gateway
+ * URL or an IPFS path in place of a CID.
  */
 export const lenientPaths: Pick<FastifyServerOptions, 'rewriteUrl' | 'routerOptions'> = {
   rewriteUrl: ({ url = '/' }: IncomingMessage) => {
     const target = parseTarget(url)
     if (target.kind === 'path') return target.target
-    // Fastify rejects undecodable URLs before any hook runs. The plugin checks the original URL itself.
+    // Route an undecodable URL as `/`, because fastify would reject it before any hook runs. The API plugin validates
+    // the original URL later.
     return isDecodable(url) ? url : '/'
   },
-  // The header size limit already bounds the URL.
+  // Path parameters need no limit of their own, because the header size limit already bounds the URL.
   routerOptions: { maxParamLength: 1024 * 1024 },
 }
 
@@ -30,7 +31,7 @@ const isDecodable = (url: string): boolean => {
 const noCompiler = (): never => {
   throw new Error('JSON schemas are not supported on the routes of a peer: validate the request in the handler')
 }
-/** Without custom compilers, fastify would load ajv, which no route uses. */
+/** Stub schema compilers, which keep fastify from loading the ajv library. No route has a JSON schema. */
 const WITHOUT_SCHEMAS = { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } }
 
 /** A completed request. */
@@ -53,7 +54,7 @@ export const createFastifyHandler = async <Options extends FastifyPluginOptions>
   }: {
     settings?: FastifyServerOptions
     onAnswer?: ((record: RequestRecord) => void) | undefined
-    /** A second plugin, for paths that the first does not serve. The two do not share hooks. */
+    /** An additional plugin, for paths that the API plugin does not serve. The two plugins do not share hooks. */
     extraPlugin?: FastifyPluginAsync | undefined
   } = {},
 ): Promise<RequestHandler> => {

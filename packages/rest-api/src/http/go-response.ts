@@ -19,7 +19,7 @@ const canonical = (name: string): string => {
 const flat = (headers: Headers): OutgoingHttpHeader[] => {
   if (Array.isArray(headers)) return headers.map((text, i) => (i % 2 === 0 ? canonical(String(text)) : text))
   const list: OutgoingHttpHeader[] = []
-  // Hot path, hence the plain loop.
+  // A plain loop is used for speed, because this runs for every response.
   for (const name in headers) {
     const value = headers[name]
     if (Array.isArray(value)) for (const each of value) list.push(canonical(name), each)
@@ -57,7 +57,7 @@ export class GoResponse<Request extends IncomingMessage = IncomingMessage> exten
   override writeHead(status: number, second?: string | Headers, third?: Headers): this {
     this.#notifyStarted()
     const isKeepAlive = this.shouldKeepAlive && this.req.httpVersionMinor > 0 && !this.hasHeader('connection')
-    // Suppresses the header that Node would add by default.
+    // Suppress the `Connection: keep-alive` header that Node would add by default. Go does not send it.
     if (isKeepAlive) this.removeHeader('connection')
     const headers = typeof second === 'object' ? second : third
     return headers === undefined ? super.writeHead(status) : super.writeHead(status, flat(headers))

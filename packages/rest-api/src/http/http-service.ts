@@ -16,7 +16,10 @@ export interface HttpServiceDeps {
 }
 
 export interface HttpServiceSettings {
-  /** The section, such as `api.restapi`, and its key for listen addresses. Both are only used in messages. */
+  /**
+   * The name of the service.json section, such as `api.restapi`, and of the setting with its listen addresses. Both
+   * names are only used in messages.
+   */
   readonly section: string
   readonly listenKey: string
   /** The name of the server in messages, such as `REST API`. */
@@ -101,7 +104,10 @@ export const lazyHandler = (createHandler: () => Promise<RequestHandler>, logger
   }
 }
 
-/** Creates an HTTP server for a handler, with the addresses, TLS, limits and access log of a section. */
+/**
+ * Creates an HTTP server for a request handler, with the listen addresses, TLS, limits and access log of a service.json
+ * section.
+ */
 export const createHttpService = (
   { clock, logger, tracing }: HttpServiceDeps,
   settings: HttpServiceSettings,
@@ -153,7 +159,8 @@ export const createHttpService = (
       return listeners.map((listener) => listener.address)
     },
     attach: (connection) => {
-      // This event starts Node's periodic timeout check. Emit it lazily, to avoid idle wakeups.
+      // The `listening` event starts Node's periodic check for request timeouts. Emit it only when the first connection
+      // is attached, so that the check does not wake an idle process.
       if (!isAttached) attachServer?.emit('listening')
       isAttached = true
       attachServer?.emit('connection', connection)

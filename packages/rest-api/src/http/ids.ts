@@ -10,7 +10,10 @@ const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterEr
 export const parseCidText = (written: string): CidText =>
   isCommonCid(written) ? written : canonicalCid(cidIn(written))
 
-/** Whether a multiaddress contains a peer id. If it is invalid, throws BAD_REQUEST with `prefix` and Go's message. */
+/**
+ * Whether a multiaddress contains a peer id. If the multiaddress is invalid, throws BAD_REQUEST with Go's message,
+ * preceded by `prefix`.
+ */
 export const namesPeer = (text: string, prefix = ''): boolean => {
   try {
     return parseMultiaddr(text)

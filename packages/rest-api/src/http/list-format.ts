@@ -4,7 +4,7 @@ import { encodeInBandError, NDJSON } from '../contract/in-band-error.ts'
 import { errorStatus } from './error-status.ts'
 import { JSON_TYPE, STREAM_TRAILER } from './raw-response.ts'
 
-/** The framing of a streamed list: its headers, and how errors are reported at its end. */
+/** The framing of a streamed response: its headers, and how errors are reported at its end. */
 export interface ListFormat {
   start(res: ServerResponse, headers?: readonly string[]): void
   end(res: ServerResponse, errors: readonly unknown[]): void
@@ -55,7 +55,10 @@ export const startStream = (res: ServerResponse, headers: string[]): void => {
   res.writeHead(200, headers)
 }
 
-/** Go's format, which reports errors as trailers. With `emptyFirst`, an empty trailer always precedes them. */
+/**
+ * Go's format for streamed responses, which reports errors as HTTP trailers. If `emptyFirst` is set, an empty trailer
+ * is always sent before any error trailers.
+ */
 export const trailerFormat = (headers: readonly string[], emptyFirst: boolean): ListFormat => ({
   start: (res, more = []) => startStream(res, [...headers, ...more]),
   end: (res, errors) => endWithTrailers(res, errors, emptyFirst),
@@ -66,7 +69,10 @@ export const inBandLine = (err: unknown): string => {
   return `${encodeInBandError({ status: errorStatus(err), message: errorText(err), code })}\n`
 }
 
-/** Errors are sent as the last lines, and also as trailers for clients that only check those. */
+/**
+ * The NDJSON format for streamed responses. Errors are sent as the last lines of the body, and also as HTTP trailers
+ * for clients that only check trailers.
+ */
 const IN_BAND: ListFormat = {
   start: (res, more = []) => startStream(res, ['Content-Type', NDJSON, ...more]),
   end: (res, errors) => {

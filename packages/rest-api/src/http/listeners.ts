@@ -22,12 +22,12 @@ export interface Limits {
   idleTimeoutMs: number
 }
 
-/** Go tolerates this many bytes above the configured limit. */
+/** Go's server accepts request headers that exceed `max_header_bytes` by this many bytes, and so does this server. */
 const HEADER_SLACK = 4096
-/** Minimum interval of Node's timeout check, which wakes the process each time. */
+/** Minimum interval of Node's periodic check for request timeouts. Each check wakes the process. */
 const TIMEOUT_CHECK_MS = 1000
 
-/** The TLS options of Go (docs/go/rest.md#tls). */
+/** The same TLS options as Go peers use (docs/go/rest.md#tls). */
 const TLS_OPTIONS: SecureContextOptions = {
   minVersion: 'TLSv1.2',
   ecdhCurve: 'P-521:P-384:P-256',
@@ -67,14 +67,14 @@ const onClientError = (err: Error & { code?: string }, socket: Duplex): void => 
 /** Creates an HTTP server that does not listen yet. */
 export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined, listener: GoListener): HttpServer => {
   const { readHeaderTimeoutMs, readTimeoutMs } = limits
-  // Node rejects a header timeout that exceeds the request timeout.
+  // Cap the header timeout at the request timeout, because Node throws if it is larger.
   const headersTimeout = readTimeoutMs > 0 ? Math.min(readHeaderTimeoutMs, readTimeoutMs) : readHeaderTimeoutMs
   const options = {
     maxHeaderSize: limits.maxHeaderBytes + HEADER_SLACK,
     headersTimeout,
     requestTimeout: readTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
-    // With this interval, a timeout fires at most 50% late.
+    // Check for timeouts at half the timeout's duration, so that a timeout fires at most 50% late.
     connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, (headersTimeout || readTimeoutMs) / 2),
     requireHostHeader: true,
     ServerResponse: GoResponse,
@@ -157,7 +157,10 @@ const bind = (server: Server, options: ListenOptions): Promise<void> =>
     server.listen({ ...options, backlog: BACKLOG }, () => resolve())
   })
 
-/** Removes a stale Unix socket left by a killed process. Returns false if it is in use, or is not a socket. */
+/**
+ * Removes a stale Unix socket left by a killed process. Returns false if the socket is in use, or if `path` is not a
+ * socket.
+ */
 const removeStaleSocket = async (path: string): Promise<boolean> => {
   if (!(await lstat(path)).isSocket()) return false
   const isStale = await new Promise<boolean>((resolve) => {
@@ -187,7 +190,8 @@ export const listen = async (
       connections.add(socket)
       socket.once('close', () => connections.delete(socket))
     })
-  // Node only starts enforcing the server's timeouts on this event.
+  // Forward the `listening` event to the HTTP server, because Node only starts enforcing that server's timeouts on this
+  // event.
   if (front !== server) front.once('listening', () => server.emit('listening'))
   const onBindError = async (err: NodeJS.ErrnoException): Promise<void> => {
     if (err.code !== 'EADDRINUSE') throw err

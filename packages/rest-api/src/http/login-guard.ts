@@ -6,7 +6,7 @@ import type { Identity } from './authentication.ts'
 /** Failed logins allowed per address in a burst. After that, one login is checked per PENALTY_MS. */
 const BURST = 10
 const PENALTY_MS = 5_000
-/** Maximum addresses, and maximum known-good credentials, that are tracked. */
+/** Maximum number of tracked client addresses. The same limit applies to the remembered valid credentials. */
 const TRACKED_MAX = 10_000
 
 /**
@@ -16,7 +16,10 @@ const TRACKED_MAX = 10_000
 export class LoginGuard {
   readonly #clock: Clock
   readonly #logger: Logger
-  /** A leaky bucket per address: the monotonic time at which it is empty. Each failure adds PENALTY_MS. */
+  /**
+   * A leaky bucket of failed logins per client address, stored as the monotonic time at which the bucket will be empty.
+   * Each failure adds PENALTY_MS.
+   */
   readonly #debts = new Map<string, number>()
   readonly #knownGood = new Set<string>()
 

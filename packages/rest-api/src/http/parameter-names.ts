@@ -3,11 +3,16 @@ import { DRY_RUN, PIN_OPTIONS } from '../contract/parameters.ts'
 import { parseBooleanText } from './booleans.ts'
 import { copyOf, type Query, repeatedNames } from './query.ts'
 
-/** Detects misspelled parameters. Go ignores unknown ones, and so pins with options that the user did not intend. */
+/**
+ * This module detects misspelled query parameters. Go ignores unknown parameters, so a typo creates a pin with options
+ * that the user did not intend.
+ */
 
 const normalize = (name: string): string => name.replaceAll(/[-_.\s]/g, '').toLowerCase()
 
-/** Aliases of parameters: the keys in the JSON of a pin, and the flags of ipfs-cluster-ctl. */
+/**
+ * Accepted aliases of query parameters. The aliases come from the JSON keys of a pin and the flags of ipfs-cluster-ctl.
+ */
 const SYNONYMS: Readonly<Record<string, string>> = {
   replicas: 'replication',
   replicationfactor: 'replication',
@@ -24,7 +29,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 export type Names = ReadonlyMap<string, string>
 
 export function namesOf(parameters: readonly string[]): Names {
-  // Kubo's `recursive=false` stands for `mode=direct`.
+  // A route that accepts `mode` also accepts Kubo's `recursive`, since `recursive=false` stands for `mode=direct`.
   const names = parameters.includes('mode') ? [...parameters, 'recursive'] : parameters
   const synonyms = Object.entries(SYNONYMS).filter(([, name]) => names.includes(name))
   return new Map([...names.map((name) => [normalize(name), name] as const), ...synonyms])
@@ -35,7 +40,10 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 
 const givenTwice = (name: string): ClusterError => badRequest(`parameter ${name} is given twice, with different values`)
 
-/** Prefixes of likely wrong names, such as `expires`, with the suggestion and a parameter that the route must have. */
+/**
+ * Patterns for commonly guessed parameter names, such as `expires`. Each entry has the name to suggest instead, and a
+ * parameter that the route must accept for the suggestion to apply.
+ */
 const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: string])[] = [
   [/^expir/, 'expire-in or expire-at', 'expirein'],
   [/^repl(ic|$)/, 'replication', 'expirein'],
@@ -44,7 +52,8 @@ const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: s
 ]
 
 /**
- * In shorter names, one changed letter may form a different word, so only swapped and missing letters count as typos.
+ * Minimum length of a parameter name in which any one-letter difference counts as a typo. In shorter names, a changed
+ * letter may form a different word, so only swapped and missing letters count.
  */
 const TYPO_LENGTH_MIN = 6
 
@@ -75,7 +84,9 @@ const isLike = (known: string, letters: string): boolean =>
 
 const meansDryRun = (letters: string): boolean => /^(is)?dry/.test(letters) || isTypoOf('dryrun', letters)
 
-/** For requests that do not support dry runs. Throws BAD_REQUEST if a parameter asks for one, in any spelling. */
+/**
+ * Throws BAD_REQUEST if a parameter asks for a dry run, in any spelling. Used on routes that do not support dry runs.
+ */
 export function rejectDryRun(written: string, value: string): void {
   if (meansDryRun(normalize(written)) && parseBooleanText(value) !== false)
     throw badRequest(
@@ -83,7 +94,10 @@ export function rejectDryRun(written: string, value: string): void {
     )
 }
 
-/** The canonical name of a parameter, or undefined if none is similar. Throws BAD_REQUEST for a likely typo. */
+/**
+ * Returns the canonical name of a parameter, or undefined if it resembles no known parameter. Throws BAD_REQUEST for a
+ * likely typo.
+ */
 export function nameOf(written: string, value: string, names: Names): string | undefined {
   if (written.startsWith('meta-')) return undefined
   const letters = normalize(written)
@@ -129,7 +143,7 @@ export function addTo(query: Map<string, string>, name: string, value: string): 
   query.set(name, other || value)
 }
 
-/** Options may also be nested under one key. */
+/** Returns the entries of a JSON body, including those nested under an `options` or `pin_options` key. */
 const entriesOf = (json: Readonly<Record<string, unknown>>): readonly (readonly [string, unknown])[] =>
   Object.entries(json).flatMap(([key, value]) =>
     ['options', 'pinoptions'].includes(normalize(key)) && isObject(value) ? Object.entries(value) : [[key, value]],
@@ -146,7 +160,8 @@ const textOf = (name: string, value: unknown): string => {
 export function optionsOfJson(json: Readonly<Record<string, unknown>>): Query {
   const options = new Map<string, string>()
   for (const [key, value] of entriesOf(json)) {
-    // A pin copied from a response has both keys. `user_allocations` is the one that holds the user's choice.
+    // Skip `allocations` if `user_allocations` is set. A pin copied from a response has both keys, and only
+    // `user_allocations` is the user's choice.
     if (value === null || (key === 'allocations' && json.user_allocations)) continue
     if (key === 'metadata' && isObject(value)) {
       for (const [name, text] of Object.entries(value)) options.set(`meta-${name}`, textOf(`metadata.${name}`, text))

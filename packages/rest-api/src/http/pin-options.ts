@@ -39,7 +39,7 @@ const expireAtOf = (query: Query, clock: Clock): bigint | undefined => {
     const time =
       parseTime(at) ??
       fail(`expire-at cannot be parsed: ${goTimeError(at)}: expected a time such as 2030-12-31T23:59:59Z`)
-    // The Unix epoch also means "never" (docs/go/rest.md#json).
+    // Both Go's zero time and the Unix epoch mean that the pin never expires (docs/go/rest.md#json).
     return time === 'zero' || time === 0n ? undefined : time
   }
   const duration = query.get('expire-in')
@@ -77,8 +77,9 @@ const updateOf = (query: Query): CidText | undefined => {
 }
 
 /**
- * Ignores invalid peer ids, because old clients rely on that (docs/go/rest.md#pin-options). Throws if none is valid,
- * since the user then probably passed something else, such as peer names.
+ * Parses `user-allocations`. Invalid peer ids are ignored, because old clients rely on that
+ * (docs/go/rest.md#pin-options). Throws if no id is valid, since the user then probably passed something else, such as
+ * peer names.
  */
 const peersOf = (texts: readonly string[]): readonly string[] => {
   const peers = texts.flatMap((text) => {
@@ -94,8 +95,8 @@ const peersOf = (texts: readonly string[]): readonly string[] => {
 }
 
 /**
- * As in Go, an unknown mode means recursive. To avoid pinning too much, a typo of "direct" is rejected, and Kubo's
- * `recursive=false` means direct.
+ * Parses the pin mode. As in Go, an unknown mode means recursive. To avoid pinning a whole DAG by accident, a typo of
+ * "direct" is rejected, and Kubo's `recursive=false` means direct.
  */
 const modeOf = (query: Query): PinMode => {
   const text = query.get('mode') || (booleanIn(query, 'recursive') === false ? 'direct' : '')

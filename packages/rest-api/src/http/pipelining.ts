@@ -3,7 +3,8 @@ import type { GoListener } from './go-response.ts'
 import { scheduleRequest } from './request-scheduler.ts'
 
 /**
- * Maximum pipelined requests queued per connection. No real client needs more, and each holds its headers in memory.
+ * Maximum pipelined requests queued per connection. No real client needs more, and each queued request keeps its
+ * headers in memory.
  */
 const WAITING_MAX = 1_000
 
@@ -24,7 +25,7 @@ export function oneAtATime(handle: GoListener): GoListener {
   }
   return (req, res) => {
     const { socket } = req
-    // Drop requests that arrived together with the one that overflowed the queue.
+    // The connection is closed when its queue overflows, but Node may already have parsed further requests. Drop them.
     if (socket.destroyed) return
     const queue = queueOf(socket)
     const begin = () => {
@@ -36,7 +37,8 @@ export function oneAtATime(handle: GoListener): GoListener {
     }
     if (queue.push(begin) === 1) return begin()
     if (queue.length <= 1 + WAITING_MAX) return
-    // No error response is possible, because responses must be sent in request order.
+    // The queue has overflowed, so drop the connection. An error response is not possible, because responses must be
+    // sent in request order.
     queue.length = 0
     socket.destroy()
   }

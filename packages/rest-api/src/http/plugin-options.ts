@@ -8,14 +8,17 @@ import { restApiConfig } from './config.ts'
 export interface ApiOptions {
   readonly cluster: ClusterApi
   /**
-   * Users, headers and CORS, with the keys of the service.json section and durations in milliseconds. A function is
-   * called for each request, so the settings can change at run time.
+   * Settings for users, headers and CORS, with the same keys as in service.json and durations in milliseconds. If you
+   * pass a function, it is called for each request, so the settings can change at run time.
    */
   readonly config?: Partial<RequestConfig> | (() => RequestConfig)
-  /** Receives request failures. Defaults to the logger of the fastify application. */
+  /** The logger for failed requests. Defaults to the logger of the fastify application. */
   readonly logger?: Logger
   readonly clock?: Clock
-  /** Whether to handle unmatched paths as a cluster peer does. Defaults to true if the plugin has a prefix. */
+  /**
+   * Whether the plugin responds to paths that match no route, with 404 or 405 as a cluster peer does. Defaults to true
+   * if the plugin has a prefix.
+   */
   readonly answersAll?: boolean
 }
 

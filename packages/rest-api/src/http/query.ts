@@ -24,7 +24,10 @@ export const decodePercent = (text: string): string | undefined => {
   }
 }
 
-/** Irregularities of a query string that its map cannot represent. */
+/**
+ * For each parsed query, the parameter names that were repeated, had no `=`, or were dropped as malformed. The query's
+ * own map cannot represent these cases.
+ */
 const anomalies = new WeakMap<Query, Record<'repeated' | 'bare' | 'dropped', Set<string>>>()
 
 const anomaliesOf = (query: Query) => {
@@ -33,16 +36,18 @@ const anomaliesOf = (query: Query) => {
   return known
 }
 
-/** The names that were given with conflicting values. The query holds only the first value. */
+/** The parameter names that were given more than once with different values. The query keeps only the first value. */
 export const repeatedNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.repeated ?? [])]
 
-/** The names without `=`. Their value is empty. */
+/** The parameter names that were given without `=`, as in `?local`. Their value in the query is empty. */
 export const bareNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.bare ?? [])]
 
-/** The names of the pairs that `parseQuery` ignored. */
+/** The names of the parameters that `parseQuery` ignored because they were malformed. */
 export const droppedNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.dropped ?? [])]
 
-/** A mutable copy that keeps the repeated, bare and dropped names of the original. */
+/**
+ * Returns a mutable copy of a query, for which `repeatedNames`, `bareNames` and `droppedNames` give the same results.
+ */
 export function copyOf(query: Query): Map<string, string> {
   const copy = new Map(query)
   const known = anomalies.get(query)
@@ -50,7 +55,7 @@ export function copyOf(query: Query): Map<string, string> {
   return copy
 }
 
-/** Ignores pairs that cannot be decoded, and pairs with a semicolon, as Go does. */
+/** Parses a query string. As in Go, pairs that cannot be decoded or that contain a semicolon are ignored. */
 export const parseQuery = (text: string): Query => {
   if (text === '') return EMPTY
   const query = new Map<string, string>()

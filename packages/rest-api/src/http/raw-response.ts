@@ -4,7 +4,10 @@ import type { FastifyReply } from 'fastify'
 import { errorStatus } from './error-status.ts'
 
 export const JSON_TYPE = ['Content-Type', 'application/json'] as const
-/** Announces the trailer. Node rejects this header if the response cannot have trailers, as in HTTP/1.0. */
+/**
+ * The header that announces the error trailer. Node rejects this header if the response cannot have trailers, as in
+ * HTTP/1.0.
+ */
 export const STREAM_TRAILER = ['Trailer', 'X-Stream-Error'] as const
 /** The header that carries the error code. The error body follows Go's format, which has no field for it. */
 export const ERROR_CODE = 'X-Cluster-Error'
@@ -13,8 +16,8 @@ export const errorBody = (status: number, message: string): string =>
   `{"code":${status},"message":${jsonString(message)}}\n`
 
 /**
- * Hijacks the response from fastify, keeping the headers that hooks have set. Lists, change feeds and uploads need
- * streaming with one trailer per error, which `reply.send` does not support.
+ * Takes the raw response over from fastify, keeping the headers that hooks have set. Streamed responses need this to
+ * send one HTTP trailer per error, which `reply.send` does not support.
  */
 export const hijackReply = (reply: FastifyReply): ServerResponse => {
   for (const [name, value] of Object.entries(reply.getHeaders())) {

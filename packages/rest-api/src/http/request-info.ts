@@ -7,7 +7,10 @@ interface RequestInfo {
   readonly route: string | undefined
 }
 
-/** Stored on the request itself: with a WeakMap, every garbage collection would have to visit all recent requests. */
+/**
+ * The key under which the user and route are stored on a request. A WeakMap would be slower, because every garbage
+ * collection would have to visit all recent requests.
+ */
 const INFO = Symbol('request info')
 type Request = IncomingMessage & { [INFO]?: RequestInfo }
 

@@ -3,25 +3,34 @@ import type { GoResponse } from './go-response.ts'
 
 /** Maximum consecutive event-loop iterations in which accepting connections takes priority. */
 const ACCEPT_PRIORITY_MAX = 50
-/** Maximum requests started per queue and event-loop iteration. Writes that start together are committed together. */
+/**
+ * Maximum requests that each queue starts per event-loop iteration. Writes that start together are committed to raft in
+ * one batch.
+ */
 const START_BATCH_MAX = 64
 /** How many requests start beyond a queue's concurrency limit when the event loop is idle. */
 const IDLE_BURST = 8
-/** Interval between checks for an idle event loop, as when the running requests are all blocked on I/O. */
+/**
+ * Interval between checks for an idle event loop. The loop is idle, for example, when all running requests are blocked
+ * on I/O.
+ */
 const IDLE_CHECK_MS = 5
 /** A queue that has started nothing for this long starts one request, even while the event loop is busy. */
 const MAX_STALL_MS = 500
 
 /** Routes that are served from memory. Load balancers and monitoring poll them constantly. */
 const QUICK = new Set(['/id', '/version', '/health', '/health/live', '/health/ready'])
-/** Expensive requests, by method: they scan all pins, or query every peer about every other. */
+/**
+ * Path patterns of expensive requests, by HTTP method. These requests scan all pins, or ask every peer about every
+ * other peer.
+ */
 const LARGE: Readonly<Record<string, RegExp>> = {
   GET: /^\/(pins|allocations|health\/graph|api\/v0\/pin\/ls)(\?|$)/,
   POST: /^\/(pins\/recover|api\/v0\/pin\/ls)(\?|$)/,
 }
-/** Uploads, which put load on this peer and on others. */
+/** Matches the paths of uploads, which put load on several peers. */
 const UPLOAD = /^(\/api\/v0)?\/add(\?|$)/
-/** Parameters that restrict a list to a few pins. */
+/** Matches the query parameters that restrict a listing to a few pins, which makes the request cheap. */
 const NARROW = /[?&](limit|cids|arg)=/
 
 interface Waiting {
@@ -51,7 +60,10 @@ class RequestQueue {
     return this.#running < this.#concurrency
   }
 
-  /** Starts the request immediately if `isAlone` and nothing is waiting; otherwise queues it. */
+  /**
+   * Starts the request immediately if no request is waiting and `isAlone` is set, which means that the previous request
+   * came from the same connection. Otherwise queues the request.
+   */
   push(next: Waiting, isAlone: boolean): void {
     if (isAlone && !isAccepting() && !this.isWaiting && this.hasCapacity) return void this.#start(next)
     if (this.#waiting.push(next) === 1) this.#latestAt = performance.now()
@@ -63,7 +75,10 @@ class RequestQueue {
     for (let started = 0; started < START_BATCH_MAX && this.isWaiting && this.hasCapacity; started++) this.#startNext()
   }
 
-  /** Starts requests beyond the limit: `IDLE_BURST` if the peer is idle, or one if none started for `MAX_STALL_MS`. */
+  /**
+   * Starts requests beyond the concurrency limit: `IDLE_BURST` requests if the event loop is idle, or one request if
+   * none has started for `MAX_STALL_MS`.
+   */
   startExtra(isIdle: boolean): void {
     const isStalled = performance.now() - this.#latestAt > MAX_STALL_MS
     if (isIdle || isStalled) this.#latestAt = performance.now()
@@ -89,15 +104,18 @@ class RequestQueue {
 }
 
 const quick = new RequestQueue(Number.POSITIVE_INFINITY)
-/** Concurrent writes share one raft message and one disk write on each peer, hence the high limit. */
+/**
+ * The queue for writes. Its concurrency limit is high, because concurrent writes share one raft message and one disk
+ * write on each peer.
+ */
 const writes = new RequestQueue(256)
-// Higher limits do not improve throughput.
+// The queue for requests that fit no other class. A higher concurrency limit does not improve throughput.
 const others = new RequestQueue(64)
 const uploads = new RequestQueue(16)
 const large = new RequestQueue(4)
 const QUEUES = [quick, writes, others, uploads, large]
 
-/** Streaming lists that are waiting to write their next chunk. */
+/** Callbacks that resume the streamed responses that are waiting to write their next chunk. */
 const chunks: (() => void)[] = []
 let isScheduled = false
 let isIdleCheckScheduled = false
@@ -122,7 +140,8 @@ const dispatch = (): void => {
     deferred = 0
     chunks.shift()?.()
     quick.dispatch()
-    // Starting these would lengthen each iteration, and so delay pending connections.
+    // While connections are being accepted, start only quick requests. Slower requests would lengthen each event-loop
+    // iteration, and so delay the pending connections.
     if (!hasAccepted) for (const queue of [writes, others, uploads, large]) queue.dispatch()
   }
   hasAccepted = false
@@ -144,8 +163,8 @@ const scheduleIdleCheck = (): void => {
 }
 
 /**
- * Resumes one caller per event-loop iteration. If a hundred long lists all resumed in every iteration, a new connection
- * would wait for seconds.
+ * Yields to the event loop, and resumes only one waiting caller per iteration. If a hundred streamed responses all
+ * resumed in every iteration, a new connection would wait for seconds.
  */
 export const yieldFairly = (): Promise<void> =>
   new Promise((resolve) => {
@@ -162,7 +181,7 @@ const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
 
 /**
  * Schedules a request. Under heavy load, accepting connections comes first, then requests that are served from memory.
- * All others wait until the running ones have responded.
+ * Any other request waits until its queue is below its concurrency limit.
  */
 export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: () => void): void => {
   const queue = queueOf(req)
@@ -174,7 +193,8 @@ export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: ()
     {
       res,
       start: () => {
-        // Other requests free their slot once the response has started, because some responses never end.
+        // A large request counts against its queue's concurrency limit until it ends. Other requests only count until
+        // their response starts, because some responses never end.
         if (queue === large) res.once('close', () => queue.end())
         else res.onceStarted(() => queue.end())
         start()

@@ -51,7 +51,7 @@ export class RestRequest {
     this.#query = parameters.read(this.query)
   }
 
-  /** Sets a response header, which error responses also get. */
+  /** Sets a response header. The header is also sent if the request fails. */
   setHeader(name: string, value: string): void {
     this.#reply?.header(name, value)
   }

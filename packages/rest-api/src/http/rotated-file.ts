@@ -63,7 +63,7 @@ export class RotatedFile {
     this.#reopenOnError()
   }
 
-  /** A stream is unusable after an error, so the file must be reopened. */
+  /** Reopens the file after a write error, because a write stream is unusable once it has failed. */
   #reopenOnError(): void {
     this.#out.on('error', (err) => {
       this.#logger.warn('cannot write the http log', { file: this.#path, err: errorText(err) })

@@ -12,8 +12,8 @@ const CHUNK = 32 * 1024
 /** Maximum lines per chunk. Producing lines can take longer than writing them, so yield to other work in between. */
 const LINES = 50
 /**
- * Closes the connection of a client that reads nothing for this long. Otherwise its list would hold on to an old view
- * of the pinset forever.
+ * The connection of a client that reads nothing for this long is closed. Otherwise the unfinished response would keep
+ * an old snapshot of the pinset open forever.
  */
 export const STALLED_MS = 10 * 60_000
 

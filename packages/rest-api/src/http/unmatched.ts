@@ -17,8 +17,9 @@ export const routeTable = (routes: readonly { readonly method: string; readonly 
 const TABLE = routeTable(Object.values<Route>(ROUTES))
 
 /**
- * The status for a request that matches no route: 405 if the path exists with another method, otherwise 404. As in Go's
- * router, it reverts to 404 if a later route in the table has this method at another path (docs/go/rest.md#routing).
+ * Returns the status for a request that matches no route: 405 if the path exists with another method, otherwise 404. As
+ * a quirk of Go's router, the 405 turns back into 404 if a later route in the table has the request's method at another
+ * path (docs/go/rest.md#routing).
  */
 export const unmatchedStatus = (method: string, path: string, table: RouteTable = TABLE): 404 | 405 => {
   let mismatch = false

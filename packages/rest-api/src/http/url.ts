@@ -26,12 +26,15 @@ const originForm = (target: string): string => {
   return scheme === null ? target : target.slice(scheme[0].length)
 }
 
-/** Matches a decoded segment that holds a content URL or an IPFS path. */
+/** Matches a decoded path segment that is a URL, such as a gateway URL, or an IPFS path. */
 const ADDRESS = /^\s*(\/ip[fn]s\/|[a-z]+:\/\/)/i
 /** Matches a route followed by an unescaped URL, such as `/pins/https://ipfs.io/ipfs/CID`. */
 const UNESCAPED_URL = /^(\/[a-z]+)\/([a-z]+:\/\/.+)$/i
 
-/** Extracts the CID or content path from a segment that holds a content URL. Other segments are returned unchanged. */
+/**
+ * If a path segment is a gateway or `ipfs://` URL, returns the CID or IPFS path in that URL. Other segments are
+ * returned unchanged.
+ */
 const contentOfSegment = (encoded: string): string => {
   const written = decodePercent(encoded)
   if (written === undefined || !ADDRESS.test(written)) return encoded
@@ -41,8 +44,8 @@ const contentOfSegment = (encoded: string): string => {
 }
 
 /**
- * Replaces content URLs, escaped or not, that users have pasted in place of a CID. This must precede path
- * normalization, which would mangle their slashes.
+ * Users may paste a gateway or `ipfs://` URL, escaped or not, in place of a CID. This function replaces such a URL with
+ * its CID or IPFS path. It must run before path normalization, which would mangle the URL's slashes.
  */
 const withoutAddresses = (path: string): string => {
   const [, route, address] = UNESCAPED_URL.exec(path) ?? []
@@ -50,9 +53,15 @@ const withoutAddresses = (path: string): string => {
   return /%2f/i.test(path) ? path.split('/').map(contentOfSegment).join('/') : path
 }
 
-/** Fast path: nearly all paths consist of plain names and CIDs, and need none of the steps above. */
+/**
+ * Matches paths that consist only of plain names and CIDs. Nearly all paths do, and they need no decoding or
+ * normalization.
+ */
 const SIMPLE = /^(?:\/\w+)+(?:\?|$)/
-/** A one-entry cache, because each URL is parsed twice in a row: for the router, then by the plugin. */
+/**
+ * Caches the last result of `parseTarget`, because each URL is parsed twice in a row: for fastify's router, then by the
+ * API plugin.
+ */
 let lastSimple: Target & { kind: 'path' } = { kind: 'path', target: '/id' }
 
 /** Parses a request URL before routing. */
@@ -68,7 +77,8 @@ export const parseTarget = (raw: string): Target => {
   const query = mark < 0 ? '' : target.slice(mark + 1)
   const withQuery = (path: string) => (mark < 0 ? path : `${path}?${query}`)
   if (PLAIN_PATH.test(encoded) && !UNCLEAN.test(encoded)) return { kind: 'path', target: withQuery(encoded) }
-  // Leading slashes are collapsed, or `//host/` would become a redirect to another host.
+  // Redirect to the path without its trailing slash. Leading slashes are collapsed, or `//host/` would become a
+  // redirect to another host.
   if (encoded.length > 1 && encoded.endsWith('/')) {
     const location = `/${encoded.slice(0, -1).replace(/^\/+/, '')}`
     return { kind: 'redirect', status: 307, location: withQuery(location) }

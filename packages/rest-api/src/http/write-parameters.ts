@@ -5,9 +5,15 @@ import { requireBoolean } from './booleans.ts'
 import { type Names, nameOf, namesOf, withCanonicalNames } from './parameter-names.ts'
 import { bareNames, copyOf, droppedNames, parseQuery, type Query } from './query.ts'
 
-/** As in Go, an empty value means the default, except where the default is more destructive: `dry-run=$UNSET`. */
+/**
+ * Boolean parameters that must not be empty. As in Go, an empty value normally selects the default, but for these the
+ * default is more destructive: `dry-run=$UNSET` would apply the change.
+ */
 const NEEDS_VALUE: ReadonlySet<Parameter> = new Set([DRY_RUN, LOCAL])
-/** These only affect the response, if anything, so it is safe to follow Go and ignore them when they lack a value. */
+/**
+ * Boolean parameters that are ignored if they lack a value, as in Go. That is safe, because they affect at most the
+ * response format.
+ */
 const HARMLESS: ReadonlySet<string> = new Set(['progress', 'stream-channels', 'hidden', 'recursive'])
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
@@ -49,7 +55,10 @@ export class WriteParameters {
     return checked
   }
 
-  /** For routes without a body. Throws BAD_REQUEST if a JSON or form body, as from `curl -d`, has a parameter. */
+  /**
+   * Throws BAD_REQUEST if a JSON or form body, as sent by `curl -d`, contains a parameter of the route. Used on routes
+   * that do not read their body, where the parameter would be silently ignored.
+   */
   rejectInBody(body: string): void {
     for (const [written, value] of entriesOf(body)) {
       const name = nameOf(written, typeof value === 'string' ? value : JSON.stringify(value), this.#names)
@@ -64,7 +73,7 @@ function entriesOf(body: string): Iterable<readonly [string, unknown]> {
     const json: unknown = JSON.parse(body)
     return isObject(json) ? Object.entries(json) : []
   } catch {
-    // Not JSON, so it may be a form.
+    // The body is not JSON, so try to parse it as a URL-encoded form.
     return parseQuery(body.trim())
   }
 }

@@ -6,14 +6,14 @@ import type { Stream } from '@libp2p/interface'
 const LINGER_MS = 5_000
 
 /**
- * Maximum bytes per write to the private network. After a write of over 600 KB, @libp2p/pnet needs another 64 KiB of
- * memory for every subsequent message.
+ * Maximum bytes per write. After a single write of over 600 KB, libp2p's private network encryption (@libp2p/pnet)
+ * allocates an extra 64 KiB for every subsequent message.
  */
 const WRITE_MAX = 64 * 1024
 
 /**
- * libp2p resets a stream whose read buffer exceeds this many bytes (4 MiB by default). The yamux window allows up to 16
- * MiB in flight, which a paused reader must be able to buffer.
+ * The size of a stream's read buffer, in bytes. libp2p resets a stream that overflows this buffer (4 MiB by default).
+ * The yamux window allows up to 16 MiB in flight, which a paused reader must be able to buffer.
  */
 const READ_BUFFER = 17 * 1024 * 1024
 
@@ -63,7 +63,8 @@ export class StreamSocket extends Duplex {
   override _read(): void {
     this.#isFull = false
     if (this.#stream.readStatus !== 'paused') return
-    // `resume` delivers buffered data before it notifies yamux, so a pause in between would not stop the sender.
+    // Defer any pause until `resume` has returned. `resume` delivers buffered data before it notifies yamux, so a pause
+    // triggered by that data would not stop the sender.
     this.#isResuming = true
     this.#stream.resume()
     this.#isResuming = false
@@ -97,7 +98,7 @@ export class StreamSocket extends Duplex {
     this.#idleTimer?.cancel()
     const stream = this.#stream
     const abort = () => stream.abort(err ?? new Error('the connection was aborted'))
-    // Linger, because an immediate reset could overtake the last data.
+    // After a clean close, delay the stream reset, because an immediate reset could overtake the last data.
     if (err === null && this.writableFinished) this.#clock.schedule(LINGER_MS, abort)
     else abort()
     done(err)
@@ -129,7 +130,10 @@ export class StreamSocket extends Duplex {
   }
 }
 
-/** Replaces `stream.onDrain()`, which stays resolved after the first drain (libp2p 3.3.11). */
+/**
+ * Resolves when the stream next drains. `stream.onDrain()` cannot be used, because it stays resolved after the first
+ * drain (libp2p 3.3.11).
+ */
 const nextDrain = (stream: Stream): Promise<void> =>
   new Promise((resolve, reject) => {
     const settle = (): void => {

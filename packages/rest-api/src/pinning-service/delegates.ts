@@ -1,6 +1,6 @@
 import { isLoopback, type MultiaddrText } from '@cluster/interface'
 
-/** The maximum that the specification allows. */
+/** Maximum number of delegate addresses per pin, as set by the Pinning Services API specification. */
 const DELEGATES_MAX = 20
 
 const PRIVATE =

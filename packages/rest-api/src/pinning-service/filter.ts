@@ -13,7 +13,10 @@ export interface Filter {
   /** If not empty, only these CIDs are listed. */
   readonly cids: readonly CidText[]
   readonly limit: number
-  /** Prefilter: a pin can only match if some peer reports one of these statuses. */
+  /**
+   * A bitmask of tracker statuses for a first, coarse filter. A pin can only match if some peer reports one of these
+   * statuses.
+   */
   readonly statuses: StatusFilter
   matches(pin: PinStatus): boolean
 }
@@ -35,7 +38,7 @@ const cidOf = (text: string): CidText => {
   }
 }
 
-/** The statuses to list. By default only `pinned`, as in the specification. */
+/** Parses the `status` parameter. The default is `pinned`, as in the Pinning Services API specification. */
 const statusesOf = (query: Query): ReadonlySet<ServiceStatus> => {
   const names = listOf(query, 'status')
   if (names.length === 0) return new Set(['pinned'])
@@ -88,7 +91,7 @@ const nameFilterOf = (query: Query): ((name: string) => boolean) => {
   }
 }
 
-/** Reads the parameters of a list (docs/go/pinning-service.md#filters). Throws BAD_REQUEST. */
+/** Parses the query parameters of `GET /pins` (docs/go/pinning-service.md#filters). Throws BAD_REQUEST. */
 export const parseFilter = (query: Query): Filter => {
   const wanted = statusesOf(query)
   const matchesName = nameFilterOf(query)

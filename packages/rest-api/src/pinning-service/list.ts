@@ -9,8 +9,8 @@ const newestFirst = ({ created: a = 0n }: PinStatus, { created: b = 0n }: PinSta
   a < b ? 1 : a > b ? -1 : 0
 
 /**
- * Keeps the newest `limit` pins, holding at most about twice as many in memory. Pins that tie with the last one are
- * kept too, because the next page only has strictly older pins.
+ * Keeps the newest `limit` pins, holding at most about twice as many in memory. Pins with the same timestamp as the
+ * oldest kept pin are kept too, because the next page only has strictly older pins.
  */
 class Newest {
   readonly #limit: number

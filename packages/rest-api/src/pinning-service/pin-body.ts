@@ -39,7 +39,7 @@ const objectOf = (value: unknown, where: string, type: string): Readonly<Record<
 const originsOf = (value: unknown): readonly MultiaddrText[] => {
   if (value === undefined || value === null) return []
   if (!Array.isArray(value)) throw wrongKind(value, 'struct field Pin.origins', '[]string')
-  // An address without a peer id cannot be dialled.
+  // Drop origins without a peer id, because they cannot be dialled.
   return value.map((origin) => textOf(origin, 'struct field Pin.origins')).filter((origin) => namesPeer(origin))
 }
 
@@ -61,7 +61,7 @@ const decode = (text: string): PinRequest => {
   return { cid: parseCidText(cid), name, origins: originsOf(fields.origins), meta }
 }
 
-/** Throws BAD_REQUEST. */
+/** Parses the body of a pin request. Throws BAD_REQUEST. */
 export const parsePinRequest = (body: Uint8Array): PinRequest => {
   try {
     return decode(new TextDecoder().decode(body))

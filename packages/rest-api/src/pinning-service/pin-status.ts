@@ -16,8 +16,8 @@ import {
 import { delegatesAmong } from './delegates.ts'
 
 /**
- * The statuses of the specification, by precedence: if peers disagree, the first in this list is reported
- * (docs/go/pinning-service.md#status).
+ * The pin statuses of the Pinning Services API, by precedence: if peers disagree about a pin, the status that comes
+ * first here is reported (docs/go/pinning-service.md#status).
  */
 export const SERVICE_STATUSES = ['failed', 'queued', 'pinning', 'pinned'] as const
 export type ServiceStatus = (typeof SERVICE_STATUSES)[number]
@@ -42,7 +42,7 @@ export const serviceStatusOf = (peers: Iterable<PeerPinStatus>): ServiceStatus |
   return bits === 0 ? 'failed' : SERVICE_STATUSES.find((status) => (bits & BITS[status]) !== 0)
 }
 
-/** A pin in the form of the specification. */
+/** A pin's status, as the Pinning Services API specification defines it. */
 export interface PinStatus {
   readonly status: ServiceStatus
   readonly created: UnixNanos | undefined
@@ -71,7 +71,11 @@ const hashOf = (text: string): number => {
 export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos | undefined =>
   time === undefined ? undefined : (time / SECOND) * SECOND + BigInt(hashOf(cid) % 1_000) * MILLISECOND
 
-/** Undefined for hidden pins (docs/go/pinning-service.md#status), and for pins that are being replaced. */
+/**
+ * Converts a pin's cluster-wide status to the format of the Pinning Services API. Returns undefined for pins that this
+ * API does not show: those whose status has no equivalent (docs/go/pinning-service.md#status), and those that are being
+ * replaced.
+ */
 export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
   if (successorOf(info) !== undefined) return undefined
   const status = serviceStatusOf(info.peerMap.values())

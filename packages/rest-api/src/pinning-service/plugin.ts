@@ -16,7 +16,7 @@ interface Route {
   readonly isOpen?: true
 }
 
-/** The specification defines no query parameters for writes. */
+/** The Pinning Services API specification defines no query parameters for writes. */
 const NO_PARAMETERS = new WriteParameters([])
 
 const health: Handler = async () => ({ status: 204, text: '' })

@@ -41,7 +41,7 @@ export const list: Handler = async ({ query, signal }, api) => {
 
 export const get: Handler = async (request, api) => {
   const pin = pinStatusOf(await api.status(cidOf(request), { signal: request.signal }))
-  // The error text of the specification (docs/go/pinning-service.md#requests).
+  // A missing pin gets the error body of the Pinning Services API (docs/go/pinning-service.md#requests).
   if (pin === undefined) return { status: 404, text: notFound }
   return { status: 200, text: encodePinStatus(pin) }
 }
@@ -62,12 +62,15 @@ const addressesIn = (ping: string): readonly string[] => {
   try {
     return asStrings(asObject(JSON.parse(ping)).ipfs_addresses)
   } catch {
-    // A malformed ping from another peer must not fail the pin request.
+    // Ignore a peer whose ping metric is malformed, rather than failing the pin request.
     return []
   }
 }
 
-/** The status is always `queued` at first (docs/go/pinning-service.md#requests). */
+/**
+ * Builds the response to an accepted pin request. A new pin is always reported as `queued`
+ * (docs/go/pinning-service.md#requests).
+ */
 const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
   status: 202,
   text: encodePinStatus({
@@ -83,24 +86,27 @@ const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
 
 const bodyOf = async (request: RestRequest): Promise<PinRequest> => parsePinRequest(await request.body(BODY_LIMIT))
 
-/** A write is not cancelled when the client disconnects, since it may be committed already. */
+/** Creates a pin. The write is not cancelled when the client disconnects, since it may be committed already. */
 export const add: Handler = async (request, api) => {
   const { cid, name, origins, meta } = await bodyOf(request)
   return accepted(api, await api.pin(pinOf(cid, { name, origins, metadata: meta }), { by: request }))
 }
 
-/** The old pin is hidden immediately, but stays pinned until enough peers hold the new one. */
+/**
+ * Replaces a pin. The old pin disappears from this API immediately, but stays pinned until enough peers have pinned the
+ * new CID.
+ */
 export const replace: Handler = async (request, api) => {
   const from = cidOf(request)
   const { cid, name, origins, meta } = await bodyOf(request)
   const pin = pinOf(cid, { name, origins, metadata: meta })
-  // If the API cannot replace pins, both pins stay.
+  // If this ClusterApi has no `replace` method, the new pin is added and the old pin is kept.
   return accepted(api, await (api.replace?.(from, pin, { by: request }) ?? api.pin(pin, { by: request })))
 }
 
 export const remove: Handler = async (request, api) => {
   const cid = cidOf(request)
-  // This peer may not have the pin yet. In that case `unpin` does its own lookup.
+  // A failed lookup is ignored, because the local pinset may lag behind. `unpin` then looks the pin up itself.
   const pin = await api.pinGet(cid).catch(() => undefined)
   if (pin !== undefined && successorOf(pin) !== undefined) return { status: 404, text: notFound }
   await api.unpin(cid, { by: request })

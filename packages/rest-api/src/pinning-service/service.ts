@@ -15,12 +15,13 @@ export interface PinningServiceDeps {
   readonly onAnswer?: ((record: RequestRecord) => void) | undefined
 }
 
-/** If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
+/** The server of the Pinning Services API. If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export type PinningService = ApiServer
 
 /**
- * The IPFS Pinning Services API of a cluster (docs/go/pinning-service.md#requests), for clients such as `ipfs pin
- * remote`. Its section has the same keys as `api.restapi`. Most of the code is loaded lazily, on the first request.
+ * Creates the server of the IPFS Pinning Services API (docs/go/pinning-service.md#requests), for clients such as `ipfs
+ * pin remote`. Its configuration has the same keys as `api.restapi`. Most of the code is loaded lazily, on the first
+ * request.
  */
 export const createPinningService = (
   deps: PinningServiceDeps,

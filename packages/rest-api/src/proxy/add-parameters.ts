@@ -15,7 +15,10 @@ export const ADD_SHORT_NAMES = {
   t: 'trickle',
 }
 
-/** These parameters change what is stored, or where, in a way that the cluster does not support. */
+/**
+ * Parameters of Kubo's `add` that are rejected, because they change what is stored, or where, in a way that the cluster
+ * does not support.
+ */
 const UNSUPPORTED = [
   'only-hash',
   'to-files',
@@ -41,7 +44,10 @@ export const ADD_PARAMETERS: readonly string[] = [
   ...['pin', 'pin-name', 'trickle', 'empty-dirs'],
 ]
 
-/** Translates the parameters of Kubo's `add` to those of the cluster. Parameters of the cluster are accepted, too. */
+/**
+ * Translates the parameters of Kubo's `add` to the cluster's add parameters. The cluster's own parameter names are
+ * accepted too.
+ */
 export const toClusterQuery = (parameters: Parameters): Query => {
   parameters.rejectAll(UNSUPPORTED, 'is not supported when adding to cluster')
   const query = new Map(parameters.query)
@@ -53,7 +59,7 @@ export const toClusterQuery = (parameters: Parameters): Query => {
     query.set('no-pin', 'true')
   }
   if (name !== undefined) query.set('name', name)
-  // CIDv0 only supports sha2-256.
+  // CIDv0 only supports sha2-256, so another hash function implies CIDv1.
   const hash = parameters.text('hash')?.toLowerCase() || 'sha2-256'
   if (hash !== 'sha2-256' && !query.get('cid-version')) query.set('cid-version', '1')
   return query

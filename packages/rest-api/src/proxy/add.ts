@@ -49,7 +49,8 @@ const formatOf = (exchange: Exchange): AddResponseFormat => ({
 })
 
 /**
- * Drops empty directories, by omitting directory entries. Non-empty ones are recreated from the paths of their files.
+ * Drops the empty directories of an upload, by omitting directory entries. Non-empty directories are recreated from the
+ * paths of their files.
  */
 async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boolean): AsyncIterable<AddSource> {
   for await (const source of sources) {
@@ -58,8 +59,9 @@ async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boole
 }
 
 /**
- * Names files as Kubo does. An unnamed file, unlike an unnamed directory, is named after its CID. Progress lines get
- * the full path: the cluster omits its first segment, as Go does, which would leave clients unable to tell files apart.
+ * Rewrites the file names in the output of an add to match Kubo's. An unnamed file, unlike an unnamed directory, is
+ * named after its CID. Progress lines get the file's full path. The cluster, like Go, omits the first path segment
+ * there, which would leave clients unable to tell files apart.
  */
 class FileNames {
   /** The paths of the files that are still being added. */

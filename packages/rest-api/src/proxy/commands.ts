@@ -73,7 +73,7 @@ const rejectDaemonOnly = (parameters: Parameters): void => {
   )
 }
 
-/** A write is not cancelled when the client disconnects, since it may be committed already. */
+/** Handles `pin/add`. The write is not cancelled when the client disconnects, since it may be committed already. */
 export const pinAdd: Command = (exchange, { api, clock, limit }) => {
   const { parameters } = exchange
   rejectDaemonOnly(parameters)
@@ -98,7 +98,8 @@ export const pinRemove: Command = (exchange, { api, clock, limit }) => {
 }
 
 /**
- * Responds once the new version is pinned, as Kubo does. If the client disconnects earlier, both versions stay pinned.
+ * Handles `pin/update`. Responds once the new CID is pinned, as Kubo does. If the client disconnects before that, both
+ * the old and the new CID stay pinned.
  */
 export const pinUpdate: Command = async (exchange, deps) => {
   const { parameters } = exchange

@@ -7,7 +7,7 @@ import type { Parameters } from './parameters.ts'
 export const ipfsError = (message: string): string => `{"Message":${jsonString(message)},"Code":0,"Type":"error"}`
 
 export interface CommandRequest {
-  /** The argument in the path. */
+  /** The argument that is part of the URL path, as in `/pin/add/{arg}`, if there is one. */
   readonly arg: string | undefined
   readonly parameters: Parameters
 }
@@ -17,7 +17,7 @@ export class Exchange {
   readonly req: IncomingMessage
   readonly res: ServerResponse
   readonly parameters: Parameters
-  /** The argument in the path, followed by the values of `arg`. */
+  /** The command's arguments: the one in the URL path, if any, followed by the values of the `arg` query parameter. */
   readonly args: readonly string[]
   readonly #headers: readonly string[]
 

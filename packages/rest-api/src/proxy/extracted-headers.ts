@@ -5,7 +5,7 @@ import type { IpfsNode } from './ipfs-node.ts'
 
 const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-Allow-Credentials']
 const EXPOSED = 'Access-Control-Expose-Headers'
-/** Timeout for the daemon, so that the cluster still responds when the daemon does not. */
+/** Timeout for fetching headers from the IPFS daemon, so that the proxy still responds when the daemon hangs. */
 const TIMEOUT_MS = 5_000
 
 const pick = ({ rawHeaders }: IncomingMessage, names: readonly string[]): string[] => {
@@ -29,8 +29,8 @@ const discard = (response: IncomingMessage): void => {
 }
 
 /**
- * Copies headers from the daemon to the cluster's own responses, so that browsers treat both alike
- * (docs/go/ipfs-proxy.md#headers).
+ * Copies headers, such as the CORS headers, from the IPFS daemon's responses to the responses that the proxy generates
+ * itself, so that browsers treat both alike (docs/go/ipfs-proxy.md#headers).
  */
 export class ExtractedHeaders {
   readonly #node: IpfsNode
@@ -54,7 +54,10 @@ export class ExtractedHeaders {
     return [...cors, ...this.#cached]
   }
 
-  /** The daemon's CORS headers depend on the origin and the method. */
+  /**
+   * Fetches the daemon's CORS headers for this request. They are not cached, because they depend on the origin and the
+   * method.
+   */
   async #cors({ method = '', headers: { origin } }: IncomingMessage, path: string): Promise<string[]> {
     const headers = [...(origin === undefined ? [] : ['Origin', origin]), 'Access-Control-Request-Method', method]
     return (await this.#request('OPTIONS', path, headers, CORS_HEADERS)) ?? []

@@ -11,7 +11,8 @@ const HOP_BY_HOP = new Set([
   'trailer',
   'transfer-encoding',
   'upgrade',
-  // The proxy always reads the body, so the client need not wait for `100 Continue` from the daemon.
+  // `Expect` is dropped too: the proxy always reads the body, so the client need not wait for `100 Continue` from the
+  // daemon.
   'expect',
 ])
 
@@ -43,7 +44,7 @@ export const requestHeaders = (req: IncomingMessage): string[] => {
   if (chain.length > 0) headers.push('X-Forwarded-For', chain.join(', '))
   if (encoding !== undefined) headers.push('Transfer-Encoding', 'chunked')
   else if (length !== undefined) headers.push('Content-Length', length)
-  // Without this, Node would default to chunked encoding.
+  // Declare an empty body explicitly, because Node would otherwise default to chunked encoding.
   else if (req.method !== 'GET' && req.method !== 'HEAD') headers.push('Content-Length', '0')
   return headers
 }

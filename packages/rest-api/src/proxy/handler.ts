@@ -31,7 +31,10 @@ interface Intercepted {
   readonly pinning?: true
   /** Maps short parameter names to long ones. */
   readonly short: ReadonlyMap<string, string>
-  /** The parameters that affect what the command changes, or `reads` for a read-only command. */
+  /**
+   * The parameters that affect what the command changes, which are checked for typos. The value is `'reads'` for a
+   * read-only command.
+   */
   readonly writes: Names | 'reads'
 }
 

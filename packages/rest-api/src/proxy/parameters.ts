@@ -17,8 +17,8 @@ export class Parameters {
   readonly mistake: ClusterError | undefined
 
   /**
-   * `shortNames` maps short parameter names to long ones. `names` are the parameters of a write command: other
-   * spellings of them are either accepted or recorded as a `mistake`.
+   * `shortNames` maps short parameter names to long ones. `names` lists the parameters of a command that writes. Known
+   * aliases of those names are accepted, and likely typos are recorded in `mistake`.
    */
   constructor(search: string, shortNames: ReadonlyMap<string, string> = new Map(), names?: Names) {
     const args: string[] = []

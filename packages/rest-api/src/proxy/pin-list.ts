@@ -73,7 +73,7 @@ const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: 
   return pin
 }
 
-/** A bare CID need not be resolved. */
+/** Returns the CID for an argument of `pin/ls`. Paths are resolved; a bare CID needs no lookup. */
 const cidOf = async (arg: string, api: ClusterApi, limit: CommandDeps['limit']): Promise<string> => {
   try {
     return parseCidText(arg)
@@ -110,7 +110,8 @@ const pinLines = async (
 const UNCHUNKED_MAX = 2048
 
 /**
- * Writes the pins as one JSON object, sorted if it is short. Closes the connection if reading the pinset fails midway.
+ * Writes the pins as one JSON object, which is sorted if the response is short. Closes the connection if reading the
+ * pinset fails midway.
  */
 const pinMap = async (
   exchange: Exchange,

@@ -14,8 +14,8 @@ import { pause } from '@cluster/runtime'
 const POLL_MIN_MS = 50
 const POLL_MAX_MS = 1_000
 /**
- * Failures are ignored for this long: followers apply the update shortly after the leader, and may still report the
- * previous status.
+ * Error statuses of the new pin are ignored for this long after the update. Followers apply the update shortly after
+ * the leader, and until then may report the status of an earlier pin of the same CID.
  */
 const SETTLED_AFTER_MS = 3_000
 
@@ -26,8 +26,8 @@ interface Deps {
 }
 
 /**
- * Pins `path` with the options of the pin `from`, and unpins `from` once enough peers hold the new pin. If that fails
- * or the signal aborts, throws and leaves both pinned.
+ * Pins `path` with the options of the pin `from`, and unpins `from` once enough peers have pinned the new CID. If
+ * pinning fails or the signal aborts, throws and leaves both CIDs in the pinset.
  */
 export async function replacePin(
   { api, clock, by }: Deps,

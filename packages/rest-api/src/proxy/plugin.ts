@@ -6,7 +6,7 @@ import { endpointOf } from './endpoint.ts'
 import { createProxyHandler } from './handler.ts'
 
 export interface IpfsProxyPluginOptions extends Pick<ApiOptions, 'cluster' | 'logger' | 'clock'> {
-  /** The settings, with the keys of the service.json section. */
+  /** The proxy settings, with the keys of `api.ipfsproxy` in service.json. */
   readonly config?: Partial<IpfsProxyConfig>
   /** False if there is no daemon. Commands that would be forwarded then fail with 501. */
   readonly daemon?: boolean

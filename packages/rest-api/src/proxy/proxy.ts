@@ -17,7 +17,7 @@ export interface IpfsProxyOptions {
   readonly daemon?: boolean
 }
 
-/** If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
+/** The server of the IPFS proxy. If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export type IpfsProxy = HttpService
 
 /**

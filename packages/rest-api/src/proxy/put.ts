@@ -24,7 +24,7 @@ interface PutLine {
 const blockLine = (json: unknown): PutLine => {
   const { Key, Size } = asObject(json)
   const key = asString(Key)
-  // Keep the key in the base that the client requested.
+  // Return `Key` to the client unchanged, so that the CID stays in the multibase that the client requested.
   return { cid: parseCidText(key), line: `{"Key":${jsonString(key)},"Size":${Number(Size)}}\n` }
 }
 
@@ -64,7 +64,10 @@ const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): 
   }
 }
 
-/** Turns `pin` off in the query. Otherwise the daemon would create its own pin, which would outlive the cluster's. */
+/**
+ * Turns `pin` off in the query that is forwarded to the daemon. Otherwise the daemon would create its own pin, which
+ * would remain after the cluster unpins the CID.
+ */
 const withoutPin = (target: string): string => {
   const [path = '', ...search] = target.split('?')
   const pairs = search.join('?').split('&')
@@ -78,8 +81,8 @@ const put = async (exchange: Exchange, read: typeof dagLine, deps: PutDeps): Pro
   exchange.json(await textOf(response), response.statusCode)
 }
 
-/** The daemon stores the block, and the cluster pins it (docs/go/ipfs-proxy.md#commands). */
+/** Handles `block/put`: the daemon stores the block, and the cluster pins it (docs/go/ipfs-proxy.md#commands). */
 export const blockPut = (exchange: Exchange, deps: PutDeps): Promise<void> => put(exchange, blockLine, deps)
 
-/** The daemon stores the node, and the cluster pins it. */
+/** Handles `dag/put`: the daemon stores the DAG node, and the cluster pins it. */
 export const dagPut = (exchange: Exchange, deps: PutDeps): Promise<void> => put(exchange, dagLine, deps)

@@ -38,7 +38,10 @@ const detailsOf = async ({ disconnected }: Exchange, { node, clock }: PutDeps): 
   }
 }
 
-/** Reports totals over all repositories. Every field is always present, because JavaScript clients fail otherwise. */
+/**
+ * Handles `repo/stat`, with totals over the IPFS repositories of all peers. Every field is always present, because
+ * JavaScript clients fail otherwise.
+ */
 export const repoStat = async (exchange: Exchange, deps: PutDeps): Promise<void> => {
   const isShort = exchange.parameters.is('size-only')
   const [{ repoSize, storageMax }, { objects, path, version }] = await Promise.all([
@@ -55,13 +58,13 @@ const keyLine = ({ key, error }: GcKey, withError: boolean): string =>
   `{"Key":${key === undefined ? 'null' : `{"/":"${key}"}`}` +
   `${withError && error !== '' ? `,"Error":${jsonString(error)}` : ''}}\n`
 
-/** The removed blocks of a peer, and its errors. */
+/** The blocks that garbage collection removed on one peer, and the errors that the peer reported. */
 const keysOf = ({ peer, peername, keys, error }: RepoGc): readonly GcKey[] =>
   error === '' ? keys : [...keys, { key: undefined, error: `${peername || peer}: ${error}` }]
 
 /**
- * With `stream-errors=true`, each error is a line. Otherwise all errors are in the trailer
- * (docs/go/ipfs-proxy.md#collecting-garbage).
+ * Handles `repo/gc`. With `stream-errors=true`, each error is a line of the response. Otherwise all errors are sent in
+ * the HTTP trailer (docs/go/ipfs-proxy.md#collecting-garbage).
  */
 export const repoGc: Command = async (exchange, { api, clock, limit }) => {
   const { res, parameters } = exchange

@@ -6,7 +6,7 @@ import type { Handlers } from './handlers.ts'
 
 const HOUR_MS = 3_600_000
 const MAINTENANCE_MS = 2 * HOUR_MS
-/** A peer that will be offline for longer should be removed instead. */
+/** Maximum length of a maintenance window. A peer that will be offline for longer should be removed instead. */
 const MAINTENANCE_MAX_MS = 30 * 24 * HOUR_MS
 const RATE_MAX = 1_000
 

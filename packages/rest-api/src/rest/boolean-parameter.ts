@@ -3,6 +3,7 @@ import { booleanIn } from '../http/booleans.ts'
 import type { Query } from '../http/query.ts'
 
 /**
- * Reads a boolean parameter that defaults to false. For writes, `WriteParameters` has already canonicalized its name.
+ * Reads a boolean query parameter that defaults to false. Only the exact name is looked up: on write routes,
+ * `WriteParameters` has already converted other spellings.
  */
 export const parseBoolean = (query: Query, { name }: Parameter): boolean => booleanIn(query, name) ?? false

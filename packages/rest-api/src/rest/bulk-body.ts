@@ -48,7 +48,8 @@ function parseLine(bytes: Uint8Array, clock: Clock): Line | undefined {
   if (type !== 'pin' && type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)
   if (typeof cid !== 'string') throw new TypeError('it has no cid')
   if (type === 'pin') return { type, pin: pinOf(parseCidText(cid), parsePinOptions(optionsOfJson(options), clock)) }
-  // A key such as `dry_run` must not be ignored.
+  // Reject any other key on an unpin line. Ignoring a key such as `dry_run` would remove the pin against the user's
+  // intent.
   const [other] = Object.keys(options)
   if (other !== undefined) throw new TypeError(`an unpin has only type and cid, not ${JSON.stringify(other)}`)
   return { type, cid: parseCidText(cid) }

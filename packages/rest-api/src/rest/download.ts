@@ -6,14 +6,16 @@ import { writable } from '../http/stream.ts'
 
 const ALLOW_ORIGIN = 'access-control-allow-origin'
 
-/** Content may be HTML, which must never run in the API's origin. These headers force a download. */
+/**
+ * Headers that force browsers to download a file. IPFS content may be HTML, which must never run in the API's origin.
+ */
 const DOWNLOAD_HEADERS = {
   'Content-Type': 'application/octet-stream',
   'Content-Security-Policy': "sandbox; default-src 'none'",
   'X-Content-Type-Options': 'nosniff',
 }
 
-/** RFC 8187 leaves fewer characters unescaped than `encodeURIComponent`. */
+/** Percent-encodes a file name for RFC 8187, which requires escaping more characters than `encodeURIComponent` does. */
 const encoded = (name: string): string =>
   encodeURIComponent(name.toWellFormed()).replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
@@ -28,7 +30,8 @@ export async function sendFile(
 ): Promise<void> {
   const chunks = read()[Symbol.asyncIterator]()
   let next = await chunks.next()
-  // Wildcard CORS lets any site read the pinset, but must not expose the content, which may be private.
+  // Remove a wildcard CORS header. The wildcard lets any site read the pinset, but must not expose file content, which
+  // may be private.
   if (reply.getHeader(ALLOW_ORIGIN) === '*') reply.removeHeader(ALLOW_ORIGIN)
   const res = hijackReply(reply)
   const fileName = `filename*=UTF-8''${encoded(name || cid)}`

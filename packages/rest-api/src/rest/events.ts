@@ -6,8 +6,8 @@ import { inBandLine, wantsNdjson } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'
 
 /**
- * Interval of the empty heartbeat messages, which keep proxies from closing an idle connection and show the client that
- * it is still alive.
+ * Interval of the empty heartbeat messages. They keep proxies from closing an idle connection, and show the client that
+ * the connection is still alive.
  */
 const HEARTBEAT_MS = 15_000
 /** How long a browser waits before it reconnects. */

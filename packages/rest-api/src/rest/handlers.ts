@@ -50,12 +50,12 @@ type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
             ? (request: RestRequest) => void | Promise<void>
             : never
 
-/** A handler for each route of the contract. */
+/** A handler for each route in `ROUTES`, except `add`. */
 export type Handlers = { readonly [N in Exclude<RouteName, 'add'>]: HandlerOf<AnswerOf<N>> }
 
 const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
-/** Runs a parser. `prefix` starts the error message, and names the parameter as Go does. */
+/** Runs `parse`. If it throws BAD_REQUEST, `prefix` is prepended to the message, to name the parameter as Go does. */
 const parsed = <T>(prefix: string, parse: () => T): T => {
   try {
     return parse()
@@ -120,7 +120,10 @@ const firstJsonValue = (text: string): unknown => {
   }
 }
 
-/** If the API does not report the progress of a removal, yields a single item when it completes. */
+/**
+ * Removes a peer and yields the progress. If the ClusterApi cannot report progress, yields a single item when the
+ * removal completes.
+ */
 async function* removalOf(
   api: ClusterApi,
   peer: PeerId,
@@ -147,7 +150,10 @@ async function* statusOf(
   if (failures.length > 0) throw failures[0]
 }
 
-/** A reconnecting browser repeats its original query, so the `Last-Event-ID` header takes precedence. */
+/**
+ * Returns the log index after which the change feed starts. The `Last-Event-ID` header overrides the `since` parameter,
+ * because a reconnecting browser repeats its original query.
+ */
 const sinceOf = (request: RestRequest): number | undefined => {
   const text = request.header('last-event-id') || request.query.get(SINCE.name)
   if (!text) return undefined
@@ -163,7 +169,10 @@ export const createHandlers = (
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
   const optionsOf = ({ query }: RestRequest) => parsePinOptions(query, clock)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')
-  /** Pin options are validated even by routes that do not use them. */
+  /**
+   * Returns the CID in the request path. Also validates the pin options in the query, although the route does not use
+   * them.
+   */
   const checkedCid = (request: RestRequest) => {
     const cid = cidOf(request)
     if (request.query.size > 0) optionsOf(request)
@@ -180,7 +189,7 @@ export const createHandlers = (
     version: () => api.version(),
     peers: ({ signal }) => oneByOne(api.peers({ signal })),
     peerAdd: async (request) => api.peerAdd(await peerOfBody(request), { by: request }),
-    // This may take hours. If the client disconnects, the signal ends the wait, but the removal continues.
+    // Removing a peer may take hours. If the client disconnects, the signal ends the wait, but the removal continues.
     peerRemove: (request) => api.peerRemove(peerOf(request), { by: request, signal: request.signal }),
     allocations: (request) => {
       const filter = pinTypeFilter(request.query)
@@ -306,7 +315,7 @@ export const createHandlers = (
       const since = sinceOf(request)
       return reads.one(request, async () => api.changes({ signal, ...(since === undefined ? {} : { since }) }))
     },
-    // Load the schemas lazily.
+    // Import the OpenAPI module on demand, so that its schemas are not loaded at startup.
     openapi: async () => (await import('../contract/openapi.ts')).openApiDocument(api.version()),
   }
 }

@@ -31,7 +31,10 @@ const supported = <T>(method: T | undefined): T => {
   return method
 }
 
-/** An empty value is rejected too: an unset shell variable must not silently remove a limit. */
+/**
+ * Parses an optional integer parameter. An empty value is rejected, so that an unset shell variable cannot silently
+ * remove a limit.
+ */
 function integerOf(query: Query, { name }: Parameter, min: number, max = 2 ** 31 - 1): number | undefined {
   const text = query.get(name)
   if (text === undefined) return undefined
@@ -68,7 +71,7 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
     }
   }
   async function* purge(request: RestRequest, operation: string | undefined) {
-    // A client that passes `operation` or `dry-run` does not intend to purge everything.
+    // Reject all query parameters. A client that passes `operation` or `dry-run` does not intend to purge everything.
     const [name] = request.query.keys()
     if (name !== undefined)
       throw badRequest(

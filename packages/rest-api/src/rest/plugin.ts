@@ -10,13 +10,14 @@ import { addRoutes } from './router.ts'
 
 /**
  * The REST API of a cluster as a fastify plugin: `app.register(restApi, { cluster, prefix: '/cluster' })`. The
- * application's hooks and plugins apply to it, except for `onSend` on lists, change feeds and uploads.
+ * application's hooks and plugins apply to these routes, except that `onSend` hooks do not run for streamed responses
+ * (listings, change feeds and uploads).
  */
 export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const { api, config, clock, logger, answersAll } = withDefaults(app, options)
   const authentication = prepareScope(app, { config, clock, logger, errorBody, unmatchedStatus, answersAll })
   const ending = new AbortController()
-  // Endless responses would keep the server from closing.
+  // Abort endless responses, such as change feeds, on shutdown. They would keep the server from closing.
   app.addHook('preClose', async () => ending.abort())
   addRoutes(app, {
     handlers: { ...createHandlers(api, clock, authentication), ...logLevelHandlers(logger.levels) },

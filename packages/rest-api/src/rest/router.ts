@@ -24,7 +24,10 @@ type AnyHandler = (request: RestRequest, signal: AbortSignal) => unknown
 
 type Params = Readonly<Record<string, string | undefined>>
 
-/** Whether the route has a sibling with the same method that accepts IPFS paths, which may continue after the CID. */
+/**
+ * Whether another route with the same method and first segment accepts IPFS paths, as `POST /pins/:namespace/*` does
+ * for `POST /pins/:hash`.
+ */
 const takesPaths = ({ method, path }: Route): boolean => {
   const [, first] = path.split('/')
   return Object.values<Route>(ROUTES).some(
@@ -32,15 +35,18 @@ const takesPaths = ({ method, path }: Route): boolean => {
   )
 }
 
-/** The fastify patterns of a route, each with the parameters that the pattern fixes. */
+/**
+ * Returns the fastify path patterns of a route. If a pattern replaces a parameter with a literal, such as `ipfs` for
+ * `:namespace`, that parameter's value is returned with the pattern.
+ */
 const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
   const { path } = route
   if (path.includes(':namespace')) {
     return PATH_NAMESPACES.map((namespace) => [path.replace(':namespace', namespace), { namespace }])
   }
   if (path.includes(':hash') && !takesPaths(route)) return [[path], [path.replace(':hash', 'ipfs/:hash')]]
-  // Go tries `/pins/{hash}/recover` before `/pins/ipfs/…`. Fastify would prefer the latter, since `ipfs` is a static
-  // segment.
+  // Register `/pins/ipfs/recover` and the like explicitly, because Go matches them as `/pins/{hash}/recover`. Fastify
+  // would prefer `/pins/ipfs/*`, since `ipfs` is a static segment.
   const shadowed = path === ROUTES.recover.path ? PATH_NAMESPACES : []
   return [[path], ...shadowed.map((hash) => [path.replace(':hash', hash), { hash }] as const)]
 }
@@ -53,22 +59,22 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
       return add
     case 'stream':
       return (request, reply) => {
-        // Handlers of this kind yield chunks of items.
+        // The cast is safe: the handler of a `stream` route yields arrays of items.
         const items = handler(request, ended) as AsyncIterable<readonly unknown[]>
         return sendStream(reply, clock, items, answer.codec.encode)
       }
     case 'text':
-      // Handlers of this kind yield text.
+      // The cast is safe: the handler of a `text` route yields strings.
       return async (request, reply) => sendText(reply, clock, handler(request, ended) as AsyncIterable<string>)
     case 'events':
       return async (request, reply) => {
         const signal = AbortSignal.any([request.signal, ended])
-        // Handlers of this kind yield chunks of changes.
+        // The cast is safe: the handler of an `events` route yields arrays of changes.
         const items = (await handler(request, signal)) as AsyncIterable<readonly StateChange[]>
         return sendEvents(hijackReply(reply), clock, items, ended)
       }
     case 'file':
-      // Handlers of this kind return a file.
+      // The cast is safe: the handler of a `file` route returns a file.
       return async (request, reply) => sendFile(reply, clock, (await handler(request, ended)) as ContentFile)
     case 'nothing':
       return async (request, reply) => {
@@ -85,7 +91,7 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
   }
 }
 
-/** These routes also read pin options from the body, although the route table declares none. */
+/** The routes that accept pin options in the request body, although the route table declares no body for them. */
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath])
 const BODY_LIMIT = 64 * 1024
 
@@ -109,10 +115,10 @@ const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, f
   return new RestRequest(reply.raw, clock, context)
 }
 
-/** Registers the routes of the contract in a fastify scope. */
+/** Registers all routes of `ROUTES` with fastify. */
 export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
-    // `Handlers` has a handler for each name.
+    // The casts are safe: `Handlers` has a handler for each route name.
     const respond = withValidation(route, responderOf(route, deps.handlers[name as keyof Handlers] as AnyHandler, deps))
     for (const [url, fixed] of patternsOf(route)) {
       app.route({

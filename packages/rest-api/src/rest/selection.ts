@@ -5,7 +5,9 @@ import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
-/** The search and pagination parameters of a list, applied in addition to its `filter`. */
+/**
+ * The search and pagination parameters of a request that lists pins. They apply in addition to the `filter` parameter.
+ */
 export interface Selection {
   /** Maximum number of items. Infinity if there is no limit. */
   readonly limit: number
@@ -13,7 +15,7 @@ export interface Selection {
   readonly cursor: CidText | undefined
   /** Only pins created at or before this time. */
   readonly before: UnixNanos | undefined
-  /** False if `matches` is always true. */
+  /** Whether any search criterion is set. If false, `matches` accepts every pin. */
   readonly isNarrow: boolean
   matches(item: Selectable): boolean
 }
@@ -24,7 +26,7 @@ export interface Selectable {
   readonly metadata: Readonly<Record<string, string>>
   /** When the pin was created. */
   readonly created: UnixNanos | undefined
-  /** The peers that hold the pin. An empty list means all peers. */
+  /** The peers that the pin is allocated to. An empty list means all peers. */
   readonly allocations: readonly PeerId[]
   /** Undefined if the pin never expires, or its expiry is unknown. */
   readonly expireAt?: UnixNanos | undefined
@@ -76,7 +78,7 @@ const timeOf = (query: Query, name: string): UnixNanos | undefined => {
   return time === 'zero' ? undefined : time
 }
 
-/** Reads the parameters that select pins of a list. Throws BAD_REQUEST. */
+/** Parses the search and pagination parameters of a request that lists pins. Throws BAD_REQUEST. */
 export const parseSelection = (query: Query): Selection => {
   const name = query.get('name') || undefined
   const metadata = Object.entries(metadataOf(query))

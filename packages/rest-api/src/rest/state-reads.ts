@@ -40,7 +40,10 @@ export const createStateReads = (api: ClusterApi, clock: Clock): StateReads => {
     const { appliedIndex, ageMs = Number.POSITIVE_INFINITY } = api.stateAge()
     setAge(request, { appliedIndex, ageMs: Math.min(ageMs, clock.monotonic() - startedAt) })
   }
-  /** The age is sampled before the read, so the response is at least as fresh as its headers claim. */
+  /**
+   * Sets the staleness headers, after waiting for the read barrier if `consistent` is set. Staleness is sampled before
+   * the read, so the response is at least as fresh as its headers claim.
+   */
   const prepare = (request: RestRequest, consistent: boolean): Promise<void> | undefined =>
     consistent ? catchUp(request) : void setAge(request, api.stateAge())
   return {

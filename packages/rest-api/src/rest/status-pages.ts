@@ -22,7 +22,7 @@ type ReplicaFilter = Pick<PinListOptions, 'isUnderReplicated' | 'isUnavailable' 
 export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
   if (query.get(UNAVAILABLE.name) === 'true') return { isUnavailable: true }
   const isWanted = [UNDER_REPLICATED, SCARCE].some(({ name }) => query.get(name) === 'true')
-  // Other implementations of ClusterApi may only support the deprecated name.
+  // Set the deprecated `isScarce` too, because other implementations of ClusterApi may not know `isUnderReplicated`.
   return isWanted ? { isUnderReplicated: true, isScarce: true } : undefined
 }
 
@@ -43,8 +43,9 @@ export const selectablePin = ({ cid, name, metadata, timestamp: created, allocat
 })
 
 /**
- * The statuses that most pins have on some peer. Other statuses are rare, and each peer can list those pins directly,
- * whereas querying pin by pin could take hours to find the first.
+ * The statuses that most pins have on some peer. A filter that includes one of them is served by scanning the pinset
+ * and querying each pin. Other statuses are rare, so a scan could take hours to find a match; each peer lists those
+ * pins directly instead.
  */
 const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
@@ -100,7 +101,7 @@ async function* statusesOf(
   }
 }
 
-/** Returns undefined if the pin has been removed in the meantime. */
+/** Looks up the status of one pin. Returns undefined if the pin has been removed since it was listed. */
 async function statusOf(
   api: ClusterApi,
   cid: CidText,
@@ -114,7 +115,7 @@ async function statusOf(
   }
 }
 
-/** Keeps only the peers that match the filter, as the unpaginated list does. */
+/** Reduces a pin's status to the peers whose status matches the filter, as an unpaginated `GET /pins` does. */
 function narrowed(info: GlobalPinInfo | undefined, filter: StatusFilter): readonly GlobalPinInfo[] {
   if (info === undefined) return []
   if (filter === 0) return [info]
