@@ -137,5 +137,5 @@ export async function expectClusterToWork(network: Network, options: LabOptions,
   first.start()
   await step(context, 'come back', () => first.ready())
   await seeEachOther(peers)
-  for (const peer of peers) expect(peer.log, peer.name).not.toContain('another peer answers there')
+  for (const peer of peers) expect(peer.log, peer.name).not.toContain('peer ID mismatch')
 }

@@ -81,7 +81,7 @@ it(
     await pin(frozen, soon, '?expire-in=30m')
     for (const peer of peers) peer.signal('SIGUSR2')
     await within(10_000, peers, async () => {
-      for (const { log } of peers) expect(log).toContain('the clock of this machine was set ahead')
+      for (const { log } of peers) expect(log).toContain('the system clock jumped forward')
     })
     await moreWrites(writer, peers)
     for (const peer of peers) await expectPins(peer, [soon])

@@ -103,7 +103,7 @@ describe('bootstrapping a peer', () => {
     await joiner.configure({ 'consensus.raft.wait_for_leader_timeout': '2s' })
     joiner.start({ args: ['--bootstrap', gone.address] })
     expect(await joiner.exited()).toBeGreaterThan(0)
-    expect(joiner.log).toContain('connection refused: nothing listens there')
+    expect(joiner.log).toContain('connection refused: nothing is listening at that address')
     expect(await readdir(joiner.setup.folder)).not.toContain('raft.old.0')
   })
 
@@ -116,7 +116,7 @@ describe('bootstrapping a peer', () => {
     expect(await joiner.exited()).toBeGreaterThan(0)
     joiner.start()
     expect(await joiner.exited()).toBeGreaterThan(0)
-    expect(joiner.log).toContain('does not start a cluster of its own')
+    expect(joiner.log).toContain('will not start a new cluster')
     expect(joiner.log).not.toContain('** IPFS Cluster is READY **')
     member.start()
     await member.ready()

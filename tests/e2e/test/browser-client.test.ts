@@ -99,7 +99,7 @@ describe.skipIf(CHROMIUM === undefined)('the client in a cross-origin page', () 
     page.evaluate(tryClient, { host: peer.restUrl, type: DATA, ...(auth && { auth }) })
 
   it('is read-only by default, and reports a CORS error for other calls', async () => {
-    const refused = expect.stringContaining(`CORS: the peer does not allow this to pages of ${origin}`)
+    const refused = expect.stringContaining(`CORS: the peer does not allow this request from origin ${origin}`)
     expect(await use()).toEqual({ added: refused, pinned: refused, listed: [], unpinned: refused, knowsAge: false })
   })
 

@@ -70,7 +70,7 @@ describe('corrupt files', () => {
         peer.log = ''
         peer.start()
         expect(await peer.exited(), `${name}, start ${again}\n${peer.tail()}`).toBe(7)
-        expect(peer.log, name).toContain(`error starting cluster: ${file} is damaged at byte `)
+        expect(peer.log, name).toContain(`error starting cluster: ${file} is corrupt at byte `)
         expect(readdirSync(folder), name).not.toContain('raft.old.0')
       }
       rmSync(folder, { recursive: true })
@@ -137,7 +137,7 @@ it('a corrupt snapshot is harmless, and a truncated one loses no pins, even with
   await change((bytes) => bytes.subarray(0, -20))
   peer.start()
   expect(await peer.exited()).toBe(7)
-  expect(peer.log).toMatch(/error starting cluster: .*\.snapshot is damaged at byte .*`state export --damaged`/)
+  expect(peer.log).toMatch(/error starting cluster: .*\.snapshot is corrupt at byte .*`state export --damaged`/)
   const pins = join(cluster.folder, 'pins.json')
   for (const line of [`export --damaged --file ${pins}`, 'cleanup --force', `import --force ${pins}`]) {
     const { code, stderr } = await peer.service(['state', ...line.split(' ')])

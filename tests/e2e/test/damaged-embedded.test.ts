@@ -51,7 +51,7 @@ it('an embedded node reports a corrupt repository and refetches the missing bloc
   damaged.start()
   await damaged.ready()
   await within(20_000, cluster.peers, async () => expect(await ownStatuses(damaged)).toEqual({ pinned: COUNT }))
-  expect(damaged.log.slice(before).match(/is damaged/g)).toHaveLength(1)
+  expect(damaged.log.slice(before).match(/is corrupt/g)).toHaveLength(1)
 
   // With the other peer down, only local blocks can be read.
   await other.kill()

@@ -62,7 +62,7 @@ it('rebuilds a corrupt pin state before unpinning anything', async () => {
     await peer.ready()
     await auditor.converged(20_000)
     expect(kubo.counts.get('pin/rm'), name).toBeUndefined()
-    expect(peer.log, name).toMatch(/pin state .* built anew/)
+    expect(peer.log, name).toMatch(/pin state .* will be rebuilt/)
   }
 })
 
@@ -87,14 +87,14 @@ it('a peer that detects a corrupt pin state at run time restarts itself and does
   await peer.ctlOk('recover')
   flip(levelOf(join(peer.setup.folder, 'raft/state')), /\.ldb$/)
 
-  for (let n = 0; n < 1_000 && !peer.log.includes('it starts anew'); n++) {
+  for (let n = 0; n < 1_000 && !peer.log.includes('restarting the peer'); n++) {
     const cid = cidOf(`later ${n}`)
     await pin(peer, cid).then(
       () => auditor.acknowledged.add(cid),
       () => undefined,
     )
   }
-  await within(20_000, [peer], async () => expect(peer.log).toMatch(/starts anew.*built anew.*is READY/s))
+  await within(20_000, [peer], async () => expect(peer.log).toMatch(/restarting the peer.*will be rebuilt.*is READY/s))
   await auditor.converged(20_000)
   expect(kubo.counts.get('pin/rm')).toBeUndefined()
   expect(await peer.stop()).toBe(0)
@@ -118,7 +118,7 @@ it("rebuilds a corrupt ledger without removing users' pins", async () => {
   peer.start()
   await peer.ready()
   await auditor.converged(20_000)
-  expect(peer.log).toMatch(/ledger .* built anew/)
+  expect(peer.log).toMatch(/ledger .* will be rebuilt/)
   for (const cid of [users, own, last]) await unpin(peer, cid)
   await within(20_000, [peer], async () => expect([...kubo.repo.pins.keys()]).toEqual([users]))
 })

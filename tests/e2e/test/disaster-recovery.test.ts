@@ -84,7 +84,7 @@ it('a sole peer distrusts a clock that jumped while it was down, and reports a m
   peer.start()
   await peer.ready()
   await peer.stop()
-  expect(peer.log).toContain('stay until it has run for 60 more minutes')
+  expect(peer.log).toContain('are kept until it has run for 60 more minutes')
   expect(peer.log).not.toContain('this peer had a pinset')
 
   await rm(raft, { recursive: true })

@@ -117,7 +117,7 @@ it.each(['stop', 'kill'] as const)(
     a.log = ''
     c.start()
     a.start()
-    await within(15_000, [a, c], async () => expect(a.log).toContain('had different pins'))
+    await within(15_000, [a, c], async () => expect(a.log).toContain('have different pinsets after log entry'))
     await start(b)
     const saved = await readFile(await untilOutOfService(c), 'utf8')
     expect(late.filter((cid) => !saved.includes(cid))).toEqual([])

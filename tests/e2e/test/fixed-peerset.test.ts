@@ -98,7 +98,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     const code = await alone.exited(15_000)
     expect(code).toBeGreaterThan(0)
     for (const { id } of others) expect(alone.log).toContain(id)
-    expect(alone.log).toContain('connection refused: nothing listens there')
+    expect(alone.log).toContain('connection refused: nothing is listening at that address')
     expect(alone.log).toContain('***** ipfs-cluster consensus start timed out (tips below) *****')
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
@@ -119,13 +119,13 @@ describe('starting multiple peers with a fixed peerset', () => {
     late.start({ env: { ...env, CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '30s' } })
     await Promise.all(peers.map((peer) => peer.ready()))
     await expectGoodStart(peers)
-    expect(alone.log).toContain('init_peerset is empty: going on with the peerset of a first start')
+    expect(alone.log).toContain('init_peerset is empty: reusing the peerset of an earlier first start')
   })
 })
 
 describe('containers that share a seed', () => {
   it('form one cluster on first start, in any order, when set up as documented', async () => {
-    const page = await readFile(new URL('../../../docs/operations/starting.md', import.meta.url), 'utf8')
+    const page = await readFile(new URL('../../../docs/operations/kubernetes.md', import.meta.url), 'utf8')
     const script = /- \|\n([\s\S]*?)\n *exec ipfs-cluster-service daemon/.exec(page)?.[1] ?? ''
     await using cluster = await TestCluster.create()
     const env = { CLUSTER_IDENTITYSEED: 'ab'.repeat(32) }

@@ -13,15 +13,15 @@ it('a peer starts with a legacy configuration file and environment variables, an
   const file = join(peer.setup.folder, 'service.json')
   await writeFile(file, `\ufeff${(await readFile(file, 'utf8')).replaceAll('\n', '\r\n')}`, 'utf16le')
   const misplaced = await peer.service(['daemon', '--config', file])
-  expect(misplaced).toMatchObject({ code: 2, stderr: expect.stringContaining('is the path of a folder') })
+  expect(misplaced).toMatchObject({ code: 2, stderr: expect.stringContaining('must be a directory, not a file') })
   const alone = await peer.service(['daemon', '--bootstrap', ''])
   expect(alone).toMatchObject({ code: 2, stderr: expect.stringContaining('--bootstrap is empty') })
   peer.start({
     env: { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: `'{"admin": "p:w"}'`, CLUSTER_ALLOCATOR_ALLOCATEBY: 'freespace' },
   })
   await peer.ready()
-  expect(peer.log).toContain('keys of older releases mean nothing: monitor.pubsubmon.failure_threshold')
-  expect(peer.log).toContain('CLUSTER_ALLOCATOR_ALLOCATEBY is unknown. Fix: write CLUSTER_BALANCED_ALLOCATEBY')
+  expect(peer.log).toContain('obsolete keys are ignored: monitor.pubsubmon.failure_threshold')
+  expect(peer.log).toContain('CLUSTER_ALLOCATOR_ALLOCATEBY is unknown. Fix: use CLUSTER_BALANCED_ALLOCATEBY')
   const authorization = `Basic ${btoa('admin:p:w')}`
   const answer = await fetch(
     `${peer.restUrl}/pins/${encodeURIComponent(` ${CID}\n`)}?replication_factor_min=1&replication_factor_max=1`,

@@ -36,7 +36,7 @@ describe('a repeatedly retried join', () => {
     for (let i = 0; i < 4; i++) {
       const before = former.log.length
       former.start({ args: ['--bootstrap', member.address] })
-      const hasStarted = /peer is ready to join|is a member already/
+      const hasStarted = /peer is ready to join|is already a member/
       await within(20_000, [former], async () => expect(former.log.slice(before)).toMatch(hasStarted))
       await former.kill()
     }
@@ -143,7 +143,7 @@ describe('the cluster id', () => {
     for (const peer of [b, c]) {
       expect(await clusterOf(peer)).toBe(id)
       expect((await peer.service(['status'])).stdout).toContain(`; cluster ${id}; `)
-      expect((await peer.service(['doctor'])).stdout).toContain(`is of cluster ${id}`)
+      expect((await peer.service(['doctor'])).stdout).toContain(`belongs to cluster ${id}`)
     }
   })
 
@@ -199,7 +199,7 @@ describe('a bad join target', () => {
     a.start({ args: ['--bootstrap', b.address] })
     b.start({ args: ['--bootstrap', a.address] })
     expect([await a.exited(), await b.exited()]).toEqual([8, 8])
-    expect(a.log + b.log).toContain('it is still starting, or waits to join a cluster itself')
+    expect(a.log + b.log).toContain('the peer is still starting, or is itself waiting to join a cluster')
     expect(a.log + b.log).not.toContain('READY')
   })
 
@@ -212,7 +212,7 @@ describe('a bad join target', () => {
     await a.ready()
     joiner.start({ args: ['--bootstrap', a.address.replace(a.id, b.id)] })
     expect(await joiner.exited()).toBe(8)
-    expect(joiner.log).toContain('another peer answers there')
+    expect(joiner.log).toContain('peer ID mismatch')
   })
 
   it('the target leaves during the join, and another member admits the peer', async () => {
@@ -312,6 +312,6 @@ describe('removed and lost members', () => {
     await b.kill()
     await rm(join(b.setup.folder, 'raft'), { recursive: true })
     b.start({ args: ['--bootstrap', a.address] })
-    await untilLogged(b, 'lists this peer as a member, but its log is not here')
+    await untilLogged(b, 'lists this peer as a member, but its log is missing')
   })
 })

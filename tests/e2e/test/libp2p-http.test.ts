@@ -49,7 +49,7 @@ describe('the REST API over libp2p', () => {
     const { code, stdout } = await ctl(peer.address, 'id')
     expect(code).toBe(1)
     expect(stdout).toContain('Code: 0')
-    expect(stdout).toContain('Set CLUSTER_SECRET')
+    expect(stdout).toContain('set CLUSTER_SECRET')
   })
 
   it('can use a separate host, open to anyone with credentials', async () => {

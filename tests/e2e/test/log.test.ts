@@ -50,7 +50,7 @@ it('logs changes with their origin and outcome, summarizes bursts, and warns abo
   await leader.kill()
   await within(20_000, peers, async () => {
     for (const peer of others) {
-      expect(linesOf(peer, '\tWARN\traft\tthe leader is lost', beforeKill.get(peer))).toHaveLength(1)
+      expect(linesOf(peer, '\tWARN\traft\tlost the leader', beforeKill.get(peer))).toHaveLength(1)
       expect(linesOf(peer, '\tnew leader\t', beforeKill.get(peer))).toHaveLength(1)
     }
   })

@@ -74,7 +74,7 @@ describe('removing peers', () => {
     for (const cid of cids) await pin(a, cid)
     // By this point, a removed peer would have exited.
     await within(10_000, peers, async () =>
-      expect(!back.running || back.log.includes('this peer was added again meanwhile')).toBe(true),
+      expect(!back.running || back.log.includes('this peer was added back in the meantime')).toBe(true),
     )
     expect(await readdir(back.setup.folder)).not.toContain('raft.old.0')
     await a.kill()
@@ -203,7 +203,7 @@ describe('a minority', () => {
     await expectPins(left, [cid])
     await within(15_000, peers, async () => {
       const { stdout } = await left.ctl('pin', 'add', cidOf('not now'))
-      expect(stdout).toContain(`not reachable: `)
+      expect(stdout).toContain(`unreachable: `)
       expect(stdout).toContain(b.id)
     })
   })

@@ -31,8 +31,8 @@ describe('a failed start explains the cause', () => {
     expect(await a.exited()).toBeGreaterThan(0)
     const [ours, theirs] = await Promise.all([a, b].map(fingerprintOf))
     expect(ours).not.toBe(theirs)
-    expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs ${theirs})`)
-    expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs ${ours}`)
+    expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs is ${theirs})`)
+    expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs is ${ours}`)
     // The dialled peers log it too, but not on every attempt.
     for (const { log } of [a, b])
       expect(log.split('refused a peer from /ip4/127.0.0.1: the secrets differ')).toHaveLength(2)
@@ -50,7 +50,7 @@ describe('a failed start explains the cause', () => {
     const codes = await Promise.race([a.exited(), b.exited()])
     expect(codes).toBeGreaterThan(0)
     const log = a.running ? b.log : a.log
-    expect(log).toContain('knows another peerset')
+    expect(log).toContain('has a different peerset')
     expect(log).toContain(c.id)
   })
 
@@ -140,7 +140,9 @@ it("a Go peer's directory: the peer starts no new cluster, and joins once the ot
   for (const args of [[], ['--bootstrap', member.address]]) {
     replaced.start({ args })
     expect(await replaced.exited()).toBe(7)
-    expect(replaced.log).toContain(`${raft} is of a Go peer (raft.db), whose log only Go's program reads. Fix: `)
+    expect(replaced.log).toContain(
+      `${raft} contains the raft log of a Go peer (raft.db), which only the Go implementation can read. Fix: `,
+    )
     expect(await readdir(raft)).toEqual(['raft.db'])
   }
   const founder = await cluster.addPeer(NO_IPFS)
@@ -169,7 +171,7 @@ it('a duplicate identity: the other members report both locations, and the later
     }
   })
   expect(await copy.exited()).toBe(3)
-  expect(copy.log).toContain(`another process runs with the identity of this peer, ${c.id}: at /ip4/127.0.0.1/tcp/`)
+  expect(copy.log).toContain(`another process is running with this peer's identity (${c.id}) at /ip4/127.0.0.1/tcp/`)
   expect(c.running).toBe(true)
 })
 

@@ -89,7 +89,7 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       await service(fresh, line, 'y\n')
     },
     'ipfs-cluster-service state verify': async (line) => {
-      expect(await service(fresh, line)).toContain('PASS  pinset: 100 pins are those of the log')
+      expect(await service(fresh, line)).toContain('PASS  pinset: 100 pins match the log')
       fresh.start()
       await fresh.ready()
       expect(await pinsOf(fresh)).toEqual(names)
@@ -112,7 +112,7 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
     },
     'ipfs-cluster-ctl pin explain CID': async (line) => {
       const explained = await ctl(line.replace('CID', cidOf('pin 50')))
-      expect(explained.match(/Cause: +IPFS of this peer does not answer: .*\n +Fix: +start/g)).toHaveLength(3)
+      expect(explained.match(/Cause: +IPFS on this peer is unreachable: .*\n +Fix: +start/g)).toHaveLength(3)
     },
     'ipfs-cluster-ctl recover': async (line) => {
       await ctl(line)
@@ -144,7 +144,7 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       await eventually(() => /need a restart.*cluster\.peername/.test(first.log))
       await writeFile(join(first.setup.folder, 'service.json'), '{')
       first.signal('SIGHUP')
-      await eventually(() => first.log.includes('nothing is changed'))
+      await eventually(() => first.log.includes('keeping the current configuration'))
       // Without IPFS no peer is eligible. The error shows that the last valid replication factor is in effect.
       await expect(pin(first, cidOf('after reloads'))).rejects.toThrow('Wanted at most: 3')
     },

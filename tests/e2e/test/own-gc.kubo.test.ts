@@ -39,7 +39,7 @@ describe("Kubo's own garbage collection", () => {
     })
     // The temporary holds of the adds are released too.
     await within(20_000, [peer], async () => expect(await pins()).toBe(before + ADDS))
-    expect(await peer.ctlOk('verify', '--full')).not.toMatch(/missing|damaged/i)
+    expect(await peer.ctlOk('verify', '--full')).not.toMatch(/missing|damaged|corrupt/i)
   })
 
   it("does not remove a user's directly pinned block when the cluster unpins its DAG", async () => {

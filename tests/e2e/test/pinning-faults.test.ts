@@ -74,7 +74,7 @@ describe('pinning under faults', () => {
     const [waiting = ''] = [...writer.acknowledged].slice(-1)
     // Another peer acknowledged the pin, so it may reach this one slightly later.
     await within(5_000, world.cluster.peers, async () =>
-      expect(await explanation(peer, waiting)).toContain('does not answer'),
+      expect(await explanation(peer, waiting)).toContain('IPFS on this peer is unreachable'),
     )
     await kubo.resumeListening()
     for (const cid of await writer.stop()) auditor.acknowledged.add(cid)
@@ -109,7 +109,7 @@ describe('pinning under faults', () => {
     const [stuck = ''] = missing
     // The other pins do not wait for it, so they may finish before it has gone 5 s without a block.
     await within(20_000, [peer], async () => {
-      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|nobody|no peer/i)
+      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|no provider seems to have|no peer/i)
     })
     for (const cid of missing) kubo.contents.delete(cid)
     await auditor.converged(30_000)

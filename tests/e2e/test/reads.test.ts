@@ -79,7 +79,7 @@ describe('reads', () => {
       )
       expect(explained.peers).toHaveLength(3)
       for (const { cause, tracker } of explained.peers) {
-        expect(cause).toContain('IPFS of this peer does not answer')
+        expect(cause).toContain('IPFS on this peer is unreachable')
         expect(tracker).not.toBeNull()
       }
     })

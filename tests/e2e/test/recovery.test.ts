@@ -68,7 +68,7 @@ describe('disaster recovery', () => {
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
     await within(10_000, peers, async () => {
-      for (const { log } of peers) expect(log).toMatch(/had different pins behind log entry.*split-brain/)
+      for (const { log } of peers) expect(log).toMatch(/have different pinsets after log entry.*split-brain/)
     })
   })
 
@@ -193,7 +193,7 @@ describe('corruption', () => {
     peer.start()
     const code = await peer.exited()
     expect(code).toBe(7)
-    expect(peer.log).toMatch(new RegExp(`${segment} is damaged at byte \\d+`))
+    expect(peer.log).toMatch(new RegExp(`${segment} is corrupt at byte \\d+`))
     expect((await readFile(`${wal}/${segment}`)).equals(before)).toBe(true)
     expect((await peer.service(['version'])).code).toBe(0)
   })

@@ -63,7 +63,7 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
   await cleanUp()
   await peer.configure({ 'consensus.raft.init_peerset': [] })
   peer.start()
-  await within(20_000, peers, async () => expect(peer.log).toContain('that are not in the pinset: 1. They stay'))
+  await within(20_000, peers, async () => expect(peer.log).toContain('that are not in the pinset: 1. They are kept'))
   const list = join(peer.setup.folder, 'raft', 'orphans.txt')
   expect(await readFile(list, 'utf8')).toBe(`${needed}\n`)
   expect(await pinsOfKubo()).toEqual([needed, users].sort())

@@ -46,7 +46,7 @@ it('an embedded node that catches up by snapshot frees unpinned content, and orp
   await peer.service(['state', 'cleanup', '--force'])
   await peer.configure({ 'consensus.raft.init_peerset': [] })
   peer.start()
-  await within(20_000, peers, async () => expect(peer.log).toContain('that are not in the pinset: 1. They stay'))
+  await within(20_000, peers, async () => expect(peer.log).toContain('that are not in the pinset: 1. They are kept'))
   await expectCollected(unpinned)
   expect(collected).not.toContain(needed)
   await peer.ctlOk('pin', 'add', '--wait', '--replication', '1', '--allocations', peer.id, needed)

@@ -96,7 +96,7 @@ async function restoreOldCopy(cluster: TestCluster, logSettings: Record<string, 
   b.start()
   c.start()
   expect(await initial.exited()).toBe(7)
-  expect(initial.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
+  expect(initial.log).toMatch(/split brain: the logs of .* diverged at entry \d+.* Fix: .*split-brain\.md/)
   await Promise.all([b.ready(), c.ready()])
   return { initial, b, c, pins }
 }
@@ -148,7 +148,7 @@ it('a peer that a recovery assumed lost keeps its pins, even if its unit file ha
   await initial.ready()
   b.start({ args: ['--bootstrap', initial.address] })
   expect(await b.exited()).not.toBe(0)
-  expect(b.log).toMatch(/its cluster was recovered, and expects this peer without its log.*split-brain\.md/)
+  expect(b.log).toMatch(/its cluster was recovered and expects this peer to have no log.*split-brain\.md/)
   await followRunbook([b, c], initial)
   for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
@@ -178,7 +178,7 @@ it('a member started with --bootstrap keeps its pins when the initial peer was r
   pins.push(...(await pinSome(initial, 'alone')), ...(await pinSome(initial, 'still alone')))
   b.start({ args })
   await b.exited()
-  expect(b.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
+  expect(b.log).toMatch(/split brain: the logs of .* diverged at entry \d+.* Fix: .*split-brain\.md/)
 
   await followRunbook([b], initial)
   await expectGoodStart([initial, b])

@@ -37,7 +37,9 @@ it('unretrievable pins delay neither adds nor content that a member holds, and f
   for (const cid of [added, ...held]) await pinnedEverywhere(peer, cid, peers)
 
   await within(20_000, peers, async () => {
-    expect(await peer.ctlOk('status', '--local', '--filter', 'pin_error')).toContain('nobody seems to have the content')
+    expect(await peer.ctlOk('status', '--local', '--filter', 'pin_error')).toContain(
+      'no reachable IPFS node seems to have the content',
+    )
   })
   expect(await peer.ctlOk('pin', 'explain', cidOf('nowhere 150'))).toContain('for a search slot')
 })

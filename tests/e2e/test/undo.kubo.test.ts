@@ -97,7 +97,7 @@ it('a restore of the wrong backup is undone after garbage collection', { timeout
   const operation = await restore()
   await collect()
   expect(await b.ctlOk('history')).toMatch(new RegExp(`^${operation} .* ${files.size} unpinned.* content held until`))
-  expect(await b.ctlOk('undo', operation)).toContain(`${Object.keys(before).length - kept.size} pins brought back`)
+  expect(await b.ctlOk('undo', operation)).toContain(`${Object.keys(before).length - kept.size} pins restored`)
   expect(await pinsetOf(a)).toEqual(before)
   await settled()
   await collect()

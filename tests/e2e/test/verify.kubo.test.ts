@@ -23,7 +23,7 @@ it('verify detects corrupt blocks and refetches them from the other peer', async
   const root = await first.ctlOk('add', '--quieter', file)
   const cid = root.trim()
   await pinnedEverywhere(first, cid, [first, second])
-  expect(await first.ctlOk('verify', cid)).toMatch(/1 pin, 5 blocks read back \(1\.0 MB\): all well/)
+  expect(await first.ctlOk('verify', cid)).toMatch(/1 pin, 5 blocks read back \(1\.0 MB\): OK/)
 
   const leaves = (await kubos[1].ipfs('refs', cid)).split('\n')
   await kubos[1].damage(leaves[0] ?? '')
@@ -31,7 +31,7 @@ it('verify detects corrupt blocks and refetches them from the other peer', async
   await kubos[1].damage(leaves[1] ?? '', (bytes) => Buffer.alloc(bytes.length))
   const { code, stdout } = await first.ctl('verify', cid)
   expect(code).toBe(1)
-  expect(stdout).toContain('1 fault, being mended')
+  expect(stdout).toContain('1 fault, being repaired')
   // Blocks are read concurrently, so either one may be found first.
   expect(stdout).toMatch(new RegExp(`${cid}: block (${leaves[0]}|${leaves[1]}) does not match its hash`))
   await within(60_000, [first, second], async () => expect(await first.ctlOk('verify', cid)).not.toContain('fault'))
@@ -42,7 +42,7 @@ it('verify detects corrupt blocks and refetches them from the other peer', async
   await first.ctl('verify', cid)
   await within(20_000, [first, second], async () => {
     const status = await first.ctlOk('status', cid)
-    expect(status.match(/PIN_ERROR: IPFS of this peer has lost 1 block/g)).toHaveLength(2)
+    expect(status.match(/PIN_ERROR: this peer's IPFS node has lost 1 block/g)).toHaveLength(2)
     expect(status).toContain('no peer has an intact copy. Bring back a peer that has one')
   })
 })

@@ -94,7 +94,7 @@ it.skipIf(!GO_SERVICE)(
       })
 
       const writer = new Writer(() => [go], cidOf, 'meanwhile')
-      expect(await sh(plan)).toMatch(/^\d+ read: \d+ to be pinned, 0 there already and left as they are, 0 failed$/m)
+      expect(await sh(plan)).toMatch(/^\d+ read: \d+ to be pinned, 0 unchanged, 0 failed$/m)
       const following = start(follow)
       await eventually(async () => expect((await pinset(fresh)).size).toBeGreaterThan(PINS), { timeoutMs: 400_000 })
       await unpin(go, cidOf('old 1'))

@@ -21,7 +21,7 @@ it('our peer leaves a Go-led cluster after losing its log, and rejoins automatic
 
   ours.start()
   await ours.ready()
-  expect(ours.log).toContain('the cluster has taken this peer out, and can let it in without its log')
+  expect(ours.log).toContain('this peer was removed from the peerset and can now rejoin without its log')
   await pin(ours, cidOf('after'))
   const pins = await cluster.within(5_000, () => equalPinsets([...group, ours]))
   expect(pins.size).toBe(3)
