@@ -101,7 +101,7 @@ try {
       `${''.padEnd(34)} event loop delay p99 ${(delay.percentile(99) / 1e6).toFixed(1)} ms, max ${(delay.max / 1e6).toFixed(1)} ms`,
     )
   }
-  // The baseline for this run: LevelDB alone, with the same records in the same order.
+  // Measure a baseline for comparison: plain LevelDB writing the same records in the same order.
   const { encodePinRecord } = await import('../src/state/pin-record.ts')
   const { cidToBytes } = await import('@cluster/rpc')
   const rawStores = levelStores(join(root, 'raw'))
@@ -152,7 +152,8 @@ try {
   state = await PinState.open({ stores, clock: systemClock, logger })
   report('open', state.count, from)
   await state.close()
-  // Simulate a store from a release without digests, whose digest is computed in the background.
+  // Simulate a store from a release that did not save pinset digests, so that the digest has to be computed from all
+  // pins.
   const level = await stores.open()
   const { key, value } = metaPut({ applied: 9, count: PINS })
   await level.put(key, value)

@@ -5,11 +5,11 @@ import { releasePages, withOwnPages } from './own-pages.ts'
 
 const FIRST_SLOTS = 16
 /**
- * The number of partitions, which grow independently. With a million CIDs, growing one large table would stall the
- * event loop for 100 ms.
+ * The number of hash tables that the set is split into, each of which grows independently. With a million CIDs, growing
+ * one large table would stall the event loop for 100 ms.
  */
 const PARTITIONS = 256
-/** A partition of at least this size gets its own memory pages. */
+/** A hash table of at least this size gets its memory directly from the OS, so that the memory can be returned. */
 const PAGE_BYTES = 4096
 
 /**
@@ -17,7 +17,10 @@ const PAGE_BYTES = 4096
  * fingerprints. The chance of a collision between two lists of a million CIDs is one in ten million.
  */
 export class CidSet {
-  /** Created lazily: each replica survey creates several sets, most of which stay empty. */
+  /**
+   * The hash tables, created on first use. Each check of the cluster's replicas creates several sets that mostly stay
+   * empty.
+   */
   readonly #partitions: (Partition | undefined)[] = []
   #size = 0
 
@@ -73,7 +76,7 @@ class Partition {
     return this.#slots
   }
 
-  /** Inserts the fingerprint at offset `at`. */
+  /** Inserts the fingerprint that starts at offset `at` of `fingerprints`. */
   #insert(fingerprints: Uint32Array, at: number): boolean {
     for (let slot = (fingerprints[at] ?? 0) & this.#mask; ; slot = (slot + 1) & this.#mask) {
       if (this.#matches(slot, fingerprints, at)) return false
@@ -84,7 +87,10 @@ class Partition {
     }
   }
 
-  /** The second word of a fingerprint is never zero. */
+  /**
+   * Whether a slot of the hash table is unused. Zero can mark that, since the second word of a fingerprint is never
+   * zero.
+   */
   #isEmpty(slot: number): boolean {
     return this.#slots[slot * FINGERPRINT_WORDS + 1] === 0
   }
@@ -113,7 +119,9 @@ function free({ buffer }: Uint32Array<ArrayBuffer>): void {
   if (buffer.resizable) releasePages(buffer)
 }
 
-/** Freeing the partitions of a million CIDs in one go would stall the event loop for 10 ms. */
+/**
+ * Frees the hash tables a few at a time. With a million CIDs, freeing all at once would stall the event loop for 10 ms.
+ */
 async function freeIncrementally(partitions: readonly Uint32Array<ArrayBuffer>[]): Promise<void> {
   for (const slots of partitions.filter(({ buffer }) => buffer.resizable)) {
     free(slots)

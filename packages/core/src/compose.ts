@@ -62,7 +62,7 @@ export interface ComposedPeer extends Startable {
   readonly local: LocalPeer
   /**
    * Starts the background tasks: pinning, publishing metrics, unpinning expired pins and so on. Call this only when the
-   * peer has caught up, since with an incomplete pinset it would unpin too much.
+   * peer has caught up with the log. With an incomplete pinset, the peer would unpin content that is still wanted.
    */
   startTasks(): Promise<void>
   /** Applies those of the given settings that can change at runtime, and ignores the rest. */
@@ -70,8 +70,9 @@ export interface ComposedPeer extends Startable {
 }
 
 /**
- * Opens the pinset and assembles a peer. With `bootstrap`, a peer without a log bootstraps a new cluster of these
- * servers. A peer that has a log resumes from it. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
+ * Opens the pinset and assembles a peer. If the peer has no raft log and `bootstrap` is given, it bootstraps a new
+ * cluster of the servers in `bootstrap`. A peer that has a log resumes from it. Throws DATA_DAMAGED, DISK_FAILED,
+ * WRONG_CLUSTER.
  */
 export async function composePeer(
   adapters: PeerAdapters,
@@ -95,7 +96,7 @@ export async function composePeer(
   const closeState = () => state.close().finally(() => history.close())
   const isRestart = state.appliedIndex() > 0
   const raftGate = new TransportGate(adapters.raftTransport)
-  // The gate lets no request through before `comparison` exists.
+  // `comparison` is declared further down. Using it here is safe, since `raftGate` lets no request through until then.
   const admits = (request: Request): boolean =>
     !comparison.distrusts(request.from) && (adapters.admits?.(request) ?? true)
   const watch = new CommitWatch(raftGate.transport, admits)
@@ -228,7 +229,7 @@ export async function composePeer(
   const deps: ClusterDeps = {
     self,
     version: adapters.version,
-    // A copy, since `configure` mutates it.
+    // Copy the settings, since `configure` mutates this object.
     settings: { ...settings.cluster },
     identity,
     state: gatedState,
@@ -306,7 +307,7 @@ export async function composePeer(
     changes.stop()
     await raft.stop()
     unsubscribe()
-    // The error is reported to the caller of `startTasks`.
+    // Ignore a failure to start here, since the caller of `startTasks` already gets that error.
     await starting.catch(() => undefined)
     for (const task of tasks.reverse()) await task.stop()
     await capacity.stop()
@@ -319,7 +320,7 @@ export async function composePeer(
   let starting = Promise.resolve()
   const startTasks = async () => {
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
-      // `stop` would miss a task started now, and close the storage underneath it.
+      // Refuse to start a task once `stop` has begun: `stop` would miss the task, and close the storage that it uses.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       assertNotDiverged(quarantine.divergence)
       await task.start()

@@ -26,13 +26,14 @@ const STANDALONE_ID = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
 
 /** Only `ipfs` is required. Other adapters, such as `clock` or `logger`, can be overridden too. */
 export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
-  /** Stores the content. It is started and stopped with the peer. */
+  /** The IPFS node that stores the content. It is started and stopped with the peer. */
   readonly ipfs: IpfsConnector
   /** The directory for the pinset. Without it, the pinset is kept in memory and lost when the peer stops. */
   readonly folder?: string
   /**
-   * A started node, through which the members reach each other. It must be able to find all of them by peer ID: connect
-   * them, or configure peer discovery or routing. Without a node, the peer is a single-peer cluster.
+   * A started libp2p node, through which the members reach each other. The node must be able to find every member by
+   * peer ID, so either dial the members yourself, or configure peer discovery or routing. Without this option, the peer
+   * forms a single-peer cluster.
    */
   readonly libp2p?: Libp2p
   /**
@@ -58,7 +59,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
   const self = overrides.self ?? adapters.self
   const stored = folder === undefined ? inMemory() : await inFolder(folder, { self, clock, logger })
   const voters = (initPeerset ?? [self]).map((id) => ({ id, suffrage: 'voter' as const }))
-  // The clock's timers do not keep the process alive.
+  // Keep the process alive with an idle interval, since the timers of the peer's clock do not.
   const alive = setInterval(() => undefined, 2 ** 30)
   const stops = [() => ipfs.stop()]
   const stopAll = async () => {
@@ -100,7 +101,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
     await peer.startTasks()
     return { ...peer, stop }
   } catch (err) {
-    // Rethrow the original error. Errors while stopping are only a consequence of it.
+    // Clean up, and rethrow the original error. Errors during the cleanup are ignored, since they only follow from it.
     await stop().catch(() => undefined)
     throw err
   }

@@ -1,28 +1,42 @@
 import { randomUUID } from 'node:crypto'
 import { type Pin, PinType } from '@cluster/interface'
 
-/** The metadata key on each part of sharded content. Go peers preserve it, but do not interpret it. */
+/**
+ * The metadata key in which the pin of a shard or cluster DAG node records which roots and running adds need it. Go
+ * peers preserve the key, but do not interpret it.
+ */
 const KEY = 'shard-needed-by'
 const VERSION = 'version='
 const FORMER = 'former='
 const ROOTED = 'roots'
 
-/** The roots and adds that need a part of sharded content: a shard or a cluster DAG node. */
+/**
+ * Who needs a "part" of sharded content, that is, a shard or a cluster DAG node. A part that nobody needs is unpinned.
+ */
 export interface Needs {
-  /** Whether the part belongs to a root in the pinset. A root's cluster DAG lists its parts. */
+  /**
+   * Whether the shard or cluster DAG node belongs to a root in the pinset. The root's cluster DAG lists what belongs to
+   * it.
+   */
   readonly isRooted: boolean
-  /** The unfinished adds that need the part. */
+  /** The names of the unfinished adds that need the shard or cluster DAG node. */
   readonly adds: readonly string[]
 }
 
-/** Reads the needs of a part. A part without the key was pinned by Go or an earlier release, and belongs to a root. */
+/**
+ * Reads from the metadata of a shard or cluster DAG pin who needs it. A pin without that metadata was written by Go or
+ * an earlier release, and is assumed to belong to a root.
+ */
 export function needsOf(part: Pin | undefined): Needs {
   const tokens = part === undefined ? [] : tokensOf(part)
   if (tokens === undefined) return { isRooted: true, adds: [] }
   return { isRooted: tokens.includes(ROOTED), adds: tokens.filter((token) => token !== ROOTED && !token.includes('=')) }
 }
 
-/** Returns `part` with these needs, to be written in place of `stored`. */
+/**
+ * Returns a copy of the shard or cluster DAG pin `part` whose metadata records who needs it. The metadata also names
+ * the version of `stored`, the pin that it will overwrite, for the compare-and-swap check.
+ */
 export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }: Needs): Pin => {
   const versions = [`${VERSION}${randomUUID()}`, `${FORMER}${versionOf(stored)}`]
   return {
@@ -32,25 +46,26 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
 }
 
 /**
- * Preserves the needs of a part when its other fields change. If the part was unpinned meanwhile, the write is rejected
- * and the part stays unpinned.
+ * Prepares `changed` to overwrite `stored`, carrying over the record of who needs the shard or cluster DAG node. The
+ * write is a compare-and-swap: if `stored` was unpinned meanwhile, it is rejected and the CID stays unpinned.
  */
 export const inPlaceOf = (stored: Pin, changed: Pin): Pin =>
   hasNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed
 
-/** Changes each time the needs of a part are written. */
+/** The compare-and-swap version of a shard or cluster DAG pin. It changes whenever `shard-needed-by` is rewritten. */
 export const versionOf = (part: Pin | undefined): string =>
   part === undefined ? 'none' : (tokenValue(tokensOf(part), VERSION) ?? 'unknown')
 
 /**
- * The compare-and-swap check: whether the needs being written were derived from those stored now. A pin without needs
- * can always be written.
+ * The compare-and-swap check for shard and cluster DAG pins: whether the `shard-needed-by` metadata of `written` was
+ * derived from the pin that is stored now. A pin without that metadata can always be written.
  */
 export function isUpToDate(written: Pin, stored: Pin | undefined): boolean {
   const tokens = tokensOf(written)
   if (tokens === undefined) return true
   const version = versionOf(stored)
-  // The versions are equal if a Go peer has changed other fields and copied the needs.
+  // Also accept an unchanged version. That happens when a Go peer changes other fields of the pin and copies the
+  // metadata.
   return tokenValue(tokens, VERSION) === version || tokenValue(tokens, FORMER) === version
 }
 
@@ -58,7 +73,7 @@ export const isPart = ({ type }: Pick<Pin, 'type'>): boolean => type === PinType
 
 export const hasNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
 
-/** Undefined if the key is missing or a user has set it to something else. */
+/** Splits a pin's `shard-needed-by` value into tokens. Undefined if the key is missing or has a value set by a user. */
 function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {
   const text = metadata[KEY]
   return isPart({ type }) && text?.startsWith(VERSION) ? text.split(' ') : undefined

@@ -49,22 +49,31 @@ export interface PeerAdapters {
   isConnected: (peer: PeerId) => boolean
   /** The cluster ID, if this peer knows it. */
   clusterId: () => string | undefined
-  /** Without it, nothing is traced. */
+  /** The tracing backend. If it is omitted, nothing is traced. */
   tracing?: Tracing | undefined
   /** Called on the leader with the latency of each write, in milliseconds until it was committed and applied. */
   onCommit?: ((ms: number) => void) | undefined
-  /** Persists which peers are drained or in maintenance. Without it, that is lost on restart. */
+  /** Persists which peers are drained or in maintenance. If this store is omitted, a restart forgets those states. */
   adminStates?: AdminStateStore
   /** @deprecated Use `adminStates`. */
   upkeep?: AdminStateStore
-  /** Persists the last trusted time. Without it, a restarted peer trusts a clock that was set ahead. */
+  /**
+   * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
+   * that its clock was set ahead.
+   */
   trustedTime?: TrustedTimeStore
   quarantine?: QuarantineStore
-  /** Caches the sizes of pins. Without it, they are lost on restart. */
+  /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
-  /** Records unpins and overwrites. Without it, they are lost on restart, which ends their grace periods. */
+  /**
+   * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart forgets that history,
+   * and so ends the grace periods during which removed content stays in IPFS.
+   */
   history?: HistoryStores
-  /** Without it, pins that the cluster created in IPFS before the current ledger existed are never removed. */
+  /**
+   * Lets a peer that rejoins with a fresh state find the pins that it created in IPFS earlier. If this store is
+   * omitted, those pins are never removed.
+   */
   adoption?: AdoptionStore
   /** Free bytes on the disk of the IPFS repository, if known. */
   freeBytes?: DiskInformerDeps['freeBytes']

@@ -37,7 +37,7 @@ export class WriteBuffer<V> {
     return this.#waiting.size + this.#writing.size === 0
   }
 
-  /** Whether there is a value that has not reached LevelDB yet. `get` returns it. */
+  /** Whether the CID has a buffered value that has not reached LevelDB yet. If so, `get` returns that value. */
   has(cid: CidText): boolean {
     return this.#waiting.has(cid) || this.#writing.has(cid)
   }
@@ -51,8 +51,8 @@ export class WriteBuffer<V> {
     const { clock, logger, waitMs } = this.#options
     this.#timer ??= clock.schedule(waitMs, () => {
       this.#timer = undefined
-      // The values stay buffered, and the next call to `room` throws the error. Log it now, since that may be much
-      // later.
+      // If the write fails, the values stay buffered, and the next call to `room` throws the error. Log the error now,
+      // since that call may come much later.
       this.flush().catch((err: unknown) => logger.error('cannot flush buffered writes', { err }))
     })
   }

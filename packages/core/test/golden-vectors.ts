@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** One value recorded from a Go peer. Which fields are present depends on the layer. */
+/** One test vector recorded from a Go peer. Which fields are present depends on the protocol layer that it is from. */
 export interface Vector {
   readonly name: string
   readonly hex: string
@@ -16,7 +16,7 @@ export interface Vector {
 }
 
 export const vectors = (layer: string): readonly Vector[] =>
-  // The recordings are checked in, so their shape is known.
+  // The cast is safe: the recordings are checked in, so their shape is known.
   JSON.parse(readFileSync(new URL(`golden/wire/${layer}.json`, import.meta.url), 'utf8')) as readonly Vector[]
 
 export const fromHex = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))

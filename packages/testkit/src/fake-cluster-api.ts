@@ -67,7 +67,7 @@ export class FakeClusterApi implements ClusterApi {
   readonly replicas = new Map<CidText, ReplicaCount>()
   /** Statuses by CID and peer. The default is `pinned`. */
   readonly statuses = new Map<CidText, Map<PeerId, PeerPinStatus>>()
-  /** Explanations for unhealthy pins. */
+  /** The results that `explain` returns for unhealthy pins, by CID. */
   readonly explanations = new Map<CidText, PinExplanation>()
   self: PeerInfo
   members: PeerInfo[]
@@ -76,7 +76,7 @@ export class FakeClusterApi implements ClusterApi {
   protocols = new Map<string, Bandwidth>()
   garbage: RepoGc[] | undefined
   connections: ConnectGraph | undefined
-  /** Returns the output of an add, or throws. */
+  /** Tests set this callback to produce the output of an add, or to make the add throw. */
   added: (add: RecordedAdd) => Iterable<AddedOutput> = () => []
   /** Maps IPFS paths to CIDs. */
   readonly paths = new Map<string, CidText>()
@@ -94,7 +94,7 @@ export class FakeClusterApi implements ClusterApi {
     this.members = [self, ...others]
   }
 
-  /** Makes the next call of `method` throw. A list throws after `after` items. */
+  /** Makes the next call of `method` throw. A method that streams its results throws after `after` items. */
   failNext(method: keyof ClusterApi, error: Error, after = 0): void {
     this.#failures.set(method, { error, after })
   }
@@ -205,7 +205,7 @@ export class FakeClusterApi implements ClusterApi {
     return cid
   }
 
-  /** Keeps the old pin and marks it as being replaced. */
+  /** Pins `pin`, and marks the pin of `from` as being replaced by it. The old pin stays in the pinset. */
   async replace(from: CidText, pin: Pin): Promise<Pin> {
     this.#called('replace', from, pin.cid)
     const old = this.#stored(from)
@@ -252,7 +252,7 @@ export class FakeClusterApi implements ClusterApi {
     yield* this.#list(chunks, failure)
   }
 
-  /** Publishes a change to readers, without applying it to the pinset. */
+  /** Publishes a change to the readers of the change feed, without applying it to the pinset. */
   change(change: StateChange): void {
     this.age = { ...this.age, appliedIndex: change.index }
     this.#changes.add(change)

@@ -18,7 +18,9 @@ export interface FakeCall {
 /** Node's hash algorithm names, by multihash code. */
 const HASHES: Readonly<Record<number, string>> = { 18: 'sha256', 19: 'sha512' }
 
-/** Implements the commands. Each yields objects or bytes; throwing before the first one produces a 500. */
+/**
+ * Implements Kubo's RPC commands. Each yields objects or bytes. If it throws before any output, the response is a 500.
+ */
 export class FakeKuboCommands {
   readonly #kubo: FakeKubo
   readonly #progressEveryMs: number
@@ -118,8 +120,8 @@ export class FakeKuboCommands {
       const Cid = cids.length === 0 || isCommonCid(arg) ? arg : textOf(parse(arg))
       const Type = pins.get(Cid)
       if (Type !== undefined && (type === 'all' || Type === type)) yield { Cid, Type, Name: nameOf(Cid) }
-      // Throw a string: benchmarks look up every new pin, and capturing a stack trace would cost more than the
-      // response.
+      // Throw a string rather than an Error: benchmarks look up every new pin, and capturing a stack trace would cost
+      // more than the rest of the response.
       else if (cids.length > 0) throw `path '${arg}' is not pinned`
     }
   }
@@ -144,7 +146,7 @@ export class FakeKuboCommands {
     return [{ Progress: texts.length }, { Pins: texts }]
   }
 
-  /** Lists only the missing block, if any. */
+  /** A reduced `refs` command, which reports only a missing block of the DAG, if there is one. */
   *#refs(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
     const missing = contents.has(arg) ? arg : repo.missing(parse(arg))
@@ -281,7 +283,7 @@ const fails = (message: string): Output => ({
   },
 })
 
-/** Consecutive lines are sent together, as with Kubo's buffered writer. */
+/** Output lines are buffered up to this many bytes and sent together, as Kubo's buffered writer does. */
 const BUFFER = 32 * 1024
 
 /** Writes output like Kubo: one object per line, and errors as a 500 or, once output has started, as a trailer. */

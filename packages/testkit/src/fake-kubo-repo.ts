@@ -7,7 +7,7 @@ import { CID } from 'multiformats/cid'
 
 export type FakePinType = 'recursive' | 'direct'
 
-/** As in Kubo, direct pins can be listed without scanning all pins. */
+/** The pins of a fake node. Direct pins are tracked separately, so that listing them needs no full scan, as in Kubo. */
 class FakePins extends Map<string, FakePinType> {
   readonly #everDirect = new Set<string>()
 
@@ -45,14 +45,14 @@ export class FakeRepo {
     return this.#blocks.size
   }
 
-  /** Overwrites a corrupt block, as Kubo does when the key is not in its cache. */
+  /** Stores a block. An existing corrupt block is overwritten, as in Kubo when the block's key is not in its cache. */
   put(cid: CID, data: Uint8Array): void {
     const key = keyOf(cid)
     this.size += BigInt(data.length - (this.#blocks.get(key)?.data.length ?? 0))
     this.#blocks.set(key, { cid, data })
   }
 
-  /** True if the block existed. */
+  /** Deletes a block, and returns whether it existed. */
   remove(cid: CID): boolean {
     return this.#blocks.delete(keyOf(cid))
   }
@@ -119,7 +119,7 @@ export class FakeRepo {
   }
 }
 
-/** All fakes in this process by peer id, so they can connect to each other. */
+/** All fake IPFS nodes in this process by peer ID, so that they can connect to each other. */
 export const FAKES = new Map<string, FakeRepo>()
 
 export interface FakeLink {

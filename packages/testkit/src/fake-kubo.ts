@@ -24,7 +24,10 @@ export type FakeContent =
   | { type: 'broken'; message: string; afterBlocks?: number }
 
 export interface FakeKuboOptions {
-  /** If true, every block is available immediately. Otherwise only blocks in this fake and connected ones are. */
+  /**
+   * If true, every block is available immediately. Otherwise only the blocks of this fake node and of connected ones
+   * are.
+   */
   everythingExists?: boolean
   /** Interval between pin progress reports. Kubo uses 500 ms. */
   progressEveryMs?: number
@@ -47,7 +50,7 @@ export class FakeKubo {
   readonly inFlight = new Map<string, number>()
   /** The response to `config/show`. */
   config: Record<string, unknown> = { Datastore: { StorageMax: '10GB' }, Gateway: { Writable: false } }
-  /** The version determines whether pin names are stored and reported. */
+  /** The Kubo version to emulate. It determines whether pin names are stored and reported. */
   version = '0.43.1'
   /** Delay before each response. */
   delayMs = 0

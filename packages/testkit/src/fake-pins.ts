@@ -28,7 +28,9 @@ export function allocated(pin: Pin, members: readonly PeerInfo[]): Pin {
   return { ...result, allocations: holders.map(({ id }) => id) }
 }
 
-/** Whether a pin matches a list's replica filters. A pin without a count is treated as healthy. */
+/**
+ * Whether a pin with this replica count matches the filters in `options`. A pin without a count is treated as healthy.
+ */
 export function isSelected(count: ReplicaCount | undefined, options: PinListOptions): boolean {
   if (options.isUnavailable) return count?.confirmed === 0
   return !options.isUnderReplicated || (count !== undefined && isUnderReplicated(count))

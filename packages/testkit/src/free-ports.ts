@@ -1,6 +1,9 @@
 import { createServer, type Server } from 'node:net'
 
-/** Stay below the ephemeral range (32768 and up), where the OS could reassign a port before the peer listens on it. */
+/**
+ * The lowest port to hand out. All ports stay below the ephemeral range (32768 and up), in which the OS could give a
+ * port to another socket before the peer listens on it.
+ */
 const LOWEST = 10_240
 const BLOCK_SIZE = 64
 const BLOCKS = (32_768 - LOWEST) / BLOCK_SIZE
@@ -32,7 +35,10 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** A process locks a block of ports by listening on the first one. The OS releases the lock when the process exits. */
+/**
+ * Reserves a block of ports for this process by listening on the block's first port. The OS releases that lock when the
+ * process exits.
+ */
 async function reserveBlock(): Promise<number[]> {
   const start = Math.floor(Math.random() * BLOCKS)
   for (let i = 0; i < BLOCKS; i++) {
@@ -45,7 +51,7 @@ async function reserveBlock(): Promise<number[]> {
   throw new Error(`all ${BLOCKS} port blocks from ${LOWEST} up are reserved: stop some test processes`)
 }
 
-/** Returns undefined if the port is taken. */
+/** Listens on a loopback port. Returns undefined if the port is taken. */
 function listen(port: number): Promise<Server | undefined> {
   const server = createServer((socket) => socket.destroy())
   return new Promise((resolve, reject) => {

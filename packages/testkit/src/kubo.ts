@@ -16,7 +16,10 @@ const BUILD_TIMEOUT_MS = 900_000
 
 let built: Promise<string> | undefined
 
-/** Returns the path of the `ipfs` binary. Each version is built once, which takes a minute. Throws without Go. */
+/**
+ * Returns the path of the `ipfs` binary. Each version is built once, which takes a minute. Throws if Go is not
+ * installed.
+ */
 export const kuboProgram = (): Promise<string> => {
   built ??= build()
   return built
@@ -57,7 +60,7 @@ export interface KuboOptions {
    * listens on free loopback ports.
    */
   enter?: readonly string[]
-  /** The address to announce, if other hosts reach this one under a different address. */
+  /** The address that Kubo announces, if other hosts reach Kubo's host under a different address. */
   announce?: string | undefined
   /** Keys to set in sections of Kubo's configuration, such as `{ Datastore: { HashOnRead: true } }`. */
   config?: Readonly<Record<string, object>>
@@ -98,7 +101,7 @@ export class Kubo {
     return this.#api
   }
 
-  /** Undefined before the first start. */
+  /** The daemon's process ID; undefined before the first start. */
   get pid(): number | undefined {
     return this.#process?.pid
   }
@@ -130,7 +133,7 @@ export class Kubo {
   async damage(cid: string, change: (bytes: Buffer) => Uint8Array = flipMiddleBit): Promise<void> {
     const file = this.fileOf(cid)
     const bytes = change(await readFile(file))
-    // Kubo's files are read-only.
+    // Make the file writable first, since Kubo's block files are read-only.
     await chmod(file, 0o644)
     await writeFile(file, bytes)
   }

@@ -9,7 +9,10 @@ export interface SlowLinkOptions {
   delayMs?: number
 }
 
-/** Minimum sleep. Shorter delays are accumulated, because a timer per chunk would make the link too slow. */
+/**
+ * The shortest time that the proxy sleeps to limit bandwidth. Shorter delays are added up first, because a timer per
+ * chunk would make the link too slow.
+ */
 const SLICE_MS = 20
 
 /** A TCP proxy to a loopback port that simulates limited bandwidth and latency. */
@@ -34,7 +37,7 @@ export class SlowLink implements AsyncDisposable {
       const far = createConnection({ ...plain, port, host: '127.0.0.1' })
       for (const socket of [near, far]) {
         link.#sockets.add(socket)
-        // `#forward` handles connection errors.
+        // Ignore the event here, since `#forward` handles connection errors.
         socket.on('error', () => undefined)
         socket.on('close', () => link.#sockets.delete(socket))
       }

@@ -26,7 +26,7 @@ it('never returns a port twice, even to processes that search the same range con
 
 it('skips a port that something else listens on', async () => {
   let taken = (await freePort()) + 1
-  // The first port of a block is its lock.
+  // Skip the first port of a block of 64, which `freePort` uses as the block's lock and never hands out.
   if (taken % 64 === 0) taken = (await freePort()) + 1
   const server = createServer().listen(taken, '127.0.0.1')
   onTestFinished(() => void server.close())

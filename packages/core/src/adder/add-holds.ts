@@ -16,7 +16,9 @@ import { CID } from 'multiformats/cid'
 import { isHeldMark, type PinLedger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 
-/** How long to wait for the pin of an add after its blocks are stored. After that the add counts as failed. */
+/**
+ * How long to wait for an add's content to be pinned once its blocks are stored. After that, the add counts as failed.
+ */
 const PIN_TIMEOUT_MS = 60_000
 /** Retry delay while IPFS is unreachable. */
 const RETRY_MS = 2_000
@@ -42,11 +44,11 @@ export interface AddHoldsDeps {
  */
 export class AddHolds implements Startable {
   readonly #deps: AddHoldsDeps
-  /** The task that releases each hold node. These promises never reject. */
+  /** For each temporary hold node, the task that will unpin it. These promises never reject. */
   readonly #held = new Map<CidText, Promise<void>>()
   /** Callbacks to run when the tracker is done with a CID. */
   readonly #waiting = new Map<CidText, Set<() => void>>()
-  /** The latest request of each lane. Requests within a lane run sequentially. */
+  /** IPFS requests are spread over `CONCURRENCY` sequential lanes. This array has the latest request of each lane. */
   readonly #lanes: Promise<unknown>[] = []
   readonly #stopped = new AbortController()
   #requests = 0
@@ -56,7 +58,10 @@ export class AddHolds implements Startable {
     this.#deps = deps
   }
 
-  /** Call this before IPFS pins the nodes. It records them in the ledger, so that they are found after a crash. */
+  /**
+   * Call this before IPFS pins temporary hold nodes. It records the nodes in the ledger of cluster-made pins, so that
+   * they can still be found and unpinned after a crash.
+   */
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
     for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
     await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, 'adding')))
@@ -67,7 +72,9 @@ export class AddHolds implements Startable {
     for (const wake of this.#waiting.get(cid) ?? []) wake()
   }
 
-  /** Resumes releasing the hold nodes that were pinned before this peer restarted. */
+  /**
+   * Finds the temporary hold nodes that were pinned before this peer restarted, and resumes the work of unpinning them.
+   */
   async start(): Promise<void> {
     for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
       for (const [cid, mark] of entries)
@@ -79,15 +86,19 @@ export class AddHolds implements Startable {
     await Promise.all(this.#held.values())
   }
 
-  /** After a restart `links` is unknown, and is read from the hold node. */
+  /**
+   * Unpins the temporary hold node `cid` once the content that it links to no longer needs protection. After a restart
+   * `links` is unknown, so the links are read from the node itself.
+   */
   async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
     const { ipfs, ledger, clock, logger } = this.#deps
     const { signal } = this.#stopped
-    // Stopping only cancels the wait. The node stays in the ledger, and is released after the next start.
+    // Ignore the error if the peer is stopping. The hold node then stays recorded on disk, and is unpinned after the
+    // next start.
     const unlessStopped = (err: unknown) => {
       if (!signal.aborted) logger.error('failed to wait for the release of the temporary pin of an add', { cid, err })
     }
-    // An unpin that overtakes the pin request would leave the node pinned forever.
+    // Wait for the request that pins the hold node. If the unpin overtook it, the node would stay pinned forever.
     await unlessAborted(requestEnded, signal).catch(unlessStopped)
     using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
     while (!signal.aborted) {
@@ -105,7 +116,7 @@ export class AddHolds implements Startable {
     this.#held.delete(cid)
   }
 
-  /** Resolves once IPFS has pinned the CID, or no pin is expected any more. */
+  /** Resolves once the tracker is done with the CID, and either IPFS has pinned the CID or `pinDeadline` has passed. */
   async #untilSettled(cid: CidText, pinDeadline: Deadline): Promise<void> {
     for (;;) {
       this.#stopped.signal.throwIfAborted()
@@ -115,11 +126,14 @@ export class AddHolds implements Startable {
       if (isDue && !this.#deps.isBusy(cid)) break
       await done.promise
     }
-    // A node can have thousands of links.
+    // Yield to the event loop now and then, since this method may run for thousands of links in a row.
     if (++this.#checks % CHECKS_PER_YIELD === 0) await yieldToEventLoop()
   }
 
-  /** False if the content is allocated only to other peers: they may still be fetching it from this one. */
+  /**
+   * Whether the CID is allocated to this peer and pinned in its IPFS node. Content that is allocated only to other
+   * peers does not count, since those peers may still be fetching it from this peer.
+   */
   async #isPinned(cid: CidText): Promise<boolean> {
     const { self, state, ledger } = this.#deps
     const pin = await state.get(cid)
@@ -146,12 +160,13 @@ export class AddHolds implements Startable {
   #request<T>(call: () => Promise<T>): Promise<T> {
     const lane = this.#requests++ % CONCURRENCY
     const response = Promise.resolve(this.#lanes[lane]).then(call)
-    // The caller gets the error. The next request only waits for this one to settle.
+    // Swallow the error in this copy of the promise, which only tells the next request when to start. The caller still
+    // gets the error from `response`.
     this.#lanes[lane] = response.catch(() => undefined)
     return response
   }
 
-  /** Empty if the node was never stored. */
+  /** Returns the CIDs that a temporary hold node links to, or an empty list if IPFS never stored the node. */
   async #linksOf(cid: CidText, { signal }: AbortOptions): Promise<readonly CidText[]> {
     try {
       const node: unknown = decode(await this.#deps.ipfs.blockGet(cid, { isOffline: true, ...(signal && { signal }) }))

@@ -21,7 +21,7 @@ import { NodeMaker } from './nodes.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
 
-/** Maximum outputs buffered for the reader. */
+/** Maximum number of an add's output items (results and progress) to buffer until the client reads them. */
 const OUTPUTS_MAX = 16
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
@@ -55,7 +55,7 @@ export async function* add(
   })
 }
 
-/** Adds the blocks of a CAR as they are, and pins its root. The caller sets the `name` in the output. */
+/** Adds the blocks of a CAR file unchanged, and pins its root. The caller has to fill in the `name` of the output. */
 export async function* addCar(
   deps: ClusterDeps,
   car: AsyncIterable<Uint8Array>,
@@ -65,8 +65,8 @@ export async function* addCar(
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
   yield* run(deps, addOptions, options, async (put, emit) => {
-    // Other peers detect that the pin is committed by watching the last block of the stream, so the root must come
-    // last. Shards always end with their root.
+    // A peer that receives the blocks watches the last CID of the stream to learn when the pin is committed, so the
+    // root must be sent last. A sharded add needs no reordering, since each shard's stream ends with the shard's root.
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
     await emit(output)
     return output.cid === undefined ? [] : [{ cid: output.cid }]
@@ -109,7 +109,7 @@ interface Job {
   emit: (output: AddedOutput) => Promise<void>
 }
 
-/** Blocks garbage collection until the pin is committed or the add has failed. */
+/** Runs the add, and blocks IPFS garbage collection until the pin is committed or the add has failed. */
 async function storeWithHold(job: Job): Promise<void> {
   const release = await job.deps.intake.hold({ signal: job.signal })
   try {
@@ -173,6 +173,6 @@ const sender =
   (peer, blocks, signal) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
-/** Progress outputs omit the allocations. */
+/** Returns the allocations to report in an output. A progress output, which has no CID, reports none. */
 const allocationsFor = ({ cid }: Pick<AddedOutput, 'cid'>, allocations: readonly string[]) =>
   cid === undefined ? undefined : allocations

@@ -12,8 +12,8 @@ import { Deadline, pause, within } from '@cluster/runtime'
 /** How long garbage collection waits for running adds. New adds are blocked meanwhile. */
 const WAIT_MS = 60_000
 /**
- * How long to wait for the pin after the blocks of an add are stored here. The adding peer may still have to wait for
- * its other destinations and for a leader. After this timeout the add counts as failed.
+ * How long to wait for an add's pin to be committed once its blocks are stored on this peer. The peer that runs the add
+ * may still be waiting for other receivers or for a leader. After this timeout, the add counts as failed.
  */
 const PIN_TIMEOUT_MS = 60_000
 
@@ -21,13 +21,16 @@ export interface IntakeOptions {
   readonly isRestart?: boolean
   /** Passed to the connector's `blockPut` for all blocks of adds. */
   readonly onHold?: BlockPutOptions['onHold']
-  /** A peer that is leaving or has left stores no new content, since it could end up with the only replica. */
+  /**
+   * Whether this peer is leaving the cluster or has left. If so, it rejects new blocks, since it could end up with the
+   * only replica.
+   */
   readonly isLeaving?: () => boolean
 }
 
 /**
- * Receives the blocks of adds and stores them in IPFS. Garbage collection could delete them until they are pinned, so
- * adds and garbage collection exclude each other (docs/content.md).
+ * Receives the blocks of adds and stores them in IPFS. Garbage collection could delete these blocks as long as they are
+ * not pinned, so adds and garbage collection never run at the same time (docs/content.md).
  */
 export class BlockIntake {
   readonly #ipfs: IpfsConnector
@@ -35,16 +38,19 @@ export class BlockIntake {
   /** The number of running local adds plus open block streams from other peers. */
   #open = 0
   /**
-   * The last block of each stream from another peer and the time the stream ended, oldest first. Once that block is
-   * pinned, the whole stream is.
+   * For each block stream received from another peer, oldest first: the CID of its last block, and the time it ended.
+   * The last block is the root, so once that CID is pinned, all blocks of the stream are safe.
    */
   readonly #received = new Map<CidText, number>()
-  /** Blocks may have arrived before this peer restarted. Their pin may still be committed until this time. */
+  /**
+   * Garbage collection waits until this time after a restart, because blocks may have arrived just before the restart
+   * and their pin may still be committed.
+   */
   readonly #restartGraceUntil: number
   readonly #onHold: BlockPutOptions['onHold']
   readonly #isLeaving: () => boolean
   #onIdle: (() => void) | undefined
-  /** Resolves when the garbage collection has ended. */
+  /** Set while a garbage collection is blocking new adds. Resolves when that garbage collection has ended. */
   #closed: Promise<void> | undefined
 
   constructor(
@@ -60,8 +66,8 @@ export class BlockIntake {
   }
 
   /**
-   * Starts a local add as soon as no garbage collection is running. Garbage collection is then blocked until the
-   * returned function is called. Call it when the pin is committed or the add has failed.
+   * Waits until no garbage collection is running, and then blocks garbage collection for the duration of an add. Call
+   * the returned function to unblock it, when the add's pin is committed or the add has failed.
    */
   async hold(options: AbortOptions): Promise<() => void> {
     while (this.#closed !== undefined) await this.#reopened(this.#closed, options)
@@ -69,7 +75,7 @@ export class BlockIntake {
     return () => this.#end()
   }
 
-  /** Stores blocks of an add that has called `hold`. */
+  /** Stores the blocks of an add in IPFS. The add must first have blocked garbage collection by calling `hold`. */
   async put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     if (this.#isLeaving())
       throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster and accepts no new content' })
@@ -118,7 +124,8 @@ export class BlockIntake {
         const leftMs = endedAt + PIN_TIMEOUT_MS - this.#clock.monotonic()
         if (leftMs > 0) {
           using limit = new Deadline(this.#clock, leftMs, options)
-          // If the pin does not arrive in time, the add has failed.
+          // If the pin is not committed before the deadline, treat the add as failed and let garbage collection
+          // proceed.
           await untilPinned(cid, limit).catch((err: unknown) => {
             if (!limit.hasPassed) throw err
           })
@@ -147,7 +154,10 @@ export class BlockIntake {
     if (this.#open === 0) this.#onIdle?.()
   }
 
-  /** The caller must check again afterwards, since another garbage collection may have started. */
+  /**
+   * Waits until the current garbage collection has ended. The caller must then check `#closed` again, since another
+   * garbage collection may have started.
+   */
   async #reopened(closed: Promise<void>, { signal }: AbortOptions): Promise<void> {
     signal?.throwIfAborted()
     const aborted = Promise.withResolvers<never>()

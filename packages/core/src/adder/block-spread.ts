@@ -15,11 +15,13 @@ import { Channel } from './channel.ts'
 const BUFFER_BYTES = 1024 * 1024
 /** Added to the size of each block, so that the buffer also limits the number of small blocks. */
 const BLOCK_OVERHEAD = 1024
-/** A block is skipped if it equals one of this many preceding blocks. Many files have long runs of zeros. */
+/**
+ * A block is not sent again if it equals one of the last this many blocks. This helps with long runs of zeros in files.
+ */
 const DEDUP_WINDOW = 2
 /** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
 const YIELD_INTERVAL_MS = 2
-/** A destination that accepts no block for this long while the others wait for it is dropped. */
+/** A destination peer is dropped if it accepts no block for this long while holding up the other destinations. */
 const STALL_TIMEOUT_MS = 30_000
 const CHECK_MS = 5_000
 
@@ -34,7 +36,9 @@ interface Destination {
   failure: unknown
   /** Aborts the transfer. */
   control: AbortController
-  /** Blocks consumed as of the last check, and when that count last changed. */
+  /**
+   * The number of blocks that the destination had consumed at the last stall check. `movedAt` is when it last changed.
+   */
   taken: number
   movedAt: number
 }
@@ -48,8 +52,8 @@ export interface SpreadDeps {
 }
 
 /**
- * Sends each block to all destinations concurrently. A destination that fails or stalls the others is dropped: its IPFS
- * node fetches the content when it pins it. The add fails only if all destinations have failed.
+ * Sends each block of an add to all destination peers concurrently. A destination that fails or holds up the others is
+ * dropped, and fetches the content later, when it pins the root. The add fails only if all destinations have failed.
  */
 export class BlockSpread {
   readonly #destinations: readonly Destination[]
@@ -109,8 +113,8 @@ export class BlockSpread {
   }
 
   /**
-   * Throws unless a current member has all blocks. Call it again after pinning: a forced peer removal does not wait for
-   * the pin.
+   * Throws unless at least one destination that received all blocks is still a cluster member. Call this again after
+   * the pin is committed, because a peer can be forcibly removed while the pin is being written.
    */
   checkMembers(): void {
     const members = this.#consensus.peers()
@@ -136,7 +140,10 @@ export class BlockSpread {
     )
   }
 
-  /** Checks all destinations with one timer, since there may be very many blocks. */
+  /**
+   * Checks periodically for stalled destinations. One shared timer is used, since a timer per block would be too
+   * costly.
+   */
   #watch(): Timer {
     return this.#clock.schedule(CHECK_MS, () => {
       this.#endStalled()

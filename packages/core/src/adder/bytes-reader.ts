@@ -1,4 +1,7 @@
-/** The bytes of a chunk, kept in the buffers they arrived in, so that a file is copied only once: into its blocks. */
+/**
+ * The bytes of one chunk of a file. They stay in the buffers they arrived in, so that the file's data is copied only
+ * once, when its blocks are built.
+ */
 export type Chunk = readonly Uint8Array[]
 
 /** Reads a stream in chunks of a requested size. */

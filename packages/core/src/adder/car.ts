@@ -9,7 +9,7 @@ const DAG_PB = 0x70
 const RAW = 0x55
 const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71])
 
-/** A larger section is treated as corrupt rather than read into memory. Go has the same limit. */
+/** Maximum size of a CAR section, as in Go. A larger section is treated as corrupt rather than read into memory. */
 const SECTION_MAX = 32 * 1024 * 1024
 
 type Reader = ReturnType<typeof asyncIterableReader>

@@ -34,7 +34,10 @@ export class Channel<T> implements AsyncIterable<T> {
     }
   }
 
-  /** The reader still gets the buffered values. Then its iteration ends, or throws `failure`. */
+  /**
+   * Closes the channel. The reader still gets the buffered values. After those, its iteration ends, or throws `failure`
+   * if one is given.
+   */
   close(failure?: unknown): void {
     if (this.#closed) return
     this.#closed = true

@@ -6,7 +6,7 @@ import { type RabinSizes, rabin } from './rabin.ts'
 export type Chunker = (source: AsyncIterable<Uint8Array>) => AsyncIterable<Chunk>
 
 const DEFAULT_SIZE = 262_144
-/** A Bitswap block is limited to 2 MiB, including the framing around the data. */
+/** Maximum chunk size. A Bitswap block is limited to 2 MiB, which includes the framing around the chunk. */
 const SIZE_MAX = 2 * 1024 * 1024 - 256
 const TOO_BIG = `chunker parameters may not exceed the maximum chunk size of ${SIZE_MAX}`
 

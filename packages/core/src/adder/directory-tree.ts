@@ -10,7 +10,7 @@ class Directory {
   readonly children = new Map<string, Directory | Node>()
 }
 
-/** The directories of an upload. They are encoded as nodes once all their entries are known. */
+/** Collects the directories of an upload, and encodes them as UnixFS nodes once all their entries are known. */
 export class DirectoryTree {
   readonly #root = new Directory()
 

@@ -4,7 +4,7 @@ import type { Node, NodeMaker } from './nodes.ts'
 
 /** Maximum links per node: as many as fit into 8 KiB at 47 bytes each. */
 const LINKS_MAX = 174
-/** Subtrees of each depth in a trickle DAG. */
+/** The number of subtrees of each depth that a node of a trickle DAG has. */
 const DEPTH_REPEAT = 4
 
 export type Layout = (chunks: AsyncIterable<Chunk>, make: NodeMaker, rawLeaves: boolean) => Promise<Node>
@@ -53,7 +53,7 @@ const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
     children.map((node) => ({ name: '', node })),
   )
 
-/** Puts all leaves at the same depth. A single-chunk file is just that leaf. */
+/** The balanced DAG layout, which puts all leaves at the same depth. A file of one chunk is a single leaf. */
 export const balanced: Layout = async (source, make, rawLeaves) => {
   await using chunks = await Chunks.of(source)
   const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
@@ -67,7 +67,10 @@ export const balanced: Layout = async (source, make, rawLeaves) => {
   return root
 }
 
-/** Optimized for sequential reads: leaves first, then subtrees of increasing depth. */
+/**
+ * The trickle DAG layout, optimized for sequential reads: each node links to leaves first, then to ever deeper
+ * subtrees.
+ */
 export const trickle: Layout = async (source, make, rawLeaves) => {
   await using chunks = await Chunks.of(source)
   const fill = async (depthMax: number): Promise<Node> => {

@@ -25,7 +25,7 @@ export async function hamtDirectory(make: NodeMaker, entries: readonly NamedLink
   return shard(make, hashed, 0)
 }
 
-/** The first half of murmur3-128. Each level of the trie consumes one byte. */
+/** Hashes an entry's name to the first 64 bits of murmur3-128. Each level of the HAMT consumes one byte of the hash. */
 async function hashOf(name: string): Promise<Uint8Array> {
   const { digest } = await murmur3128.digest(new TextEncoder().encode(name))
   return digest.subarray(0, 8)
@@ -54,7 +54,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number)
   return make.unixFs(node, links)
 }
 
-/** The occupied slots as a big-endian bitfield without leading zero bytes. */
+/** Encodes which of a HAMT node's 256 buckets are in use, as a big-endian bitfield without leading zero bytes. */
 function bitfield(taken: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(FANOUT / 8)
   for (const index of taken) {

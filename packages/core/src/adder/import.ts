@@ -6,7 +6,7 @@ import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
-/** Bytes of a file between two progress outputs. */
+/** Progress is reported each time this many more bytes of a file have been read. */
 const PROGRESS_STEP = 262_144
 
 /** Maximum directory depth, far above any real upload. Each level costs a block and an output line. */
@@ -16,7 +16,9 @@ export interface ImportDeps {
   make: NodeMaker
   chunker: Chunker
   options: Pick<AddOptions, 'wrap' | 'progress' | 'layout' | 'rawLeaves'>
-  /** Resolves when there is room for the next output. */
+  /**
+   * Sends one output (a result or a progress report) to the client. Resolves when there is room for the next output.
+   */
   emit: (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 }
 
@@ -68,11 +70,12 @@ function componentsOf(path: string): readonly string[] {
   return parts
 }
 
-/** Emits an output for each directory. Returns the directory at the path `root`. */
+/** Builds the nodes of the directories in `tree`, and emits a result for each. Returns the node at the path `root`. */
 async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
   for await (const { path, node } of tree.close(make)) {
     const isRoot = path === root
-    // The tree itself is above the top-level directories, and is not part of the upload.
+    // Skip the empty path unless it is the wrapping directory: otherwise it is only the artificial parent of the
+    // top-level directories, and not part of the upload.
     if (path !== '' || isRoot)
       await emit({ name: path, cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
     if (isRoot) return node
@@ -80,7 +83,7 @@ async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: 
   throw new ClusterError('INTERNAL', { why: `no directory ${root} in the upload` })
 }
 
-/** `below` is the entry's path relative to its top-level entry, used in progress outputs. */
+/** Builds the DAG of a file or symlink. `below` is its path within the top-level directory, for progress reports. */
 function importEntry(
   deps: ImportDeps,
   source: Exclude<AddSource, { type: 'directory' }>,
@@ -94,7 +97,7 @@ function importEntry(
   return layout(chunker(content), make, options.rawLeaves)
 }
 
-/** Emits the bytes read so far, every `PROGRESS_STEP` bytes and at the end of the file. */
+/** Passes `content` through, and reports the number of bytes read so far every `PROGRESS_STEP` bytes and at the end. */
 async function* counted(
   { emit }: ImportDeps,
   content: AsyncIterable<Uint8Array>,

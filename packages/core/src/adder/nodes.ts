@@ -10,7 +10,7 @@ import type { Hasher } from './hashers.ts'
 
 const DAG_PB = 0x70
 const SHA2_256 = 0x12
-/** Encoding this many links takes 4 ms. A directory can have 7,000. */
+/** Yield to the event loop after encoding this many links, which takes 4 ms. A directory can have 7,000 links. */
 const LINKS_PER_YIELD = 1_000
 
 /** A built node, with the sizes that its parent needs to link to it. */
@@ -39,7 +39,7 @@ export class NodeMaker {
     this.#put = put
   }
 
-  /** A raw block. It always gets a CIDv1. */
+  /** Builds a raw block from a chunk. A raw block always gets a CIDv1. */
   async raw(chunk: Chunk): Promise<Node> {
     const [only] = chunk
     const data = only !== undefined && chunk.length === 1 ? only : Buffer.concat(chunk)
@@ -49,7 +49,7 @@ export class NodeMaker {
     return { cid, size, fileSize: size }
   }
 
-  /** A single-block file, or a leaf of a larger file. */
+  /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
   async leaf(type: keyof typeof LEAF_TYPES, chunk: Chunk): Promise<Node> {
     const length = chunk.reduce((sum, piece) => sum + piece.length, 0)
     const block = leafBlock(LEAF_TYPES[type], chunk, length)
@@ -57,7 +57,7 @@ export class NodeMaker {
     return { cid, size: BigInt(block.length), fileSize: BigInt(length) }
   }
 
-  /** `links` are encoded in the given order. */
+  /** Builds a DAG-PB node with UnixFS `data`. The `links` are encoded in the given order. */
   async unixFs(data: UnixFS, links: readonly NamedLink[] = []): Promise<Node> {
     // A DAG-PB block is the concatenation of its links followed by its data, so it can be encoded incrementally.
     const parts: Uint8Array[] = []
@@ -85,8 +85,9 @@ export class NodeMaker {
 const LEAF_TYPES = { raw: 0, file: 2 } as const
 
 /**
- * Encodes a DAG-PB node around a UnixFS message with type (1), data (2) and file size (3) in a single step. Two steps
- * would copy the data twice more, and an add would spend most of its time garbage-collecting those copies.
+ * Encodes a leaf block in a single step: a DAG-PB node around a UnixFS message with the fields type (1), data (2) and
+ * file size (3). Encoding the two layers separately would copy the data twice more, and an add would spend most of its
+ * time garbage-collecting those copies.
  */
 const leafBlock = (type: number, chunk: Chunk, length: number): Uint8Array => {
   const before = [0x08, type, ...(length === 0 ? [] : [0x12, ...varintOf(length)])]

@@ -32,9 +32,9 @@ export class PartPins {
   }
 
   /**
-   * Call this when the add has ended. If its root is pinned, the shards and cluster DAG now belong to the root, and any
-   * that a Go peer has unpinned meanwhile are pinned again. Otherwise those that no other root or add needs are
-   * unpinned.
+   * Call this when the add has ended. If `root` is in the pinset, the add's shards and cluster DAG are handed over to
+   * that root, and any of them that a Go peer has unpinned meanwhile are pinned again. If `root` is not in the pinset,
+   * they are unpinned, except for those that another root or another add needs.
    */
   async release(root: Pin | undefined, options: AbortOptions): Promise<void> {
     const { state } = this.#deps
@@ -48,12 +48,17 @@ export class PartPins {
     }
   }
 
-  /** Marks the add as ended, even if `release` has failed, so that other peers know it no longer needs its pins. */
+  /**
+   * Marks the add as ended, even if `release` has failed, so that other peers know that the add no longer needs its
+   * shards.
+   */
   end(): void {
     this.#add.end()
   }
 
-  /** If the CID is already pinned, keeps at least its current replication factors. */
+  /**
+   * Returns `pin` with its replication factors raised to at least those of `stored`, the existing pin of the same CID.
+   */
   #withReplicationOf(stored: Pin | undefined, pin: Pin): Pin {
     if (stored === undefined || pin.replicationFactorMax < 0) return pin
     const { replicationFactorMin, replicationFactorMax } = stored

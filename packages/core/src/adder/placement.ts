@@ -4,16 +4,22 @@ import type { ClusterDeps } from '../cluster/deps.ts'
 import { livePeers } from '../cluster/liveness.ts'
 import { assertWritable, withFactors } from '../cluster/pin.ts'
 
-/** The peers that get the blocks of an add, and the pin of its root. */
+/** Where an add is stored: the peers that receive its blocks, and how its root is pinned. */
 export interface Placement {
   /** Peers that the blocks are sent to. */
   destinations: readonly PeerId[]
-  /** The peers reported in the response. They are also the pin's allocations, unless it is pinned everywhere. */
+  /**
+   * The peers to report in the add's response. They also become the pin's allocations, unless the replication factor is
+   * -1.
+   */
   allocations: readonly PeerId[]
   pinFor: (root: string) => Pin
 }
 
-/** Called before the first byte is read, so that nothing is stored that cannot be pinned. */
+/**
+ * Chooses the peers for an add. Call this before reading the upload, so that no blocks are stored for content that
+ * cannot be allocated.
+ */
 export async function placementOf(
   deps: ClusterDeps,
   addOptions: AddOptions,
@@ -25,8 +31,8 @@ export async function placementOf(
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
   const chosen = everywhere ? eligiblePeers(deps) : await allocatePin(deps, pin, [], { ...options, size })
-  // A local add is stored only on this peer. If the user has named other peers, this peer is allocated last, and the
-  // reconciler drops it once they hold the pin.
+  // With `local`, the blocks are stored only on this peer, so this peer has to be allocated. If the user has named
+  // other peers, this peer is appended to them, and is deallocated again once the named peers hold the pin.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
   const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
   if (!everywhere) inFlight.add(allocations, size)
@@ -37,7 +43,7 @@ export async function placementOf(
   }
 }
 
-/** A leaving peer stores no uploads. */
+/** The live peers that may store an upload, which excludes those that are leaving the cluster. */
 const eligiblePeers = (deps: ClusterDeps): readonly PeerId[] =>
   livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
 

@@ -36,8 +36,9 @@ export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSize
 }
 
 /**
- * Returns the length of the first chunk. The fingerprint has up to 53 bits, of which `high` holds bits 32 and up. It is
- * reset for each chunk, with a byte of 1 in the window, starting `WINDOW` bytes before the earliest possible boundary.
+ * Returns the length of the first chunk in `buffer`. The fingerprint has up to 53 bits, of which `high` holds bits 32
+ * and up. For each chunk, the fingerprint restarts from a window that contains only the byte 1, at `WINDOW` bytes
+ * before the earliest possible boundary.
  */
 function boundary(buffer: Uint8Array, { min, avg, max }: RabinSizes): number {
   const mask = 2 ** Math.floor(Math.log2(avg)) - 1
@@ -53,7 +54,8 @@ function boundary(buffer: Uint8Array, { min, avg, max }: RabinSizes): number {
     slot = (slot + 1) % WINDOW
     low ^= OUT.low[dropped] ?? 0
     high ^= OUT.high[dropped] ?? 0
-    // Bits 45 to 52 are shifted out by the next byte; the table reduces them.
+    // The next byte shifts out bits 45 to 52 of the fingerprint. Use them to look up their remainder in the `MOD`
+    // table.
     const index = (high >>> 13) & 0xff
     high = (high << 8) | (low >>> 24)
     low = (low << 8) | byte
@@ -81,11 +83,14 @@ const table = (of: (byte: bigint) => bigint): Table => {
   return made
 }
 
-/** What a byte contributes when it leaves the window. */
+/** For each byte value, the term that removes that byte from the rolling fingerprint when it leaves the window. */
 const OUT = table((byte) => {
   let hash = reduce(byte)
   for (let i = 1; i < WINDOW; i++) hash = reduce(hash << 8n)
   return hash
 })
-/** Clears the eight bits above the degree and adds their remainder modulo the polynomial. */
+/**
+ * For each value of the eight bits that overflow the fingerprint, a term to XOR in. The term clears those bits and adds
+ * their remainder modulo the polynomial.
+ */
 const MOD = table((byte) => reduce(byte << DEGREE) | (byte << DEGREE))

@@ -99,7 +99,8 @@ export class Sharder {
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
     const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
-    // Each node gets its own non-recursive pin. Otherwise every peer would have to hold all shards.
+    // Pin each node of the cluster DAG non-recursively. These pins go to every peer, so a recursive pin would make
+    // every peer fetch all shards.
     for (const { cid } of blocks) {
       const node = pinOf(cid, { ...options, ...everywhere, name })
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
@@ -113,14 +114,18 @@ export class Sharder {
     return this.#root
   }
 
-  /** Pins the root. Returns the pin that it replaces, if that pin refers to a different cluster DAG. */
+  /**
+   * Pins the root. If that overwrites an earlier pin of the same CID with a different cluster DAG, returns the earlier
+   * pin.
+   */
   async #pinRoot(root: Pin): Promise<Pin | undefined> {
     const { deps, signal } = this.#deps
     let former: Pin | undefined
     const write = async (to: AbortOptions): Promise<Pin> => {
       await catchUp(deps, to)
       const stored = await deps.state.get(root.cid)
-      // If the response to an earlier attempt was lost, the stored pin may be this add's own.
+      // If the stored pin has the same cluster DAG, it is not an earlier version. This add may have written it, in an
+      // attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
       return (await planPin(deps, root, to)).pin
     }
@@ -128,7 +133,7 @@ export class Sharder {
     return former
   }
 
-  /** Unpins the shards of an earlier add of the same content, which no root needs any more. */
+  /** Unpins the old shards when the same content has been added again. `meta` is the root pin of the earlier add. */
   async #unpinFormer(meta: Pin): Promise<void> {
     const { deps, signal } = this.#deps
     try {
@@ -139,14 +144,14 @@ export class Sharder {
   }
 
   /**
-   * Aborts a failed add and unpins the shards and cluster DAG that only this add needed. Without a root, nothing refers
-   * to them. Never rejects.
+   * Aborts a failed add, and unpins the shards and cluster DAG nodes that only this add needed. They would otherwise
+   * stay pinned forever, since no root refers to them. Never rejects.
    */
   async undo(why: unknown): Promise<void> {
     this.#current?.spread.abandon(why)
     const { clock, logger } = this.#deps.deps
     try {
-      // The response to the last write may have been lost. If the root did get pinned, its shards are kept.
+      // The root may be pinned after all, if only the response to that write was lost. `release` then keeps the shards.
       await within(clock, UNDO_LIMIT_MS, {}, (options) => this.#pins.release(this.#root, options))
     } catch (err) {
       logger.error('cannot unpin the shards of a failed add; they stay pinned', { cids: this.#pins.cids, err })

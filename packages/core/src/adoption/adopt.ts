@@ -25,26 +25,35 @@ export interface AdoptDeps {
 
 export interface AdoptOptions {
   readonly former: FormerState | undefined
-  /** Whether this cluster's log continues the history of the former pinset. */
+  /**
+   * Whether the current cluster's log continues from the pinset that this peer had before it was removed or cleaned.
+   */
   readonly isSameHistory: boolean
   readonly signal: AbortSignal
 }
 
 /**
- * - `retained`: allocated to other peers. The tracker unpins it once they confirm their replicas.
- * - `unpinned`: this cluster has unpinned it, and the tracker removes it.
- * - `orphan`: it may have been lost rather than unpinned. It gets no ledger entry, and stays pinned.
+ * What happens to a pin that the cluster created in IPFS earlier, and that is no longer allocated to this peer.
+ * - `retained`: it is allocated to other peers. The tracker unpins it once those peers confirm their replicas.
+ * - `unpinned`: this cluster has removed it from the pinset, so the tracker unpins it in IPFS.
+ * - `orphan`: it is not in the pinset, but may have been lost rather than unpinned. It is not recorded, and stays
+ * pinned.
  */
 export type Disposition = 'retained' | 'unpinned' | 'orphan'
 
 interface Candidate {
   readonly cid: CidText
   readonly status: IpfsPinStatus
-  /** `adopted` for a pin that may lack the cluster's name. */
+  /**
+   * The state to record in the ledger of cluster-made pins: `adopted` if the IPFS pin may lack the cluster's pin name.
+   */
   readonly mark: 'held' | 'adopted'
 }
 
-/** Finds cluster-created pins in IPFS that the ledger lacks, and records those that are safe to remove. */
+/**
+ * Finds the pins that the cluster created in IPFS but that are missing from its ledger of such pins. Adds those that
+ * are safe to unpin to the ledger.
+ */
 export async function* adopt(
   deps: AdoptDeps,
   options: AdoptOptions,
@@ -57,7 +66,7 @@ export async function* adopt(
     let disposition: Disposition = 'orphan'
     if (accountsFor(pin, status)) disposition = 'retained'
     else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
-    // Checked last, since the tracker may have started on this CID meanwhile.
+    // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
     if (disposition !== 'orphan')
       await ledger.set(cid, disposition === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : mark)
@@ -66,15 +75,22 @@ export async function* adopt(
 }
 
 /**
- * Whether a cluster pin accounts for an IPFS pin with this status. A meta pin holds nothing, a direct pin one block.
+ * Whether the pinset entry `pin` explains an IPFS pin with this status (direct or recursive). A meta pin explains none,
+ * since it is never pinned in IPFS.
  */
 const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
   pin !== undefined && pin.type !== PinType.meta && (pin.maxDepth === 0) === (status === IpfsPinStatus.direct)
 
-/** Marks for a pin whose depth has since changed in the pinset: the old IPFS pin must not count as a replica. */
+/**
+ * The "unconfirmed" counterpart of each ledger state. It is recorded if a pin has changed between direct and recursive
+ * in the pinset, because the old IPFS pin must then not count as a replica.
+ */
 const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
 
-/** Yields, once each, the IPFS pins that belong to the cluster according to their name or to the former ledger. */
+/**
+ * Yields each IPFS pin that the cluster created, once. Such a pin either has the cluster's pin name, or is listed in
+ * the ledger of cluster-made pins that this peer had before it was removed or cleaned.
+ */
 async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { state, ledger, ipfs } = deps
   const named = new CidSet()

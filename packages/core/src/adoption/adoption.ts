@@ -11,7 +11,7 @@ import { doubtAbout, type HistoryDeps } from './history.ts'
 import type { AdoptionStage, AdoptionStore } from './store.ts'
 
 const POLL_MS = 250
-/** Milliseconds between two passes, each of which lists the pins of IPFS. */
+/** Milliseconds between two scans for earlier cluster pins. Each scan lists the pins in IPFS. */
 const PASS_INTERVAL_MS = 10_000
 
 export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
@@ -28,18 +28,21 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
 }
 
 /**
- * A new ledger does not know the pins that the cluster created in IPFS earlier (docs/content.md#when-a-peer-rejoins).
- * This task records them in the ledger, and leaves their removal to the tracker. Start it before the tracker, which
- * fills the ledger.
+ * A peer records the IPFS pins that it creates in a ledger. When the peer rejoins with a new ledger, the pins that it
+ * created earlier are missing from that ledger (docs/content.md#when-a-peer-rejoins). This task finds and records those
+ * pins, and leaves unpinning them to the tracker. Start this task before the tracker, which also writes to the ledger.
  */
 export class Adoption implements Startable {
   readonly #deps: AdoptionDeps
   readonly #stopped = new AbortController()
-  /** Cluster-created pins that are in IPFS but not in the pinset. They are adopted if they enter the pinset. */
+  /**
+   * Pins that the cluster created in IPFS, but that are not in the pinset. If one enters the pinset, IPFS is scanned
+   * again.
+   */
   readonly #orphans = new CidSet()
   #due = Promise.withResolvers<void>()
   #hasWarned = false
-  /** The ledger has entries that the tracker has not seen yet, possibly from a failed pass. */
+  /** Whether a scan, possibly one that failed later, has recorded pins that the tracker has not processed yet. */
   #hasNewEntries = false
   #running: Promise<void> | undefined
 
@@ -78,7 +81,8 @@ export class Adoption implements Startable {
     let isFailing = false
     for (let stage = first; stage !== 'done' && !signal.aborted; ) {
       try {
-        // The tracker claims the pins of a Go peer only if it finds the ledger empty.
+        // Let the tracker finish its startup comparison first. The tracker takes over the pins of a replaced Go peer
+        // only if the ledger of cluster-made pins is still empty, and the scan below adds entries.
         while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
         this.#due = Promise.withResolvers()
         stage = await this.#pass(stage, signal)
@@ -89,14 +93,16 @@ export class Adoption implements Startable {
           logger.warn('cannot scan IPFS for earlier cluster pins yet; retrying', { err })
         isFailing = true
       }
-      // The pause rejects only on stop, which ends the loop.
+      // Ignore the error: `pause` rejects only when this task is stopped, which also ends the loop.
       if (stage !== 'done') await pause(clock, PASS_INTERVAL_MS, signal).catch(() => undefined)
     }
     unsubscribe()
     this.#orphans.clear()
   }
 
-  /** Returns the next stage. Idempotent, so an interrupted pass can be repeated. */
+  /**
+   * Scans IPFS once for earlier cluster pins, and returns the next stage. An interrupted scan can safely be repeated.
+   */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
     const { store, state, ledger } = this.#deps
     this.#orphans.clear()
@@ -111,17 +117,20 @@ export class Adoption implements Startable {
       const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, signal }))
       if (list !== undefined) this.#warn(list, doubt ?? 'they are not in the former pinset of this peer either')
     }
-    // Reading the ledger flushes its buffered entries.
+    // This call is made only for its side effect: reading the ledger flushes its buffered entries to disk.
     await hasEntries(ledger)
-    // An empty cluster may have been bootstrapped by mistake. Keep the former state in case the peer rejoins the old
-    // one.
+    // Stop using this peer's former pinset, unless the current cluster is empty and unrelated. Such a cluster may have
+    // been bootstrapped by mistake, and the peer may yet rejoin its old cluster.
     if (isSameHistory || state.count > 0) await store.retireFormer()
     const next = this.#orphans.size > 0 ? 'named' : 'done'
     await store.setStage(next)
     return next
   }
 
-  /** Yields the orphans. */
+  /**
+   * Records the earlier cluster pins, and has the tracker unpin them. Yields the orphans: the pins that must be kept,
+   * since they may have been lost from the pinset rather than unpinned.
+   */
   async *#adopt(options: AdoptOptions): AsyncIterable<CidText> {
     const { tracker, logger } = this.#deps
     const counts = { retained: 0, unpinned: 0 }
@@ -141,8 +150,8 @@ export class Adoption implements Startable {
   }
 
   /**
-   * Whether another member uses the same IPFS daemon. If so, the pins must stay: that member would confirm its replicas
-   * with the very pins being removed.
+   * Whether another member uses the same IPFS daemon as this peer. If so, this peer must not unpin anything left from
+   * earlier, because the other member's replicas are the very same IPFS pins.
    */
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps
@@ -167,7 +176,10 @@ export class Adoption implements Startable {
 type Composed = Pick<AdoptionDeps, 'state' | 'tracker'> & { readonly members: () => readonly PeerId[] }
 type Adapters = Omit<AdoptionDeps, keyof Composed | 'others' | 'store'> & { readonly adoption?: AdoptionStore }
 
-/** The adoption task of a peer, or none if the peer has no adoption store. */
+/**
+ * Returns the background task that finds the pins which this peer created in IPFS before it rejoined. Returns an empty
+ * list if `adapters.adoption` is not set.
+ */
 export function adoptionTasks(adapters: Adapters, { state, tracker, members }: Composed): readonly Startable[] {
   const { self, adoption: store, logger } = adapters
   if (store === undefined) return []

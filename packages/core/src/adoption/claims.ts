@@ -5,9 +5,10 @@ import type { PinLedger } from '../tracker/ledger.ts'
 const WITH_NAME = { claimed: 'started', adopted: 'held' } as const
 
 /**
- * On its first start the tracker claims every allocated CID, in case a Go peer has pinned it without a name. This
- * withdraws the claims for which IPFS has no unnamed pin. Otherwise a user's later `ipfs pin add` would be mistaken for
- * the cluster's.
+ * On its first start, the tracker marks every allocated CID as `claimed`: an IPFS pin of that CID then counts as the
+ * cluster's even without the cluster's pin name, since a Go peer may have created it. This function withdraws the claim
+ * for each CID that has no unnamed pin in IPFS. Otherwise a user's later `ipfs pin add` would be mistaken for a cluster
+ * pin.
  */
 export async function withdrawClaims(
   { ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins'> },
@@ -20,7 +21,8 @@ export async function withdrawClaims(
     for await (const entries of ledger.list(options)) {
       const claims = entries.filter(([, mark]) => mark === 'claimed' || mark === 'adopted')
       if (claims.length > 0 && !isListed) {
-        // List in this order, so that a pin the tracker creates in between is not mistaken for an unnamed one.
+        // List all pins before the named ones. In the reverse order, a named pin that the tracker creates between the
+        // two listings would be mistaken for an unnamed pin.
         for await (const { cid } of ipfs.pinLs(options)) pinned.add(cid)
         for await (const { cid } of ipfs.namedPins(options)) named.add(cid)
         isListed = true

@@ -14,7 +14,7 @@ import { hasEntries } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
 
-/** A marker file in a former ledger's directory, meaning that its entries are out of date. */
+/** A marker file in the directory of an old ledger of cluster-made pins. It means that this ledger is out of date. */
 const RETIRED = 'RETIRED'
 
 interface Deps {
@@ -22,7 +22,10 @@ interface Deps {
   readonly logger: Logger
 }
 
-/** Stores the stage next to the ledger's files, and finds former states in `raft.old.N`. Methods throw DISK_FAILED. */
+/**
+ * An `AdoptionStore` on disk. It stores the progress of the scan for earlier cluster pins next to the ledger's files,
+ * and reads the peer's former pinsets from the `raft.old.N` directories. Its methods throw DISK_FAILED.
+ */
 export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
   const file = join(folder.ledgerPath, ADOPTION_FILE)
   const withLedger = () => folder.backups().filter(({ ledgerPath }) => existsSync(ledgerPath))
@@ -34,14 +37,15 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
     },
     setStage: (stage) =>
       onDisk(file, async () => {
-        // LevelDB does not fsync its log, so a power failure could keep the stage but lose the entries.
+        // Fsync LevelDB's log files first, which LevelDB does not do itself. Otherwise a power failure could keep the
+        // new stage but lose the ledger entries written before it.
         for (const name of await readdir(folder.ledgerPath))
           if (name.endsWith('.log')) await syncPath(join(folder.ledgerPath, name))
         await writeDurably(file, `${stage}\n`)
       }),
     async openFormer() {
       for (const backup of withLedger()) {
-        // Do not fall back to older ledgers: they do not know what has been pinned since.
+        // If this backup's ledger is outdated or corrupt, give up. Older backups lack what has been pinned since.
         if (existsSync(join(backup.ledgerPath, RETIRED)) || (await damageIn(backup.ledgerPath)) !== undefined) break
         const former = await openFormer(backup, deps)
         if (former !== undefined) return former
@@ -69,7 +73,10 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
   }
 }
 
-/** Returns undefined if the backup's ledger is empty. */
+/**
+ * Opens the pinset and the ledger of cluster-made pins in an old raft directory. Returns undefined if that ledger is
+ * empty.
+ */
 async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState | undefined> {
   await using opened = new AsyncDisposableStack()
   const ledger = opened.adopt(new LevelLedger(backup.ledgerPath, deps), (open) => open.stop())
@@ -95,6 +102,6 @@ async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState |
 
 async function pointOf(level: Level): Promise<FormerState['point']> {
   const { applied, digest } = await readMeta(level)
-  // The first release did not store a digest.
+  // Compute the pinset digest if it is missing, since the first release did not store one.
   return { index: applied, digest: digest ?? (await computeDigest(level, {})).sum.text }
 }

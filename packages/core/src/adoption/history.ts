@@ -16,10 +16,10 @@ export interface HistoryDeps {
 const OTHER_HISTORY = 'the history of the cluster does not include the former pinset of this peer'
 
 /**
- * Returns undefined if this cluster provably once had exactly the former pinset, and otherwise the reason for doubt.
- * With that proof, a former pin that is now missing was unpinned rather than lost. The cluster ID alone proves nothing,
- * since it survives a restore from a copy of the data directories. Throws if the members that could know are
- * unreachable.
+ * Checks whether the current cluster once had exactly the pinset that this peer had before it left. If so, a pin that
+ * has disappeared since was unpinned rather than lost. Returns undefined if that is proven, and otherwise the reason
+ * for doubt. A matching cluster ID alone proves nothing, since the ID survives a restore from a copy of the data
+ * directories. Throws if the members that could know are unreachable.
  */
 export async function doubtAbout(
   { clusterId, point }: Pick<FormerState, 'clusterId' | 'point'>,
@@ -34,14 +34,14 @@ export async function doubtAbout(
   const own = state.digestAt(point.index)
   if (own !== undefined) return own === point.digest ? undefined : OTHER_HISTORY
 
-  // This peer caught up from a snapshot, so it lacks the digest. Other members may still have it.
+  // This peer lacks the pinset digest for that log index, because it caught up from a snapshot. Ask the other members.
   const compare = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, point, options)
   let failure: unknown
   let hasReply = false
   for await (const reply of callAll(deps.others(), compare, { clock, signal })) {
     if ('value' in reply && reply.value.index === point.index)
       return reply.value.digest === point.digest ? undefined : OTHER_HISTORY
-    // Go peers do not implement this RPC.
+    // RPC_FAILED also counts as a reply, because it is what Go peers return: they do not implement this RPC.
     if ('value' in reply || isClusterError(reply.error, 'RPC_FAILED')) hasReply = true
     else failure = reply.error
   }

@@ -3,32 +3,41 @@ import type { PinsetPoint } from '../rpc/methods.ts'
 import type { PinLedger } from '../tracker/ledger.ts'
 
 /**
- * - `former`: the ledger is new. The cluster's pins are identified by the former ledger and by their names in IPFS.
- * - `named`: only by their names. The former ledger has been processed, or predates this peer's later pins and unpins.
+ * The stages of the scan that fills a new ledger of cluster-made pins with the pins that the cluster created earlier.
+ * - `former`: the ledger is new. Cluster pins are recognized by their pin name in IPFS, or by the peer's former ledger.
+ * - `named`: cluster pins are recognized only by name. The former ledger has been processed, or is out of date.
  * - `done`: the ledger has all of the cluster's pins.
  */
 export const ADOPTION_STAGES = ['former', 'named', 'done'] as const
 export type AdoptionStage = (typeof ADOPTION_STAGES)[number]
 
-/** The pinset and the ledger that a peer had before it was removed or cleaned. */
+/** The pinset and the ledger of cluster-made pins that a peer had before it was removed or its state was cleaned. */
 export interface FormerState extends AsyncDisposable {
-  /** The ID of its cluster; undefined if Go peers bootstrapped that cluster. */
+  /** The ID of the cluster that the peer belonged to; undefined if Go peers bootstrapped that cluster. */
   readonly clusterId: string | undefined
-  /** Undefined if the pinset cannot be read. */
+  /** The applied log index and the digest of the former pinset; undefined if that pinset cannot be read. */
   readonly point: PinsetPoint | undefined
   readonly ledger: PinLedger
   get(cid: CidText): Promise<Pin | undefined>
 }
 
 export interface AdoptionStore {
-  /** Undefined for a new ledger, or one written by an earlier release. */
+  /**
+   * How far the scan for earlier cluster pins has got. Undefined if none has started for the current ledger, because
+   * the ledger is new or was written by an earlier release.
+   */
   stage(): Promise<AdoptionStage | undefined>
-  /** Resolves once the stage is on disk, after all earlier writes to the ledger. */
+  /**
+   * Persists the progress of the scan. All earlier writes to the ledger of cluster-made pins are made durable first.
+   */
   setStage(stage: AdoptionStage): Promise<void>
-  /** The most recent former state with a non-empty ledger, unless it is retired. */
+  /** Opens the most recent former state that has recorded any pins, unless `retireFormer` has marked it as outdated. */
   openFormer(): Promise<FormerState | undefined>
   /** Makes `openFormer` ignore all former states that exist now. */
   retireFormer(): Promise<void>
-  /** Overwrites the operator's list of orphaned pins. Returns its path, or undefined if there are no orphans. */
+  /**
+   * Writes the CIDs of orphans (cluster-made IPFS pins that are missing from the pinset) to a file for the operator,
+   * replacing the previous file. Returns its path, or undefined if there are no orphans.
+   */
   saveOrphans(cids: AsyncIterable<CidText>): Promise<string | undefined>
 }

@@ -6,10 +6,11 @@ const TOLERANCE = 0.05
 export interface BalanceFacts {
   /** The pin count of each peer that takes part in rebalancing. */
   readonly pins: ReadonlyMap<PeerId, number>
-  /** The total space (used and free) of each of these peers, in any unit. */
+  /** The total space (used and free) of each peer that takes part in rebalancing, in any unit. */
   readonly space: ReadonlyMap<PeerId, number>
   /**
-   * For each metric, the group of each peer. A move must not reduce the number of groups that a pin's replicas span.
+   * For each grouping metric (such as a region tag), the group that each peer is in. A move must not reduce the number
+   * of groups that a pin's replicas span.
    */
   readonly groups: readonly ReadonlyMap<PeerId, string>[]
 }
@@ -38,7 +39,10 @@ export class Balance {
     return [...this.#pins].map(([peer, planned]) => ({ peer, pins: this.#facts.pins.get(peer) ?? 0, planned }))
   }
 
-  /** Returns the best move for a pin with these allocations, and counts it as done. Undefined if no move helps. */
+  /**
+   * Returns the best move for a pin with these allocations, and updates the pin counts as if the move were done.
+   * Returns undefined if no move improves the balance.
+   */
   move(allocations: readonly PeerId[]): Move | undefined {
     const move = this.best(allocations)
     if (move === undefined) return undefined
@@ -47,7 +51,7 @@ export class Balance {
     return move
   }
 
-  /** What `move` would return, without counting it. */
+  /** Like `move`, but leaves the pin counts unchanged. */
   best(allocations: readonly PeerId[]): Move | undefined {
     const sources = allocations.filter((peer) => this.#pins.has(peer))
     const targets = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
@@ -55,7 +59,8 @@ export class Balance {
     for (const from of sources) {
       for (const to of targets) {
         const gain = this.#excess(from) - this.#excess(to)
-        // Ignore a difference of one pin, which would only move back and forth.
+        // Skip a move that gains too little. With an imbalance of only one pin, that pin would move back and forth
+        // forever.
         if (gain <= 1 + TOLERANCE * (this.#goals.get(to) ?? 0) || gain <= (best?.gain ?? 0)) continue
         if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
       }

@@ -3,7 +3,7 @@ import type { AllocationRequest, Allocator, Metric, PeerId, Random } from '@clus
 interface Partition {
   value: string
   weight: bigint
-  /** The weight of this partition plus that of all its sub-partitions. */
+  /** The weight of this group of peers, plus the weights of all its subgroups. */
   aggregate: bigint
   peers: readonly PeerId[]
   children: readonly Partition[]

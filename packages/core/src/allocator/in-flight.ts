@@ -1,8 +1,11 @@
 import type { Clock, Metric, PeerId } from '@cluster/interface'
 
-/** Half-life of a recently allocated pin in the count. */
+/** The half-life with which a peer's count of recently allocated pins decays. */
 const HALF_LIFE_MS = 30 * 60_000
-/** Half-life of allocated bytes that have not been seen to arrive. The peer may already have had the content. */
+/**
+ * The half-life with which the count of bytes on their way to a peer decays. The count has to decay, because the bytes
+ * never arrive if the peer already had the content.
+ */
 const BYTES_HALF_LIFE_MS = 2 * 60_000
 /** Weights are integers, so pins are counted in thousandths. */
 const PRECISION = 1_000
@@ -22,8 +25,8 @@ interface Pending {
 
 /**
  * Counts the pins recently allocated to each peer. A peer's free space only shrinks when the content arrives, so
- * without this count all pins until then would go to the peer with the most free space. This peer does not learn when
- * the content has arrived, and often not its size either, so the count decays exponentially.
+ * without this count all pins until then would go to the peer with the most free space. The allocating peer learns
+ * neither when the content has arrived nor, in many cases, its size, so the count simply decays exponentially.
  */
 export class InFlight {
   readonly #clock: Clock
@@ -34,7 +37,7 @@ export class InFlight {
     this.#clock = clock
   }
 
-  /** `size` is in bytes, if it is known. */
+  /** Records that a pin was allocated to `peers`. `size` is the size of its content in bytes, if known. */
   add(peers: readonly PeerId[], size = 0): void {
     const at = this.#clock.monotonic()
     for (const peer of peers) {
@@ -44,7 +47,10 @@ export class InFlight {
     }
   }
 
-  /** Bytes allocated to a peer that have not arrived yet. Any drop in `room` since the last call counts as arrived. */
+  /**
+   * Estimates the bytes that are allocated to a peer but have not arrived there yet. `room` is the peer's available
+   * space: any decrease since the last call is assumed to be content that has arrived.
+   */
   pendingBytes(peer: PeerId, room: number): number {
     const arrived = Math.max((this.#pending.get(peer)?.room ?? room) - room, 0)
     const bytes = Math.max(this.#bytesOf(peer) - arrived, 0)
@@ -74,7 +80,10 @@ export class InFlight {
     })
   }
 
-  /** A new peer starts with the lowest count of any peer. Starting at zero, it would get all pins for a while. */
+  /**
+   * Returns a peer's count of recently allocated pins. A new peer starts with the lowest count of any peer, because
+   * with a count of zero it would get all pins for a while.
+   */
   #pinsOf(peer: PeerId): number {
     const known = this.#recent.get(peer)
     if (known !== undefined) return this.#decayed(known)

@@ -1,6 +1,9 @@
 const POLYNOMIAL = 0x82f63b78
 
-/** Derives the next slicing-by-8 table: that for a byte followed by one more byte than in the table `before`. */
+/**
+ * Derives the next slicing-by-8 lookup table from the previous one, by advancing each CRC in `before` over one zero
+ * byte.
+ */
 const tableAfter = (before: Int32Array): Int32Array => before.map((crc) => (crc >>> 8) ^ (T0[crc & 0xff] ?? 0))
 
 const T0 = Int32Array.from({ length: 256 }, (_, byte) => {

@@ -12,7 +12,7 @@ export class Cursor {
     return this.at >= this.#bytes.length
   }
 
-  /** Exact up to 2 ** 53, far above any offset, size or file number. */
+  /** Reads a varint. The result is exact up to 2 ** 53, far above any offset, size or file number. */
   varint(): number {
     let value = 0
     for (let scale = 1; ; scale *= 0x80) {
@@ -22,14 +22,14 @@ export class Cursor {
     }
   }
 
-  /** A little-endian integer of up to 6 bytes. */
+  /** Reads a little-endian integer of up to 6 bytes. */
   number(length: number): number {
     const value = this.#bytes.readUIntLE(this.at, length)
     this.at += length
     return value
   }
 
-  /** A view, not a copy. */
+  /** Returns the next `length` bytes as a view of the input, without copying them. */
   take(length: number): Buffer {
     const end = this.at + length
     if (end > this.#bytes.length) throw new RangeError(`${length} bytes at ${this.at} extend past the end`)

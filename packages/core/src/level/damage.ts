@@ -54,8 +54,8 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
 }
 
 /**
- * Like `damageIn`, for an open LevelDB. Files that LevelDB is in the middle of writing or deleting also look corrupt,
- * so the directory is checked twice.
+ * Like `damageIn`, but for a LevelDB that is open. A file that LevelDB is just writing or deleting also looks corrupt,
+ * so a finding is confirmed by checking the directory a second time.
  */
 export const damageInOpen = async (folder: string): Promise<string | undefined> => {
   const damage = await damageIn(folder)
@@ -63,15 +63,16 @@ export const damageInOpen = async (folder: string): Promise<string | undefined> 
 }
 
 /**
- * Reads files into one shared buffer, so a file's bytes are valid only until the next read. With one buffer per table,
- * a peer with a million pins would retain 70 MB more, because the allocator does not return that memory.
+ * Returns a function that reads files into one shared buffer, so a file's bytes are valid only until the next read.
+ * With one buffer per file, a peer with a million pins would use 70 MB more, because malloc does not return that
+ * memory.
  */
 const fileReader = (): ((path: string) => Promise<Buffer>) => {
   let buffer = Buffer.alloc(0)
   return async (path) => {
     await using handle = await open(path)
     const { size } = await handle.stat()
-    // Allocate some slack, since tables vary slightly in size.
+    // Allocate an eighth more than needed, so that the buffer also fits the next table file if that is slightly larger.
     if (size > buffer.length) buffer = Buffer.allocUnsafeSlow(size + (size >> 3))
     let length = 0
     while (length < size) {

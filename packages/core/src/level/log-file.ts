@@ -1,7 +1,7 @@
 import { isIntact } from './checksum.ts'
 
 const BLOCK = 32 * 1024
-/** Checksum, length, type. */
+/** The size of a record header in bytes: checksum (4), length (2) and type (1). */
 const HEADER = 7
 /** Record types: a record is stored either in full or split into fragments. */
 const FULL = 1
@@ -23,7 +23,8 @@ export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
     if (at + HEADER > bytes.length) return false
     const length = bytes.readUInt16LE(at + 4)
     const type = bytes.readUInt8(at + 6)
-    // Trailing zeros are preallocated space. Anywhere else they would make LevelDB silently skip the block.
+    // Zeros at the end of the file are preallocated space. Zeros anywhere else are corruption, which would make LevelDB
+    // silently skip the rest of the block.
     if (length === 0 && type === 0) {
       if (bytes.subarray(at).every((byte) => byte === 0)) break
       throw new Error(`zeros instead of a record at byte ${at}`)

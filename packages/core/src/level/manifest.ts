@@ -5,7 +5,7 @@ import { logRecords } from './log-file.ts'
 export interface LiveFiles {
   /** Table sizes by file number. */
   readonly tables: ReadonlyMap<number, number>
-  /** The oldest log file that is needed; 0 if none is. */
+  /** The number of the oldest log file that LevelDB still needs; 0 if it needs none. */
   readonly log: number
 }
 

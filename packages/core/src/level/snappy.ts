@@ -4,7 +4,7 @@ import { Cursor } from './cursor.ts'
 export const unsnappy = (bytes: Buffer): Buffer => {
   const cursor = new Cursor(bytes)
   const length = cursor.varint()
-  // Three bytes expand to at most 64, which bounds the output length.
+  // Reject an impossible declared length before allocating it. In Snappy, three input bytes expand to at most 64.
   if (length > 32 * bytes.length) throw new RangeError(`${bytes.length} bytes cannot expand to ${length}`)
   const out = Buffer.alloc(length)
   let end = 0
@@ -23,7 +23,7 @@ export const unsnappy = (bytes: Buffer): Buffer => {
       end += out.copy(out, end, end - back, end - back + count)
       continue
     }
-    // Byte by byte, since the source overlaps with the bytes that are being written.
+    // Copy byte by byte, since the source range may overlap with the bytes that are being written.
     for (const stop = end + count; end < stop; end++) out.writeUInt8(out.readUInt8(end - back), end)
   }
   if (end !== length) throw new RangeError(`${end} bytes instead of ${length}`)

@@ -4,7 +4,7 @@ import { decodePinRecord } from './pin-record.ts'
 import { PinTextReader, pinLines } from './pin-text.ts'
 import type { PinsetView } from './pinset-view.ts'
 
-/** Yields the text of a backup, and closes the view afterwards. */
+/** Yields the pins of `view` as the text of a backup file, and closes `view` afterwards. */
 export async function* backupText(
   view: PinsetView,
   facts: Pick<BackupTrailer, 'cluster' | 'time'>,

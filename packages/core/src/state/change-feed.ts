@@ -4,7 +4,7 @@ import type { PinState } from './pin-state.ts'
 
 export interface ChangeFeedDeps {
   readonly state: Pick<PinState, 'onChange' | 'appliedIndex'>
-  /** Resolves when the state has everything that was committed before the call. */
+  /** Resolves when the local pinset has applied everything that was committed before the call. */
   readonly catchUp?: (options: AbortOptions) => Promise<void>
   /** Limits on the retained changes: their number, and their total size in characters. */
   readonly changesMax?: number
@@ -13,7 +13,7 @@ export interface ChangeFeedDeps {
 
 const CHANGES_MAX = 32_768
 const SIZE_MAX = 16 << 20
-/** Fixed overhead counted per change, in addition to its strings. */
+/** The size that each retained change counts for in addition to the length of its strings. */
 const SIZE_BASE = 256
 /** Maximum changes per batch for a reader. */
 const BATCH = 256
@@ -30,7 +30,10 @@ export class ChangeFeed {
   readonly #unsubscribe: () => void
   #changes: StateChange[] = []
   #size = 0
-  /** The number of changes dropped so far, which is the position of the first retained one. */
+  /**
+   * The number of changes dropped from the buffer so far. It is also the absolute position of the first retained
+   * change.
+   */
   #dropped = 0
   /** Changes up to this log index are no longer retained. */
   #forgotten: Index
@@ -65,7 +68,8 @@ export class ChangeFeed {
         const start = at - this.#dropped
         const batch = this.#changes.slice(start, start + BATCH)
         at += batch.length
-        // A reader that switched over from a peer that is ahead has already seen some of these.
+        // Drop changes up to `since`. A reader has already seen them if it switched over from a peer that is ahead of
+        // this one.
         const unseen = since === undefined || !isKnown ? batch : batch.filter(({ index }) => index > since)
         if (unseen.length > 0) yield unseen
       }
@@ -83,17 +87,20 @@ export class ChangeFeed {
   }
 
   /**
-   * Whether `index` belongs to this log. If it is not applied here yet, the reader may have switched over from a peer
-   * that is ahead, so this peer first catches up. An index that is still out of reach is from another log, such as one
-   * from before an import, or there is no leader to catch up with. In both cases the reader has to read the whole
-   * pinset, which is always safe.
+   * Whether a reader's `index` belongs to this peer's log. If the index is not applied here yet, the reader may have
+   * switched over from a peer that is ahead, so this peer first catches up. Returns false if the index is still not
+   * applied then: either it is from another log, such as one from before an import, or there is no leader to catch up
+   * with. The reader then has to read the whole pinset, which is always safe.
    */
   async #reaches(index: Index, signal: AbortSignal | undefined): Promise<boolean> {
     if (index > this.#state.appliedIndex()) await this.#catchUp?.(signal ? { signal } : {}).catch(() => undefined)
     return index <= this.#state.appliedIndex()
   }
 
-  /** The position of the first change after `index`; -1 if changes in between have been dropped. */
+  /**
+   * The position of the first change after log index `index`, or -1 if changes after that index have already been
+   * dropped.
+   */
   #positionAfter(index: Index): number {
     if (index < this.#forgotten) return -1
     let [low, high] = [0, this.#changes.length]

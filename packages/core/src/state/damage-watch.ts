@@ -16,7 +16,7 @@ export class DamageWatch {
   #verifiedAt: number
   #check: Promise<void> | undefined
 
-  /** Assumes that the store has just been opened and verified. */
+  /** Assumes that the store has just been opened and its files verified, so that the first scan needs no new check. */
   constructor(stores: StateStores, clock: Clock) {
     this.#stores = stores
     this.#clock = clock
@@ -34,7 +34,7 @@ export class DamageWatch {
     if (this.#damage !== undefined) throw this.#damage
   }
 
-  /** Verifies the files, unless that was done within `trustedMs`. Throws DATA_DAMAGED. */
+  /** Verifies the store's checksums, unless they were verified within the last `trustedMs`. Throws DATA_DAMAGED. */
   async verifyIntact(level: Level, trustedMs = TRUSTED_MS): Promise<void> {
     this.throwIfDamaged()
     if (this.#clock.monotonic() - this.#verifiedAt < trustedMs) return

@@ -3,7 +3,7 @@ import { mixBits } from '../mix-bits.ts'
 import type { StoreMeta } from './pin-level.ts'
 import { endOfCid, timeOfRecord } from './pin-record.ts'
 
-/** The number of log entries whose digests are retained. They take half a megabyte. */
+/** The number of recent log entries for which the pinset digest is retained. These digests take half a megabyte. */
 const RETAINED = 65_536
 const WORD_BYTES = 4
 const ENTRY_BYTES = 2 * WORD_BYTES
@@ -65,7 +65,9 @@ const textOf = (...words: readonly number[]): string =>
 export class Digests {
   /** The checksum of all pins. Until `complete` is called, it covers only the changes since startup. */
   readonly #sum = new PinSum()
-  /** A ring buffer with two words per log entry, indexed by log index. */
+  /**
+   * The pinset digests after recent log entries: a ring buffer with two 32-bit words per entry, indexed by log index.
+   */
   readonly #trail = new Uint32Array(2 * RETAINED)
   #first: Index
   #last: Index
@@ -88,7 +90,7 @@ export class Digests {
     return this.#isComplete
   }
 
-  /** Records that the entry at `index` replaced the record `before` with `after`. Must be called in log order. */
+  /** Records that log entry `index` replaced the pin record `before` with `after`. Must be called in log order. */
   change(index: Index, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
     this.advance(index - 1)
     if (before !== undefined) this.#sum.remove(before)
@@ -102,7 +104,7 @@ export class Digests {
     this.#first = Math.max(this.#first, this.#last - RETAINED + 1)
   }
 
-  /** Adds the checksum of the pins that existed at startup. */
+  /** Adds the checksum of the pins that existed at startup, once it has been computed. That makes all digests known. */
   complete({ a, b }: PinSum): void {
     this.#sum.a = (this.#sum.a + a) >>> 0
     this.#sum.b = (this.#sum.b + b) >>> 0
@@ -113,21 +115,21 @@ export class Digests {
     this.#isComplete = true
   }
 
-  /** Undefined if the digest is not known yet or no longer retained. */
+  /** The pinset digest after log entry `index`. Undefined if that digest is not known yet or no longer retained. */
   at(index: Index): string | undefined {
     if (!this.#isComplete || index < this.#first || index > this.#last) return undefined
     const slot = slotOf(index)
     return textOf(this.#trail[slot] ?? 0, this.#trail[slot + 1] ?? 0)
   }
 
-  /** The metadata to persist with each write. */
+  /** The current digest, to be persisted in the store's metadata with each write. */
   get saved(): Pick<StoreMeta, 'digest'> {
     return this.#isComplete ? { digest: this.#sum.text } : {}
   }
 
   /**
-   * Like `saved`, plus the digests of recent entries. These are too large for every write, so only the final one has
-   * them.
+   * Like `saved`, plus the digests after recent log entries (`trail`). The trail is too large to persist with every
+   * write, so it is written only when the store is closed.
    */
   get allSaved(): Pick<StoreMeta, 'digest' | 'trail'> {
     if (!this.#isComplete) return {}

@@ -5,7 +5,10 @@ import { ClusterError } from '@cluster/interface'
 import type { Answer } from './import-thread.ts'
 import { type PinTextOptions, pinLines } from './pin-text.ts'
 
-/** The sibling file with this file's extension, which differs between source, build and bundle. */
+/**
+ * The script of the import worker thread. It has the same extension as this file, which differs between source, build
+ * and bundle.
+ */
 const IMPORT_THREAD = new URL(`./import-thread${extname(import.meta.url)}`, import.meta.url)
 
 /** Streams the records from `PinState.records` as JSON lines. */
@@ -14,9 +17,9 @@ export async function* exportPins(records: AsyncIterable<readonly Uint8Array[]>)
 }
 
 /**
- * Parses the output of `exportPins`, in any JSON layout, for `PinState.replaceWith`. A worker thread parses while this
- * thread fills the store, which halves the time and does not block the event loop. Throws DATA_DAMAGED with the file,
- * position and cause.
+ * Parses pins as `exportPins` writes them, or in any other JSON layout, into records for `PinState.replaceWith`. A
+ * worker thread parses while the main thread fills the store, which halves the time and does not block the event loop.
+ * Throws DATA_DAMAGED with the file, position and cause.
  */
 export async function* importPins(
   input: AsyncIterable<Uint8Array>,
@@ -30,7 +33,8 @@ export async function* importPins(
       // Copy the chunk: it may be a small view of a large buffer, and the message would carry the whole buffer.
       const copy = chunk && new Uint8Array(chunk)
       thread.postMessage(copy, copy ? [copy.buffer] : [])
-      // The caller stores these records while the worker parses the chunk.
+      // Yield the records of the previous chunk now, so that the caller stores them while the worker parses the new
+      // chunk.
       yield records
       const reply: Answer = (await replies.next()).value?.[0]
       if ('damage' in reply) throw new ClusterError('DATA_DAMAGED', reply.damage)

@@ -14,7 +14,7 @@ const replyTo = (chunk: Uint8Array | undefined): Answer => {
   try {
     return { records: chunk === undefined ? reader.end() : reader.read(chunk) }
   } catch (err) {
-    // An error loses its class when it is posted to another thread.
+    // Send the error's data instead of the error, since an error loses its class when it is posted to another thread.
     if (isClusterError(err, 'DATA_DAMAGED')) return { damage: err.data }
     throw err
   }

@@ -12,7 +12,8 @@ import type { Level, NewStore, StateStores } from './stores.ts'
 /** The file that names the current store's directory. */
 const POINTER = 'CURRENT'
 /**
- * LevelDB's write buffer size while a new store is filled. With the default 4 MiB, it sorts most records twice more.
+ * LevelDB's write buffer size while a new store is filled. With the default of 4 MiB, LevelDB would sort most records
+ * two more times.
  */
 const FILL_BUFFER = 32 * 1024 * 1024
 const GENERATION = /^\d{8}$/
@@ -22,8 +23,8 @@ const GENERATION = /^\d{8}$/
 const BOOT = 'BOOT'
 
 /**
- * The LevelDB stores in one directory. Each has a subdirectory with an eight-digit generation number, and `CURRENT`
- * names the one in use.
+ * Manages the pinset's LevelDB stores in one directory. Each store is a subdirectory named by an eight-digit generation
+ * number, and the file `CURRENT` names the store in use.
  */
 export const levelStores = (folder: string): StateStores => {
   const opened = new Map<Level, string>()
@@ -121,11 +122,12 @@ export const levelStores = (folder: string): StateStores => {
     async damageIn(level) {
       const path = opened.get(level)
       const damage = path === undefined ? undefined : await damageInOpen(path)
-      // A replaced store can still have readers, but corruption in it does not matter.
+      // Report corruption only for the current store. A store that was replaced may still have readers, but no longer
+      // matters.
       const current = await readPointer(folder, () => undefined)
       if (damage === undefined || current === undefined || path !== join(folder, current)) return undefined
-      // Abandon the store immediately. Otherwise LevelDB could compact the corrupt file into a new one with valid
-      // checksums.
+      // Delete the pointer file now, so that the store is never opened again. Otherwise LevelDB could compact the
+      // corrupt file into a new one with valid checksums, which would hide the corruption.
       await rm(join(folder, POINTER), { force: true })
       await syncPath(folder)
       return damage
@@ -142,9 +144,9 @@ export const levelStores = (folder: string): StateStores => {
 }
 
 /**
- * The index of the last log entry that the store in a directory has applied. The log is committed up to there, even if
- * `open` would abandon that store. Returns 0 if the store is unreadable: an export then treats no unpin as committed,
- * and so omits no pin.
+ * The index of the last log entry that the pinset store in `folder` has applied. The log is known to be committed up to
+ * that index, even if `open` would discard the store. Returns 0 if the store is unreadable: an export then treats no
+ * unpin in the log as committed, and so omits no pin.
  */
 export const lastApplied = async (folder: string): Promise<Index> => {
   const level = await openIfIntact(folder)
@@ -181,11 +183,14 @@ const lostPower = async (folder: string): Promise<boolean> => {
   return opened !== undefined && opened.trimEnd() !== (await bootId())
 }
 
-/** If the OS provides no boot ID, a random one makes every unclean shutdown count as a power failure. */
+/**
+ * Returns the OS boot ID. If the OS provides none, returns a random ID, so that every unclean shutdown counts as a
+ * power failure.
+ */
 const bootId = async (): Promise<string> =>
   (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => randomUUID())).trimEnd()
 
-/** Throws LOCKED if another process has the database open. */
+/** Deletes a LevelDB and its directory. Throws LOCKED if another process has the database open. */
 const destroy = async (path: string): Promise<void> => {
   await ClassicLevel.destroy(path).catch((err: unknown) => {
     throw openError(path, err)
@@ -215,12 +220,16 @@ const readPointer = async (folder: string, onLoss: (why: string) => void): Promi
   return undefined
 }
 
-/** abstract-level throws a generic error, with LevelDB's own error as its cause. */
+/**
+ * Maps a failure to open LevelDB to a `ClusterError`. abstract-level throws a generic error whose cause is LevelDB's
+ * own.
+ */
 const openError = (file: string, err: unknown): Error => {
   const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'LEVEL_LOCKED') return new ClusterError('LOCKED', { folder: file }, { cause: err })
-  // A missing file means corruption, since it existed before. Other I/O errors indicate a failing disk.
+  // A missing file counts as corruption, since LevelDB only opens files that it once wrote. Any other I/O error
+  // indicates a failing disk.
   if (code === 'LEVEL_IO_ERROR' && !/No such file/.test(errorText(cause))) {
     return new ClusterError('DISK_FAILED', { file, why: errorText(cause) }, { cause: err })
   }

@@ -11,7 +11,7 @@ export interface LogOp {
   readonly pin: Pin
   /** The `traceparent` of the request that wrote the entry. Read it with `traceOf`. */
   readonly trace?: string | undefined
-  /** Identifies the request in the history. */
+  /** The ID under which the history of pinset changes lists the request that wrote the entry. */
   readonly operation?: string | undefined
 }
 
@@ -40,8 +40,8 @@ const logOp = struct(
 )
 
 /**
- * Encodes a command, and decodes it again as a check, because a command that a Go peer cannot read halts its whole
- * pinset. Throws if a CID, peer ID or multiaddress is invalid.
+ * Encodes a command, and then decodes it as a check, because a Go peer that cannot read a command stops updating its
+ * pinset altogether. Throws if a CID, peer ID or multiaddress is invalid.
  */
 export const encodeLogOp = (op: LogOp): Uint8Array => {
   const encoded = logOp.encode({ span: op.trace, tags: op.operation, pin: op.pin, type: OP_NUMBERS[op.type] })
@@ -51,7 +51,8 @@ export const encodeLogOp = (op: LogOp): Uint8Array => {
 }
 
 /**
- * The decoded command is cached as a property of its bytes, so that the leader need not decode it again to apply it.
+ * The property under which an encoded command caches its decoded form, so that the leader can apply its own command
+ * without decoding it again.
  */
 const DECODED = Symbol('decoded')
 type WithDecoded = Uint8Array & { [DECODED]?: LogOp | undefined }

@@ -4,9 +4,9 @@ import { decodeLogOp } from './log-op.ts'
 import { encodePinRecord, keyOfRecord } from './pin-record.ts'
 
 /**
- * Merges the stored pins with those of the log entries after `applied`, in pinset order. Without a leader, a peer
- * cannot know whether these entries are committed. An export must contain every acknowledged pin, while an extra pin is
- * harmless, so their unpins are ignored.
+ * Merges the stored pins with the pins in the log entries after `applied`, in the byte order of the CIDs. Unpins in
+ * those entries are ignored: without a leader, a peer cannot know whether the entries are committed, and an export must
+ * contain every acknowledged pin, while an extra pin is harmless.
  */
 export async function* withLogTail(
   stored: AsyncIterable<readonly Uint8Array[]>,
@@ -21,7 +21,7 @@ export async function* withLogTail(
       const { type: operation, pin } = decodeLogOp(data)
       if (operation === 'pin') pins.set(pin.cid, encodePinRecord(pin))
     } catch (err) {
-      // The state also ignores such entries when it applies them.
+      // Skip an entry that cannot be decoded, as the pinset does when it applies the log.
       logger.warn('ignoring a log entry that is not a valid pin or unpin', { index, err })
     }
   }
@@ -47,5 +47,5 @@ export async function* withLogTail(
   yield tail.slice(at)
 }
 
-/** Pinset order, which backups require. */
+/** Compares two pin records by the bytes of their CIDs. That is the order of the pinset, and backups require it. */
 const byKey = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(keyOfRecord(a), keyOfRecord(b))

@@ -10,9 +10,9 @@ import type { Level } from './stores.ts'
 
 /** The layout of a store: one record per pin, plus a metadata record with the pin count and the applied index. */
 
-/** No CID starts with a zero byte, so this sorts before all of them. */
+/** The key of the metadata record. No CID starts with a zero byte, so this key sorts before all pins. */
 export const META_KEY = Uint8Array.of(0)
-/** Written with every batch, so that it is always consistent with the pins in the store. */
+/** The metadata record. It is written with every batch, so that it is always consistent with the pins in the store. */
 const Meta = z.strictObject({
   format: z.literal(1),
   applied: z.int().nonnegative(),
@@ -26,11 +26,11 @@ const Meta = z.strictObject({
 export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>
 
 /**
- * Pins per chunk of a listing. Right after startup, decoding is fifty times slower, and several listings may run
- * concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
+ * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several
+ * listings may run concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
  */
 const LIST_CHUNK = 50
-/** Keys read per batch when skipping. Reading a key takes a few microseconds. */
+/** Keys to read per batch when a listing skips pins to reach its offset. Reading a key takes a few microseconds. */
 const SKIP_BATCH = 2_000
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 512 * 1024
@@ -88,7 +88,7 @@ interface SkipOptions {
   readonly onKeys?: (done: number, keys: readonly Uint8Array[]) => void
 }
 
-/** Returns the key `skip` pins after `key`, or the last key if there are fewer. */
+/** Returns the key of the pin that is `skip` pins after `key`, or the last key if fewer pins follow. */
 export async function keyAfter(
   level: Level,
   key: Uint8Array,
@@ -137,16 +137,17 @@ export const fillStore = async (
       // One batch is written while the next one is read.
       await writing
       writing = batch.write()
-      // It is awaited before the next batch and in `finally`. Until then, avoid an unhandled rejection.
+      // `writing` is awaited before the next batch and in `finally`. Until then, avoid an unhandled rejection.
       writing.catch(() => undefined)
       batch = level.batch()
     }
   } finally {
-    // Wait even if the input has failed, because the caller then closes the store.
+    // Wait for the pending write even if reading the input has failed, because the caller closes the store next.
     await writing
   }
   await batch.write()
-  // A duplicate CID makes the count and digest wrong. Recomputing them from the store takes as long as writing it.
+  // If the input had a duplicate CID, the running count and digest are wrong, so recompute them from the store. This is
+  // done only then, since it takes as long as writing the store.
   const { count, sum } = seen.size === written.count ? written : await computeDigest(level, {})
   const meta = { applied, count, digest: sum.text }
   await level.batch([metaPut(meta)])

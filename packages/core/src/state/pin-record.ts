@@ -31,7 +31,7 @@ const OPTION = {
   replicationFactorMax: tag(2, VARINT),
   name: tag(3, BYTES),
   shardSize: tag(4, VARINT),
-  /** Only decoded, never written: earlier Go releases wrote metadata as an unordered map. */
+  /** This field is only decoded, never written. Earlier Go releases wrote the metadata in it, as an unordered map. */
   unsortedMetadata: tag(6, BYTES),
   pinUpdate: tag(7, BYTES),
   expireAt: tag(8, VARINT),
@@ -49,7 +49,7 @@ const secondsOf = (nanos: UnixNanos): bigint => (nanos >= 0n ? nanos / NANOS : (
 const nanosOf = (seconds: bigint): UnixNanos | undefined =>
   seconds === 0n ? undefined : BigInt.asIntN(64, seconds) * NANOS
 
-/** Go sorts by UTF-8 bytes, which is code point order and differs from JavaScript's UTF-16 order. */
+/** Compares metadata keys by their UTF-8 bytes, as Go does. That order differs from JavaScript's UTF-16 order. */
 const byUtf8 = ([a]: readonly [string, string], [b]: readonly [string, string]): number =>
   Buffer.compare(Buffer.from(a), Buffer.from(b))
 
@@ -67,7 +67,7 @@ export const asStored = (pin: Pin): Pin => ({
 
 const out = new ProtoWriter()
 
-/** Throws if a CID, peer ID or origin is invalid. */
+/** Encodes a pin in Go's protobuf storage format. Throws if a CID, peer ID or origin is invalid. */
 export const encodePinRecord = (pin: Pin): Uint8Array => {
   out.reset()
   writeBytes(FIELD.cid, cidToBytes(pin.cid))
@@ -160,7 +160,8 @@ const emptyDraft = (cid: CidText): Draft => ({
 })
 
 /**
- * The CID bytes at the start of a record from `encodePinRecord`, which are its key in the store. A view, not a copy.
+ * Returns the CID bytes at the start of a record from `encodePinRecord`, as a view of the record rather than a copy.
+ * These bytes are the record's key in the store.
  */
 export const keyOfRecord = (record: Uint8Array): Uint8Array => {
   const input = new ProtoReader(record)

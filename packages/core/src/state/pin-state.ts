@@ -40,7 +40,9 @@ type View = ReturnType<Level['snapshot']>
 /** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
 const WAIT_MS = 100
 const WAITING_MAX = 2_000
-/** Maximum lookups to run synchronously. They take less than a millisecond if the data is cached. */
+/**
+ * Up to this many LevelDB lookups run synchronously. Together they take less than a millisecond if the data is cached.
+ */
 const SYNC_LOOKUPS_MAX = 64
 
 /**
@@ -62,7 +64,8 @@ export class PinState implements StateReader, StateMachine {
   readonly #recent = new RecentRecords()
   readonly #positions = new PositionCache()
   /**
-   * Every CID ever stored, if the store started empty. Saves looking up new CIDs, which is slower than storing them.
+   * Every CID that was ever stored; only tracked if the store started empty. A CID that is not in this set needs no
+   * LevelDB lookup, which would be slower than storing the pin.
    */
   #everHeld: CidSet | undefined
   /** Changes that are applied, but not written to the store yet. */
@@ -73,7 +76,7 @@ export class PinState implements StateReader, StateMachine {
   #stored: Index
   #count: number
   #digests: Digests
-  /** A view of the pins at startup, if an earlier release wrote them without a digest. */
+  /** A snapshot of the pins at startup, from which to compute the digest if an earlier release stored none. */
   #unsummed: View | undefined
   #summing: Promise<void> | undefined
   /** The write error after which all further writes are rejected. */
@@ -103,7 +106,7 @@ export class PinState implements StateReader, StateMachine {
     })
   }
 
-  /** Throws LOCKED, DISK_FAILED. */
+  /** Opens the pinset on disk. Throws LOCKED, DISK_FAILED. */
   static async open(options: PinStateOptions): Promise<PinState> {
     const onLoss = (why: string) => options.logger.warn('the pin state is corrupt and will be rebuilt', { why })
     const level = await options.stores.open(onLoss)
@@ -146,8 +149,8 @@ export class PinState implements StateReader, StateMachine {
   }
 
   /**
-   * Sets the listener for disk corruption. After corruption reads throw, and the next `open` starts with an empty
-   * store.
+   * Sets the listener for disk corruption. Once corruption is found, all reads throw, and the next `open` starts with
+   * an empty store.
    */
   onDamage(listener: (err: ClusterError) => void): void {
     this.#watch.onDamage(listener)
@@ -189,7 +192,7 @@ export class PinState implements StateReader, StateMachine {
     this.#digests.advance(index)
   }
 
-  /** Throws DISK_FAILED. An invalid command has the outcome `ignored`. */
+  /** Applies committed log entries. An invalid command has the outcome `ignored`. Throws DISK_FAILED. */
   async apply(entries: readonly Entry[]): Promise<readonly ApplyOutcome[]> {
     const outcomes: ApplyOutcome[] = []
     const changes: StateChange[] = []
@@ -211,7 +214,10 @@ export class PinState implements StateReader, StateMachine {
     return outcomes
   }
 
-  /** The caller must close the view. Verifies the files first, unless that was done within `trustedMs`. */
+  /**
+   * Opens a point-in-time view of the pinset, which the caller must close. First verifies the checksums of the store's
+   * files, unless they were verified within the last `trustedMs`.
+   */
   async view(trustedMs?: number): Promise<PinsetView> {
     await this.#settle()
     const use = this.#current
@@ -220,7 +226,8 @@ export class PinState implements StateReader, StateMachine {
   }
 
   async snapshot(): Promise<{ read(): AsyncIterable<Uint8Array>; close(): Promise<void> }> {
-    // Always verify the files: the receiving peer cannot check the snapshot, and the log before it gets deleted.
+    // Always verify the store's checksums first. A peer that receives the snapshot cannot tell that pins are missing,
+    // and the log entries that the snapshot covers get deleted.
     const view = await this.view(0)
     return { read: () => encodeSnapshot(view.records()), close: view.close }
   }
@@ -294,7 +301,7 @@ export class PinState implements StateReader, StateMachine {
     this.#replaced.delete(old)
   }
 
-  /** Synchronous, since going through the thread pool would take five times as long as the lookup itself. */
+  /** Looks up the record of a CID synchronously, since the thread pool would take five times as long as the lookup. */
   #record(cid: CidText): Uint8Array | undefined {
     if (this.#isClosed) throw new Error('the state is closed')
     this.#watch.throwIfDamaged()
@@ -341,8 +348,9 @@ export class PinState implements StateReader, StateMachine {
       await this.#journal?.flush()
       await batch.put(meta.key, meta.value).write()
     } catch (err) {
-      // Part of the batch may be in LevelDB's log. Batches after such a torn write could be lost at the next start, and
-      // a later applied index would hide the gap. So stop writing. After a restart, raft replays the rest.
+      // Reject all further writes. Part of the batch may be in LevelDB's log, and batches after such a torn write could
+      // be lost at the next start, while a later applied index would hide that loss. After a restart, raft replays the
+      // unwritten entries.
       this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
       throw this.#failure
     }
@@ -350,7 +358,7 @@ export class PinState implements StateReader, StateMachine {
     this.#stored = applied
   }
 
-  /** The current records of these CIDs. */
+  /** Returns the records that `writes` are about to overwrite, by CID. */
   async #recordsOf(writes: readonly Write[]): Promise<Map<CidText, Uint8Array | undefined>> {
     const records = new Map<CidText, Uint8Array | undefined>()
     const unknown: Write[] = []
@@ -369,7 +377,8 @@ export class PinState implements StateReader, StateMachine {
   }
 
   /**
-   * Computes the digest of the pins at startup in the background, a millisecond at a time, so as not to delay startup.
+   * Computes the digest of the pins that existed at startup. It runs in the background, a millisecond at a time, so as
+   * not to delay startup.
    */
   async #computeDigest(view: View): Promise<void> {
     const digests = this.#digests
@@ -377,7 +386,7 @@ export class PinState implements StateReader, StateMachine {
       digests.complete((await computeDigest(this.#current.level, { snapshot: view })).sum)
       await view.close()
     } catch (err) {
-      // The store may have been replaced or closed.
+      // Do not warn if the computation failed only because the store was replaced or closed meanwhile.
       if (digests === this.#digests && !this.#isClosed) this.#logger.warn('cannot compute the pinset digest', { err })
     }
   }

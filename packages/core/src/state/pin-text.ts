@@ -14,10 +14,11 @@ export interface PinTextOptions {
 }
 
 /**
- * Maximum record size in bytes. JSON escaping can make a pin six times as long, and it must still fit a backup line.
+ * Maximum size of a pin record in bytes. JSON escaping can make a pin six times as long, and the result must still fit
+ * within the maximum line length of a backup.
  */
 const RECORD_MAX = 2 * 1024 * 1024
-/** The maximum size of a map in a log entry. */
+/** Maximum number of metadata keys per pin, which is the largest map that a log entry may contain. */
 const METADATA_KEYS_MAX = 65_536
 
 function checkSize({ metadata }: Pin, { length }: Uint8Array): void {
@@ -40,7 +41,7 @@ export class PinTextReader {
     this.#options = options
   }
 
-  /** Returns the records of the pins that end in this chunk. */
+  /** Parses the next chunk of input, and returns the records of the pins that this chunk completes. */
   read(chunk: Uint8Array): readonly Uint8Array[] {
     this.#objects.push(chunk)
     return this.#records()

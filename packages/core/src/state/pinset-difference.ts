@@ -7,7 +7,7 @@ import { isPart, needsOf } from '../part-needs.ts'
 export interface Difference {
   readonly stored: Pin | undefined
   readonly wanted: Pin | undefined
-  /** The keys whose values differ, if both sides have the pin. */
+  /** The names of the pin fields that differ, if both pinsets have the pin. */
   readonly keys: readonly string[]
 }
 
@@ -21,8 +21,8 @@ const textLength = (pin: Pin | undefined): number =>
     : Object.entries(pin.metadata).reduce((sum, [key, value]) => sum + key.length + value.length, pin.name.length)
 
 /**
- * The fields that a user controls. Allocations and timestamps are not compared, since that would move content
- * needlessly.
+ * The pin fields to compare: those that a user controls. Allocations and timestamps are left out, since restoring them
+ * would move content needlessly.
  */
 const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
   ['name', ({ name }) => name],
@@ -35,10 +35,10 @@ const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
   ['reference', ({ reference }) => reference],
 ]
 
-/** The options that would change if `b` replaced `a`. */
+/** The names of the pin fields that would change if `b` replaced `a`. */
 export const differingKeys = (a: Pin, b: Pin): readonly string[] => {
-  // For shards and cluster DAG nodes, only root ownership matters. Their metadata changes with each upload that uses
-  // them.
+  // For shards and cluster DAG nodes, compare only whether they belong to a root. The rest of their metadata changes
+  // with every upload that uses them.
   if (isPart(a) && isPart(b)) return needsOf(b).isRooted && !needsOf(a).isRooted ? ['root'] : []
   return KEYS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([key]) => key)
 }
@@ -55,7 +55,7 @@ class Cursor {
     this.#lists = lists[Symbol.asyncIterator]()
   }
 
-  /** Throws BAD_REQUEST if the pins are out of order. */
+  /** Advances to the next pin. Throws BAD_REQUEST if the pins are out of order. */
   async next(): Promise<void> {
     while (this.#at === this.#list.length) {
       const { done, value } = await this.#lists.next()

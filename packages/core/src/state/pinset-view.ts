@@ -6,7 +6,7 @@ import type { StoreUse } from './store-use.ts'
 /** A point-in-time view of the pinset at one log index, unaffected by later changes. */
 export interface PinsetView {
   readonly index: Index
-  /** In the byte order of the CIDs. */
+  /** Yields the encoded pins in the byte order of their CIDs. */
   records(options?: AbortOptions): AsyncIterable<readonly Uint8Array[]>
   close(): Promise<void>
 }
@@ -19,7 +19,7 @@ export async function viewOf(use: StoreUse): Promise<PinsetView> {
     release()
   }
   try {
-    // The applied index is written atomically with the pins.
+    // Read the applied index from the same snapshot. It matches the pins, since both are written in one batch.
     const { applied } = await readMeta(use.level, { snapshot })
     return {
       index: applied,

@@ -7,7 +7,7 @@ import { asStored, encodePinRecord } from './pin-record.ts'
 /** The effect of a committed command on the pinset. It is the same on every peer. */
 export type ApplyOutcome =
   | { readonly type: 'pin' | 'unpin'; readonly cid: CidText; readonly index: number }
-  /** Nothing was changed. */
+  /** The command was invalid or already applied, and changed nothing. */
   | { readonly type: 'ignored'; readonly why: string; readonly index: number }
 
 /** The new record of a CID; without `value` the record is deleted. */
@@ -17,19 +17,19 @@ export interface Write {
   readonly key: Uint8Array
   readonly value: Uint8Array | undefined
   readonly term: number
-  /** What `value` encodes. */
+  /** The pin that `value` encodes; undefined for an unpin. */
   readonly pin: Pin | undefined
   readonly operation: string | undefined
 }
 
-/** Receives each write together with the record that it replaces. */
+/** An observer of the pinset, which receives each write together with the pin record that the write replaces. */
 export interface StateJournal {
   /** Called when the pinset has been opened, with its applied index. */
   opened(applied: Index): void
   record(write: Write, before: Uint8Array | undefined): void
   /** Called when a snapshot replaces the log entries after `after`, up to and including `through`. */
   skipped(after: Index, through: Index): void
-  /** Awaited before the pinset writes its own changes. */
+  /** Persists what the journal has recorded. The pinset awaits this before it writes its own changes to disk. */
   flush(): Promise<void>
 }
 

@@ -4,14 +4,14 @@ import type { Index } from '@cluster/raft'
 import { keyAfter, META_KEY } from './pin-level.ts'
 import type { Level } from './stores.ts'
 
-/** Pins between two cached positions. Reading this many keys takes about 30 ms. */
+/** The key of every this-many-th pin is cached. Reading this many keys takes about 30 ms. */
 const STEP = 10_000
-/** The cached positions expire after this many log entries, since each entry can shift them by one. */
+/** The cached offsets of keys expire after this many log entries, since each pin or unpin can shift them by one. */
 const DRIFT_MAX = 1_000
 
 /**
- * Finds the key at which a listing starts. Caches some positions, so that a listing that skips a million pins need not
- * count them every time.
+ * Finds the key at which a listing with an offset starts. It caches the keys at some offsets, so that a listing that
+ * skips a million pins need not count them every time.
  */
 export class PositionCache {
   #level: Level | undefined
@@ -19,7 +19,7 @@ export class PositionCache {
   /** The keys of pin 10,000, 20,000 and so on. */
   #keys: Uint8Array[] = []
 
-  /** Returns the key just before the first one of the listing. */
+  /** Returns the key just before the first pin that the listing should yield. */
   find(level: Level, applied: Index, { after, skip = 0, signal }: ListOptions): Promise<Uint8Array> {
     if (after !== undefined) return keyAfter(level, cidToBytes(after), skip, { signal })
     if (level !== this.#level || applied - this.#since > DRIFT_MAX) {

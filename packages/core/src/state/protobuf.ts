@@ -63,7 +63,7 @@ export class ProtoReader {
     throw new RangeError('a varint is too long')
   }
 
-  /** A view, not a copy. */
+  /** Reads a length-prefixed field, and returns a view of the input rather than a copy. */
   bytes(): Uint8Array {
     const end = this.#endOfField()
     const bytes = this.#bytes.subarray(this.#at, end)
@@ -127,13 +127,13 @@ export class ProtoReader {
 /** Small records share a buffer of this size. Allocating one per record would take half of the encoding time. */
 const SHARED = 16 * 1024
 const EMPTY = Buffer.alloc(0)
-/** Below this length, a loop over the characters is faster than a native call. */
+/** For strings shorter than this, a loop over the characters is faster than a call to the native encoder. */
 const SHORT_TEXT = 64
 
-/** Reusable for many records. Start each record with `reset` and finish it with `take`. */
+/** A protobuf encoder that can be reused for many records. Start each record with `reset` and finish it with `take`. */
 export class ProtoWriter {
   #bytes = EMPTY
-  /** Where the record starts. */
+  /** The offset in the buffer at which the current record starts. */
   #start = 0
   #at = 0
 
@@ -145,12 +145,13 @@ export class ProtoWriter {
   take(): Uint8Array {
     const record = this.#bytes.subarray(this.#start, this.#at)
     this.#start = this.#at
-    // Small records must not share a large record's buffer, since each would keep the whole buffer alive.
+    // Drop a buffer that has grown for a large record. Any small record written into it would keep the whole buffer
+    // alive.
     if (this.#bytes.length > SHARED) this.#forget()
     return record
   }
 
-  /** An unsigned integer below 2^53. */
+  /** Writes an unsigned integer below 2^53 as a varint. */
   uint(value: number): void {
     this.#reserve(VARINT_BYTES_MAX)
     this.#varint(value)
@@ -206,7 +207,7 @@ export class ProtoWriter {
     this.#at += length
   }
 
-  /** The caller must have reserved space in the buffer. */
+  /** Writes a varint. The caller must have made room for it in the buffer. */
   #varint(value: number): void {
     let rest = value
     while (rest >= 0x80) {

@@ -6,7 +6,7 @@ import { canonicalCid, multiaddrToBytes, parsePeerId } from '@cluster/interface/
 const NUMBER = '(-?(?:0|[1-9]\\d{0,8}))'
 const TEXT = '"([^"\\\\\\x00-\\x1f]*)"'
 const LIST = '(null|\\[[^\\]]*\\])'
-/** A line as `storedPinJson` and Go write it, if it has no escaped characters. */
+/** Matches a pin's JSON line in the exact layout that `storedPinJson` and Go write, if it has no escaped characters. */
 const USUAL_LINE = new RegExp(
   `^\\{"replication_factor_min":${NUMBER},"replication_factor_max":${NUMBER},"name":${TEXT},"mode":${TEXT}` +
     `,"shard_size":${NUMBER},"user_allocations":null,"expire_at":${TEXT},"metadata":(null|\\{[^}]*\\})` +
@@ -15,7 +15,8 @@ const USUAL_LINE = new RegExp(
 )
 
 /**
- * Equivalent to `JSON.parse`, but twice as fast for lines in the usual layout. An import spends most of its time here.
+ * Equivalent to `JSON.parse`, but twice as fast for lines in the layout that exports use. An import spends most of its
+ * time here.
  */
 export const parsePinLine = (line: string): unknown => {
   const values = USUAL_LINE.exec(line)
@@ -52,7 +53,7 @@ const readCid = (text: string): CidText => {
   }
 }
 
-/** Missing keys get the defaults of a pin without options. Errors name the invalid key and its value. */
+/** Converts parsed JSON to a pin. Missing keys get their defaults. Errors name the invalid key and its value. */
 export const pinFromJson = pinReader({
   cid: readCid,
   peer: parsePeerId,

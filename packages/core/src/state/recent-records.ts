@@ -4,19 +4,19 @@ import type { CidText } from '@cluster/interface'
 const CAPACITY = 4_096
 
 /**
- * A cache of recently read or written records, with undefined for a CID that has none. A new pin is looked up four
- * times within milliseconds: for validation, for counting, by the tracker, and for its status. A LevelDB lookup costs
- * ten times as much CPU time as decoding the record.
+ * A cache of recently read or written pin records, with undefined for a CID that is not pinned. It pays off because a
+ * new pin is looked up four times within milliseconds (for validation, for counting, by the tracker, and for its
+ * status), and a LevelDB lookup costs ten times as much CPU time as decoding the record.
  */
 export class RecentRecords {
   /**
-   * Two generations: when the newer is full, the older is dropped. With a single Map, finding the oldest entry would
-   * make V8 walk over all entries deleted before it.
+   * The cache has two generations: when the newer Map is full, the older one is dropped. With a single Map, finding the
+   * oldest entry would make V8 walk over all entries deleted before it.
    */
   #newer = new Map<CidText, Uint8Array | undefined>()
   #older = new Map<CidText, Uint8Array | undefined>()
 
-  /** Also true for a CID that is known to have no record. */
+  /** Whether the CID is cached. This is also true if the cache only knows that the CID is not pinned. */
   has(cid: CidText): boolean {
     return this.#newer.has(cid) || this.#older.has(cid)
   }

@@ -10,8 +10,8 @@ const ENTRIES_PER_BATCH = 250
 /** The REST API keeps pins below this size, so a larger entry is corrupt. */
 const ENTRY_MAX = 16 * 1024 * 1024
 /**
- * Maximum keys per entry; Go writes two. An incomplete entry is parsed again with each chunk, which would be slow with
- * millions of keys.
+ * Maximum keys in the msgpack map of one snapshot entry; Go writes two. Without a limit, a corrupt entry with millions
+ * of keys would be slow, since an incomplete entry is parsed again with each chunk that arrives.
  */
 const KEYS_MAX = 16
 
@@ -49,7 +49,7 @@ const writeEntry = (out: Writer, record: Uint8Array): void => {
   out.bytes(record)
 }
 
-/** Throws DATA_DAMAGED with the offset if the data is not a snapshot or is truncated. */
+/** Decodes a snapshot into pin records. Throws DATA_DAMAGED with the offset if the data is invalid or truncated. */
 export async function* decodeSnapshot(data: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Uint8Array[]> {
   let rest: Uint8Array = new Uint8Array()
   let offset = 0
@@ -97,7 +97,8 @@ const readEntry = (reader: Reader): Uint8Array => {
     else reader.skip()
   }
   if (key === undefined || value === undefined) throw new TypeError('an entry without key or value')
-  // Decoding rejects records that could not be read later. Re-encoding gives every peer identical bytes.
+  // Decode the record, to reject it now if it is unreadable. Then encode it again, so that every peer stores identical
+  // bytes.
   return encodePinRecord(decodePinRecord(value, cidFromBytes(key)))
 }
 

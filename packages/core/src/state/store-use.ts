@@ -27,7 +27,7 @@ export class StoreUse {
     this.#check()
   }
 
-  /** Idempotent. */
+  /** Closes and deletes the store. Calling this again has no further effect. */
   remove(stores: StateStores): Promise<void> {
     this.#removed ??= stores.retire(this.level)
     return this.#removed

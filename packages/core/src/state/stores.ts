@@ -12,16 +12,22 @@ export interface NewStore {
   discard(): Promise<void>
 }
 
-/** The stores of the pinset. One is current, and a new one replaces it atomically. */
+/**
+ * The key-value stores for the pinset. One store is current, and a snapshot or import atomically replaces it with a new
+ * one.
+ */
 export interface StateStores {
   /**
-   * Opens the current store, which is empty on the first start. It is also empty if the previous store may have lost
-   * changes: then `onLoss` is called with the reason, and raft rebuilds it from snapshot and log. Deletes unfinished
-   * stores.
+   * Opens the current store, which is empty on the first start. If the previous store may have lost changes, this calls
+   * `onLoss` with the reason and also returns an empty store, which raft then refills from its snapshot and log.
+   * Deletes unfinished stores.
    */
   open(onLoss?: (why: string) => void): Promise<Level>
   create(): Promise<NewStore>
-  /** Describes the corruption in an open store, if any. In that case the next `open` starts with an empty store. */
+  /**
+   * Checks an open store, and describes any corruption found. After such a finding, the next `open` starts with an
+   * empty store.
+   */
   damageIn?(level: Level): Promise<string | undefined>
   /** Syncs the current store to disk and closes it. */
   close(level: Level): Promise<void>

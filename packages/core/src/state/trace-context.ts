@@ -12,8 +12,8 @@ const hex = (text: string): Uint8Array => Buffer.from(text, 'hex')
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 
 /**
- * Writes a W3C Trace Context `traceparent`. Reading skips the field, since its content must never prevent a command
- * from being applied.
+ * The codec for a command's trace field. It writes a W3C Trace Context `traceparent`, but skips the field when reading,
+ * since an invalid trace must never prevent a command from being applied.
  */
 export const traceField: Codec<string | undefined> = codec<string | undefined>({
   write: (writer, text) => {

@@ -25,8 +25,8 @@ export interface AttemptDeps extends TrackerDeps {
 }
 
 /**
- * Brings IPFS in line with the current pinset for one CID. Never throws. With `isForGc`, the run bypasses the queue
- * only to protect local content from garbage collection, so a failure does not count against the pin.
+ * Brings IPFS in line with the current pinset for one CID. Never throws. `isForGc` means that the attempt bypasses the
+ * queue only to pin local content before a garbage collection. A failure then does not count as a failed attempt.
  */
 export async function attempt(
   deps: AttemptDeps,
@@ -51,7 +51,7 @@ export async function attempt(
     if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(deps, pin, signal)))
       return { type: (await hasRoot(deps.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
     await makePin(deps, pin, run, signal)
-    // Damage may have been reported again since the repair.
+    // Check again for damage, since more lost blocks may have been reported after the repair above.
     return { type: operation.isDamaged && (await own.isDamaged(pin.cid)) ? 'damaged' : 'done' }
   } catch (err) {
     if (run.hasTimedOut) {
@@ -65,8 +65,8 @@ export async function attempt(
 }
 
 /**
- * Pins locally stored content with one batched request, since request overhead dominates for small pins. `waiting`
- * returns how many more such pins are queued. Never throws.
+ * Pins several CIDs whose content is stored locally with one batched request, since request overhead dominates for
+ * small pins. `waiting` returns how many more batchable pins are queued. Never throws.
  */
 export async function attemptTogether(
   deps: AttemptDeps,
@@ -98,7 +98,10 @@ export async function attemptTogether(
   }
 }
 
-/** Repairs a pin. If IPFS has lost all of it (as on a new disk) and no member has it, IPFS searches the network. */
+/**
+ * Refetches the lost blocks of a pin from other members. If that fails and IPFS has lost the whole pin (as on a new
+ * disk), the CID is pinned afresh, so that IPFS searches the network.
+ */
 async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   try {
     await repairBlocks(deps, pin, run, signal)
@@ -106,7 +109,8 @@ async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal
     if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
     if ((await isHeld(deps, pin, signal)) || (await hasRoot(deps.ipfs, pin.cid, { signal }))) throw err
     await makePin(deps, pin, run, signal).catch((cause: unknown) => {
-      // IPFS has a corrupt root block, and the error of the repair names the remedy.
+      // IPFS_FAILED here means that the root block is corrupt. Throw the earlier repair error instead, which names the
+      // remedy.
       throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
     })
     await repairBlocks(deps, pin, run, signal)
@@ -125,7 +129,9 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
 }
 
 /**
- * IPFS rejects a direct pin while a recursive one exists, as happens if the new pin arrives before the unpin has run.
+ * Removes the cluster's recursive IPFS pin of a CID, so that the CID can be pinned directly. IPFS rejects a direct pin
+ * while a recursive one exists, which happens if a CID is unpinned and pinned again before the tracker has run the
+ * unpin.
  */
 async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<void> {
   const { own, ipfs, onHold } = deps
@@ -135,7 +141,10 @@ async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSigna
   await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
 }
 
-/** `pin` is the pinset's entry for the CID, if it has been reallocated to other peers. */
+/**
+ * Unpins a CID in IPFS. `pin` is the CID's entry in the pinset if it was reallocated to other peers, and undefined if
+ * it was removed from the pinset.
+ */
 async function removePin(
   deps: AttemptDeps,
   operation: Operation,
@@ -157,14 +166,15 @@ async function removePin(
   }
   await own.started(cid)
   signal.throwIfAborted()
-  // Meanwhile the CID may have been pinned and bulk-removed again, which starts a grace period.
+  // Meanwhile the CID may have been pinned again and then removed by a bulk command. Its content then has to stay in
+  // IPFS for a grace period, so skip the unpin.
   if (deps.heldPin?.(cid) !== undefined && (await deps.state.get(cid)) === undefined) return
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)
 }
 
-/** Whether IPFS has the pin. Used when the ledger does not know the outcome of the last pin request. */
+/** Asks IPFS whether it has the pin. This is needed when the outcome of the last pin request was not recorded. */
 async function isHeld(deps: AttemptDeps, pin: Pin, signal: AbortSignal): Promise<boolean> {
   const status = await deps.ipfs.pinLsCid(pin, { signal })
   return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct

@@ -6,7 +6,7 @@ import { newOperation, type Operation, type OperationKind } from './operation.ts
 const KINDS: readonly OperationKind[] = ['pin', 'unpin', 'remote']
 /**
  * Field offsets within a record. `before` is the position of the previous record in the same hash bucket, and `number`
- * is a sequence number. The shape follows the CID.
+ * is a sequence number. A record ends with the CID, followed by the operation's `shape` string.
  */
 const AT = {
   before: 0,
@@ -24,14 +24,18 @@ const AT = {
 /** Maximum record size. A record starts only where a maximum-size one would still fit into the page. */
 const RECORD_MAX = 4096
 const PAGE_BYTES = 1024 * 1024
-/** With a million records, a lookup reads four of them on average. */
+/** The number of hash buckets for lookups by CID. With a million records, a lookup reads four records on average. */
 const BUCKETS = 2 ** 18
-/** Deleted records take up space until they reach the head. They may outnumber the live ones by at most this many. */
+/**
+ * A deleted record takes up space until it reaches the head of the queue. `push` refuses new records once the deleted
+ * records outnumber the live ones by more than this.
+ */
 const DELETED_MAX = 10_000
 
 /**
- * A FIFO queue of operations that have never been attempted, packed into buffers. A record takes 110 bytes. An
- * operation object takes 500, and a million of those make every V8 garbage collection slow.
+ * A FIFO queue of pin and unpin operations that have never been attempted, packed into buffers as binary records. A
+ * record takes 110 bytes, whereas an operation object takes 500, and a million objects make every V8 garbage collection
+ * slow.
  *
  * A record's position is a byte offset across all pages. Positions only grow, so any position before the head is stale.
  */
@@ -39,7 +43,10 @@ export class Backlog {
   readonly #pages = new Map<number, Buffer<ArrayBuffer>>()
   /** The position of the newest record in each bucket. */
   #buckets: Float64Array<ArrayBuffer> | undefined
-  /** An empty bucket has position 0, which is before the initial head. */
+  /**
+   * The position of the oldest record. It starts above 0, so that the 0 in an empty hash bucket reads as a stale
+   * position.
+   */
   #head = PAGE_BYTES
   #tail = PAGE_BYTES
   #pushed = 0
@@ -51,7 +58,8 @@ export class Backlog {
   }
 
   /**
-   * Adds an operation whose CID is not in the backlog. False if it is too large, or there are too many deleted records.
+   * Appends an operation, whose CID must not be in the backlog yet. Returns false if the operation is too large for a
+   * record, or if the backlog has too many deleted records.
    */
   push({ cid, shape, kind, priority, createdAt, changedAt, queuedAt }: Operation): boolean {
     const [cidBytes, shapeBytes] = [Buffer.byteLength(cid), Buffer.byteLength(shape)]
@@ -78,13 +86,13 @@ export class Backlog {
     return true
   }
 
-  /** Returns a copy. */
+  /** Returns a copy of the CID's operation, decoded from its record. */
   get(cid: CidText): Operation | undefined {
     const position = this.#find(cid)
     return position === undefined ? undefined : this.#read(position)
   }
 
-  /** The operation keeps its position in the queue. */
+  /** Updates `createdAt` of the CID's operation, which keeps its position in the queue. */
   setCreatedAt(cid: CidText, createdAt: number): void {
     const position = this.#find(cid)
     if (position !== undefined) this.#pageOf(position).writeDoubleLE(createdAt, (position % PAGE_BYTES) + AT.createdAt)
@@ -108,7 +116,10 @@ export class Backlog {
     return operation
   }
 
-  /** An upper bound for the number of operations ahead of this one, since deleted ones may be counted. */
+  /**
+   * How many operations are ahead of the CID's operation. This is an upper bound, since deleted operations may be
+   * counted.
+   */
   positionOf(cid: CidText): number | undefined {
     const position = this.#find(cid)
     if (position === undefined) return undefined
@@ -116,7 +127,7 @@ export class Backlog {
     return Math.min(this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.number) - first, this.#size - 1)
   }
 
-  /** Yields copies. The backlog may change during the iteration. */
+  /** Yields a copy of each operation, oldest first. The backlog may change during the iteration. */
   *[Symbol.iterator](): Generator<Operation> {
     let position = this.#head
     while (position < this.#tail) {
@@ -129,7 +140,8 @@ export class Backlog {
   #find(cid: CidText): number | undefined {
     let position = this.#buckets?.[bucketOf(cid)] ?? 0
     while (position >= this.#head) {
-      // The chain runs from newest to oldest. All older records of this CID are deleted, so stop at the first match.
+      // A bucket's records are chained from newest to oldest. Stop at the first match, since all older records of this
+      // CID are deleted.
       if (this.#cidAt(position) === cid) return this.#isDeleted(position) ? undefined : position
       position = this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.before)
     }

@@ -1,7 +1,10 @@
 import type { QueueConfig } from './queue.ts'
 
 export interface TrackerConfig extends QueueConfig {
-  /** Maximum pins making progress concurrently, per kind of slot. */
+  /**
+   * Maximum pins making progress concurrently. The limit applies separately to content that is stored locally, content
+   * that another member holds, and content that IPFS has to search for.
+   */
   concurrentPins: number
 }
 

@@ -26,18 +26,25 @@ export interface TrackerDeps {
   logger: Logger
   config: TrackerConfig
   /**
-   * Counts the other peers that hold a pin moved away from this peer. This peer unpins it only once there are enough.
+   * For a pin that was reallocated away from this peer, counts how many other peers hold it and how many are needed.
+   * This peer unpins its own replica only once enough other peers hold the pin.
    */
   handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
-  /** Whether a CID that has left the pinset stays pinned in IPFS for its grace period. */
+  /** Whether a CID was removed from the pinset, but has to stay pinned in IPFS until its grace period ends. */
   isHeld?: (cid: CidText) => boolean
-  /** The former pin of such a CID, if it is known. */
+  /** For a CID that was removed from the pinset and is still in its grace period: the pin that it had, if known. */
   heldPin?: (cid: CidText) => Pin | undefined
-  /** Without it, all content that is not local is searched for in the network. */
+  /**
+   * Asks the other members which content they hold. If omitted, IPFS searches the network for all content that is not
+   * local.
+   */
   sources?: Sources
-  /** Fetches blocks of a pin from other peers. */
+  /** Returns a source from which to refetch a pin's lost blocks from other peers. */
   copiesOf: (pin: Pin) => ReplicaSource
-  /** Called with the temporary nodes that protect blocks in IPFS until their real pin exists. */
+  /**
+   * Called when the connector pins temporary nodes that protect blocks from garbage collection until their real pin
+   * exists.
+   */
   onHold: NonNullable<BlockPutOptions['onHold']>
   /** Called when the tracker has no more operations pending for a CID. */
   onDone?: (cid: CidText) => void

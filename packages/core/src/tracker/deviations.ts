@@ -33,14 +33,17 @@ export type Deviation = (typeof DEVIATIONS)[number]
 
 const CHUNK = 1_000
 
-/** Lists the deviating pins in chunks. The cost depends on the number of operations, not on the size of the pinset. */
+/**
+ * Lists, in chunks, the pins for which this peer's IPFS node differs from its allocations. The cost depends on the
+ * number of pending operations, not on the size of the pinset.
+ */
 export async function* listDeviations(
   operations: Pick<Operations, 'values' | 'lost'>,
   { ledger, state, self }: Pick<TrackerDeps, 'ledger' | 'state' | 'self'>,
 ): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
   let chunk: [CidText, Deviation][] = []
   let seen = 0
-  // A copy, so that a pin which is recovered meanwhile is listed once.
+  // Work on a copy of the pins found missing in IPFS, so that a pin that is recovered meanwhile is listed only once.
   const lost = new Set(operations.lost)
   for (const operation of operations.values()) {
     const isLost = lost.delete(operation.cid)
@@ -53,7 +56,8 @@ export async function* listDeviations(
     await yieldToEventLoop()
   }
   for (const cid of lost) {
-    // A status listing reads an older view of the pinset, so it may have marked a pin as lost that is no longer wanted.
+    // Check that the pin is still allocated to this peer. A status listing reads an older view of the pinset, so it may
+    // have marked a pin as lost that is no longer wanted.
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) operations.lost.delete(cid)
     else if (operations.lost.has(cid)) chunk.push([cid, 'failed'])
@@ -77,7 +81,8 @@ async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boo
 function ofOther(operation: Operation): Deviation | undefined {
   const { kind, fault, errorCode, isMissing, isDamaged, run, hasStalledAtMember } = operation
   if (kind !== 'pin') return undefined
-  // A damaged pin is fetched only if IPFS has lost all of it.
+  // Report this as a failed fetch rather than as damage. A damaged pin can time out only if IPFS has lost all of it and
+  // is fetching it afresh.
   if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (fault === 'no-space') return 'no-space'

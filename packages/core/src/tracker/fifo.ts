@@ -5,7 +5,7 @@
 export class Fifo<K, V> {
   readonly #members = new Map<K, V>()
   #cursor: Iterator<[K, V]> | undefined
-  /** The oldest member, if the iterator has already returned it. */
+  /** The oldest entry, cached here if `#cursor` has already moved past it. */
   #oldest: [K, V] | undefined
 
   get size(): number {
@@ -16,7 +16,7 @@ export class Fifo<K, V> {
     return this.#members.has(key)
   }
 
-  /** Appends a member. A key that is already queued keeps its position. */
+  /** Appends an entry. A key that is already queued keeps its position. */
   push(key: K, value: V): void {
     this.#members.set(key, value)
   }
@@ -33,7 +33,7 @@ export class Fifo<K, V> {
     return oldest[1]
   }
 
-  /** Returns the oldest member without removing it. */
+  /** Returns the oldest value without removing it. */
   peek(): V | undefined {
     return this.#next()?.[1]
   }

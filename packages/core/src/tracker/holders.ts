@@ -6,10 +6,11 @@ import { Ranked } from './ranked.ts'
 export const HOLDINGS = ['none', 'root', 'pin'] as const
 export type Holding = (typeof HOLDINGS)[number]
 
-/** Maximum CIDs per request. */
+/** Maximum number of CIDs in one request that asks a member which content it holds. */
 export const HOLDINGS_MAX = 32
 /**
- * Maximum CIDs queued per member. Beyond it the oldest are dropped: IPFS searches for them, and a retry queries again.
+ * Maximum number of CIDs waiting to be queried at one member. Beyond this limit, the oldest CIDs are dropped. IPFS
+ * still searches the network for those, and a retry of the pin queries the member again.
  */
 const WAITING_MAX = 20_000
 /** Delay before a member is queried again after a failure. */
@@ -18,7 +19,7 @@ const RETRY_MS = 5_000
 /** The other members, as sources of content. */
 export interface Sources {
   members(): readonly PeerId[]
-  /** Returns one holding per CID. Throws if the request times out. */
+  /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
   holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
 }
 
@@ -26,7 +27,7 @@ export interface HoldersDeps {
   sources: Sources
   clock: Clock
   logger: Logger
-  /** Whether a reply could still affect the operation. */
+  /** Whether the pin operation would still benefit from learning that a member holds its content. */
   isOpen: (operation: Operation) => boolean
   onFound: (operation: Operation, holding: Exclude<Holding, 'none'>) => void
 }
@@ -38,9 +39,9 @@ interface Queries {
 }
 
 /**
- * Queries the members for content that is not local. Nothing waits for the replies: a pin is queued as a network
- * search, and is promoted if a member turns out to hold it. Each member has its own queue, so that a slow one does not
- * delay the others.
+ * Asks the other members whether they hold content that this peer lacks. No pin waits for the replies: the pin is
+ * queued for a network search right away, and moves to a faster queue if a member turns out to hold its content. Each
+ * member has its own queue of queries, so that a slow member does not delay the others.
  */
 export class Holders {
   readonly #deps: HoldersDeps
@@ -98,7 +99,10 @@ export class Holders {
     this.#queries.delete(peer)
   }
 
-  /** Alternates between both ends, so that pins queued just before or after a burst do not wait for the whole burst. */
+  /**
+   * Takes the next batch of pins to ask about, alternating between the newest and the oldest. That way, pins queued
+   * just before or after a burst do not wait for the whole burst.
+   */
   #nextBatch(waiting: Queries['waiting']): readonly Operation[] {
     const batch: Operation[] = []
     while (batch.length < HOLDINGS_MAX && waiting.size > 0) {

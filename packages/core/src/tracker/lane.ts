@@ -3,12 +3,15 @@ import { Backlog } from './backlog.ts'
 import type { Operation } from './operation.ts'
 import { type End, Ranked } from './ranked.ts'
 
-/** Once a lane holds this many operations, new ones go into its backlog. */
+/**
+ * Once a queue holds this many operations as objects, new operations go into its backlog, which stores them compactly.
+ */
 export const FRONT_MAX = 10_000
 
 /**
- * A queue of operations in rank order. Those at the front are objects, and the rest are packed into a backlog. Whenever
- * one leaves the front, one moves up from the backlog, so the front is empty only if the backlog is too.
+ * A queue of operations in arrival order (`rank`). The operations at the front are objects, and the rest are packed
+ * into a compact backlog. Whenever an operation leaves the front, another moves up from the backlog, so the front is
+ * empty only if the backlog is too.
  */
 export class Lane {
   readonly backlog = new Backlog()
@@ -23,7 +26,10 @@ export class Lane {
     return this.#front.size + this.backlog.size
   }
 
-  /** A requeued operation stays an object, since a backlog record cannot store its attempts and errors. */
+  /**
+   * Queues an operation. Only a new operation may go into the compact backlog, whose records cannot store attempts and
+   * errors.
+   */
   push(operation: Operation, { isNew }: { isNew: boolean }): 'front' | 'backlog' {
     const isLong = this.backlog.size > 0 || this.#front.size >= FRONT_MAX
     if (isNew && isLong && this.backlog.push(operation)) return 'backlog'
@@ -35,7 +41,7 @@ export class Lane {
     return this.#front.peek(end)
   }
 
-  /** `newest` means the newest operation of the front, not of the backlog. */
+  /** Removes and returns the oldest or newest operation. `newest` considers only `#front`, and ignores the backlog. */
   take(end: End): Operation | undefined {
     const operation = this.#front.take(end)
     this.moveUp()
@@ -48,7 +54,7 @@ export class Lane {
     return true
   }
 
-  /** The first operation of the backlog becomes the last of the front. `onMovedUp` sets its rank. */
+  /** Moves the oldest operation from the compact backlog to the end of `#front`. `onMovedUp` gives it its rank. */
   moveUp(): void {
     const operation = this.backlog.shift()
     if (operation === undefined) return
@@ -56,7 +62,7 @@ export class Lane {
     this.#front.push(operation.cid, operation, operation.rank)
   }
 
-  /** The number of operations ahead of this one; undefined if it is not in this lane. */
+  /** The number of operations ahead of the CID's operation; undefined if the CID is not in this queue. */
   positionOf(cid: CidText): number | undefined {
     if (this.#front.has(cid)) return this.#front.positionOf(cid)
     const position = this.backlog.positionOf(cid)

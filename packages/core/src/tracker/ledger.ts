@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText } from '@cluster/interface'
 
 /**
- * The state of a CID in the ledger. A CID without an entry was never pinned here by the cluster, and is left alone.
+ * The state of a CID in the ledger of cluster-made pins. The cluster never unpins a CID that has no entry.
  * - `started`: a pin or unpin request was sent to IPFS, and its outcome is unknown.
  * - `held`: IPFS has confirmed the pin.
  * - `claimed`, `adopted`: like `started` and `held`, for pins that lack the cluster's pin name because they were
@@ -20,7 +20,9 @@ export type LedgerMark =
   | 'adopted-damaged'
   | 'unpinned-damaged'
 
-/** Whether the entry represents a pin that was created for the pinset. */
+/**
+ * Whether a ledger entry stands for an IPFS pin made for the pinset, rather than a temporary pin or an unpinned CID.
+ */
 export const isPinMark = (mark: LedgerMark | undefined): boolean =>
   mark !== undefined && mark !== 'adding' && mark !== 'unpinned-damaged'
 export const isHeldMark = (mark: LedgerMark | undefined): boolean => mark === 'held' || mark === 'adopted'
@@ -28,28 +30,29 @@ export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
   mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
 
 /**
- * Records which pins of the IPFS daemon the cluster has created. This makes sweeps safe, since pins that users created
- * with `ipfs pin add` have no entry. An entry is written before the pin request and removed after the unpin, so a crash
- * in between leaves at most a stale entry, which the next sweep removes.
+ * Records which pins of the IPFS daemon the cluster has created. That makes it safe to sweep away unwanted pins, since
+ * pins that users created with `ipfs pin add` have no entry. An entry is written before the pin request and removed
+ * after the unpin, so a crash in between leaves at most a stale entry, which the next sweep removes.
  */
 export interface PinLedger {
   /**
-   * Whether entries were lost to disk corruption. A pin without an entry may be a user's, unless it has the cluster's
-   * name.
+   * Whether entries were lost to disk corruption. If so, an IPFS pin without an entry counts as the cluster's only if
+   * it has the cluster's pin name, since any other pin may be a user's.
    */
   readonly hasLost?: boolean
   get(cid: CidText): Promise<LedgerMark | undefined>
   /**
-   * Resolves once the mark is on disk, except for `held` and `adopted`, which are written later but readable at once.
+   * Records the state of a CID, and resolves once it is on disk. The states `held` and `adopted` are an exception: they
+   * are readable immediately, but written to disk later.
    */
   set(cid: CidText, mark: LedgerMark): Promise<void>
-  /** May resolve before the deletion is on disk. */
+  /** Deletes the entry of a CID. May resolve before the deletion is on disk. */
   delete(cid: CidText): Promise<void>
-  /** Yields chunks in the byte order of the CIDs, the same order as the pinset. */
+  /** Yields all entries in chunks, in the byte order of the CIDs, which is also the order of the pinset. */
   list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
 }
 
-/** Whether the ledger has an entry for a pin of the pinset. */
+/** Whether the ledger records at least one IPFS pin made for the pinset. Temporary pins of adds do not count. */
 export async function hasEntries(ledger: PinLedger): Promise<boolean> {
   for await (const entries of ledger.list()) if (entries.some(([, mark]) => isPinMark(mark))) return true
   return false

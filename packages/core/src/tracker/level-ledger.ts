@@ -12,12 +12,15 @@ import { isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
 const LIST_CHUNK = 500
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 64 * 1024
-/** Buffered entries are flushed with the next `started` mark, after this delay, or when `WAITING_MAX` are buffered. */
+/**
+ * Buffered entries are flushed after this delay. They are flushed earlier if `WAITING_MAX` entries are buffered, or
+ * along with an entry that has to be written immediately, such as `started`.
+ */
 const WAIT_MS = 250
 const WAITING_MAX = 500
 /**
- * A mark is stored as its 1-based index in this list. The first releases know only the first two, and read them as
- * `started` and `held`. Every release reads an unknown mark as `started`.
+ * A CID's state is stored as its 1-based index in this list. The first releases know only the indexes 1 and 2, and read
+ * them as `started` and `held`. Every release reads an unknown index as `started`.
  */
 const MARKS: readonly LedgerMark[] = [
   'started',
@@ -32,25 +35,34 @@ const MARKS: readonly LedgerMark[] = [
 /** A key that sorts before all CIDs. */
 const NO_CID = Uint8Array.of(0)
 /**
- * A marker file meaning that entries were lost. It is in LevelDB's directory, under a name that LevelDB does not use.
+ * A marker file meaning that ledger entries were lost to disk corruption. It is in the LevelDB directory, under a name
+ * that LevelDB does not use.
  */
 const LOST = 'LOST'
-/** The file in the same directory that holds the adoption stage (`adoption/store.ts`). It is reset with the entries. */
+/**
+ * The file in the LevelDB directory that records the progress of the scan for earlier cluster pins
+ * (`adoption/store.ts`). It is deleted when a corrupt ledger is reset.
+ */
 export const ADOPTION_FILE = 'ADOPTION'
 
 /**
- * Stores the ledger in a LevelDB inside the directory of its pinset. A new pinset starts a new ledger, which
- * `adoption/adoption.ts` fills. Only `started` entries are written immediately. Others are buffered and written in
- * batches: if a crash loses some, those pins are checked again.
+ * Stores the ledger of cluster-made pins in a LevelDB inside the pinset's directory. A new pinset therefore starts with
+ * an empty ledger, which `adoption/adoption.ts` fills. Confirmed pins and deletions are buffered and written in
+ * batches: if a crash loses some, those pins are checked again. All other entries are written immediately.
  */
 export class LevelLedger implements PinLedger, Startable {
   readonly #folder: string
   readonly #logger: Logger
-  /** Created in `start`, because a LevelDB instance opens its files soon after construction. */
+  /**
+   * The database. It is created only in `start`, because a LevelDB instance opens its files soon after construction.
+   */
   #opened: ClassicLevel<Uint8Array, Uint8Array> | undefined
-  /** An undefined mark deletes the entry. */
+  /** The entries that are not written yet. An undefined value stands for a deletion. */
   readonly #buffer: WriteBuffer<LedgerMark | undefined>
-  /** A write has failed, and LevelDB is still appending to the same log file. */
+  /**
+   * True after a failed write, until LevelDB has switched to a new log file. The current file may contain a torn
+   * record.
+   */
   #isTorn = false
   #hasLost = false
 
@@ -76,8 +88,8 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   /**
-   * A corrupt ledger is replaced with an empty one, since a wrong entry could get a user's pin removed. Throws
-   * DISK_FAILED, DATA_DAMAGED.
+   * Opens the ledger of cluster-made pins. A corrupt ledger is replaced with an empty one, since a wrong entry could
+   * get a user's pin removed. Throws DISK_FAILED, DATA_DAMAGED.
    */
   async start(): Promise<void> {
     const lost = join(this.#folder, LOST)
@@ -118,7 +130,7 @@ export class LevelLedger implements PinLedger, Startable {
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
-    // Synchronous: a read on LevelDB's thread pool would cost more than all the other work for a small pin.
+    // Read synchronously: going through the thread pool would cost more than all the other work for a small pin.
     const value = this.#level.getSync(cidToBytes(cid))
     return value === undefined ? undefined : markOf(value[0])
   }
@@ -135,17 +147,18 @@ export class LevelLedger implements PinLedger, Startable {
 
   async *list({ signal }: AbortOptions = {}): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]> {
     if (!this.#buffer.isEmpty) await this.#buffer.flush()
-    // The files may have been corrupted since startup.
+    // The files may have been corrupted since startup. If so, reopen the database with `start`, which resets it.
     if ((await damageInOpen(this.#folder)) !== undefined) {
       await this.#level.close()
       await this.start()
     }
-    // LevelDB's binding creates strings much faster than buffers.
+    // Read the values as strings, which LevelDB's binding creates much faster than buffers.
     const iterator = this.#level.iterator<Uint8Array, string>({ highWaterMarkBytes: READ_AHEAD, valueEncoding: 'utf8' })
     try {
       for (;;) {
         signal?.throwIfAborted()
-        // Do not hold on to the key buffers while the caller works: V8 frees long-lived buffers in one long pause.
+        // Convert the keys to strings right away, so that their buffers are not kept while the caller processes the
+        // chunk. V8 frees long-lived buffers in one long pause.
         const marks = await iterator.nextv(LIST_CHUNK).then(marksOf)
         if (marks.length === 0) return
         yield marks
@@ -176,7 +189,8 @@ export class LevelLedger implements PinLedger, Startable {
    */
   async #rotateLog(): Promise<void> {
     await this.#level.compactRange(NO_CID, NO_CID)
-    // `compactRange` does not report failure, but if it has failed, so does this write.
+    // `compactRange` does not report failure, so follow it with a dummy write, which fails if the compaction has
+    // failed.
     await this.#level.del(NO_CID)
     this.#isTorn = false
   }

@@ -24,8 +24,8 @@ import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
- * The number of pins to query individually before requesting the full pin list from IPFS. Individual queries return
- * immediately, while the list is slow.
+ * A status listing asks IPFS about this many pins one by one before it requests the full pin list. Single queries
+ * return immediately, while the full list is slow.
  */
 const QUERIES_BEFORE_LIST = 10
 const OPERATIONS_PER_YIELD = 2_000
@@ -37,7 +37,7 @@ export interface Identity {
   ipfsAddresses: readonly MultiaddrText[]
 }
 
-/** What a listing reads. */
+/** The dependencies for computing pin statuses. */
 export interface ListingDeps {
   self: PeerId
   identity: () => Identity
@@ -46,9 +46,15 @@ export interface ListingDeps {
   ledger: PinLedger
   clock: Clock
   operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'markLost'>
-  /** False until the ledger has been read after startup. Until then a damaged pin may have no operation. */
+  /**
+   * Whether repairs have been queued for all pins that are recorded on disk as damaged. This is false just after
+   * startup, when a damaged pin may not have an operation yet.
+   */
   knowsDamage: () => boolean
-  /** Callbacks for each successful pin, which a pin list that IPFS is currently streaming may miss. */
+  /**
+   * Listeners to call for each completed pin. They keep a listing of IPFS's pins up to date, since a listing that is
+   * already streaming may miss the new pin.
+   */
   finished: Set<(cid: CidText) => void>
 }
 
@@ -81,9 +87,10 @@ export function statusOfPin(
 }
 
 /**
- * The statuses of all pins on this peer (docs/go/cluster.md#status). A filter that only operations can match is served
- * from memory. Otherwise the whole pinset is scanned and compared with the pin list of IPFS. Listing a large repository
- * is slow, so pins are queried individually until the list has arrived, and a small pinset needs no list at all.
+ * The statuses of all pins on this peer (docs/go/cluster.md#status). If only pins with a pending operation can match
+ * the filter, the result comes from memory. Otherwise the whole pinset is scanned and compared with the pin list of
+ * IPFS. That list is slow for a large repository, so pins are queried one by one until it has arrived, and a small
+ * pinset needs no list at all.
  */
 export async function* listStatuses(
   deps: ListingDeps,
@@ -125,8 +132,8 @@ export async function* listStatuses(
 }
 
 /**
- * Whether only operations can match the filter. A pin without an operation can be `cluster_error` only while IPFS is
- * unreachable, which takes one request to check instead of one per pin.
+ * Whether only pins with a pending operation can match the filter. A pin without an operation has the status
+ * `cluster_error` only while IPFS is unreachable, so for that status one request to IPFS decides the question.
  */
 async function matchesOnlyOperations(
   { ipfs }: ListingDeps,
@@ -150,14 +157,14 @@ async function* listOperations(
 ): AsyncIterable<readonly PinInfo[]> {
   let seen = 0
   for (const operation of deps.operations.values()) {
-    // The filter may skip a million operations.
+    // Yield to the event loop regularly, since the filter may skip a million operations without a single `await`.
     if (++seen % OPERATIONS_PER_YIELD === 0) await yieldToEventLoop()
     if (!includes(operation) || !matchesFilter(statusOf(operation), filter)) continue
     yield [ofOperation(deps, operation, await deps.state.get(operation.cid))]
   }
 }
 
-/** Loads the pin list of IPFS in the background. `held` is undefined until it is complete. */
+/** Loads the list of all pins in IPFS in the background. `held` is undefined until the whole list has arrived. */
 class HeldList {
   held: Held | undefined
   readonly #control = new AbortController()
@@ -169,7 +176,7 @@ class HeldList {
         if (joined.aborted) held.release()
         else this.held = held
       },
-      // The load was aborted, and nothing is waiting for it.
+      // Ignore a rejection: it means that loading the list was aborted, and nothing waits for the result.
       () => {},
     )
   }
@@ -192,7 +199,10 @@ const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo
   return held.has(pin) ? pinned(deps, pin) : missing(deps, pin)
 }
 
-/** The status of a pin that is marked as damaged in the ledger, and whose repair is about to be queued. */
+/**
+ * Returns the status `pin_queued` if the pin is recorded as damaged, since its repair is about to be queued. Otherwise
+ * returns undefined.
+ */
 const ofDamaged = async (deps: ListingDeps, pin: Pin): Promise<PinInfo | undefined> =>
   isDamagedMark(await deps.ledger.get(pin.cid))
     ? pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinQueued })
@@ -230,7 +240,7 @@ async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions
   }
 }
 
-/** The set of pins in IPFS. Newly completed pins are added to it until it is released. */
+/** The set of pins in IPFS. Pins that complete later are added to the set, until `release` is called. */
 export interface Held {
   /** Set if IPFS failed to list its pins. The set is then meaningless. */
   readonly failure: Error | undefined

@@ -6,7 +6,7 @@ interface Deps {
   readonly clock: Clock
 }
 
-/** Logs a completed pin or unpin. Logs nothing if there was no pin to remove. */
+/** Logs a completed pin or unpin. For an unpin, logs nothing if IPFS had no pin to remove. */
 export function logDone({ logger, clock }: Deps, operation: Operation, run: Run): void {
   const { kind, cid, attempts } = operation
   if (kind === 'pin') {
@@ -23,8 +23,8 @@ export function logDone({ logger, clock }: Deps, operation: Operation, run: Run)
 }
 
 /**
- * Logs a failed operation. Since it is retried indefinitely, a repeated error is logged only at debug level. `before`
- * is the previous error.
+ * Logs a failed operation. Operations are retried indefinitely, so an error that equals the previous one (`before`) is
+ * logged only at debug level.
  */
 export function logFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
   const { kind, cid, attempts, errorCode, nextTryAt } = operation

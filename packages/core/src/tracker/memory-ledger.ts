@@ -2,7 +2,9 @@ import type { CidText, Startable } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { LedgerMark, PinLedger } from './ledger.ts'
 
-/** An in-memory ledger. Its entries outlive the tracker that wrote them, as files outlive a process. */
+/**
+ * An in-memory ledger of cluster-made pins. It can be passed to a restarted tracker, just as files outlive a process.
+ */
 export class MemoryLedger implements PinLedger, Startable {
   readonly marks = new Map<CidText, LedgerMark>()
 

@@ -20,10 +20,16 @@ export type OperationPhase = 'queued' | 'running' | 'error'
  * `member`: a member holds the content. `search`: IPFS has to find it in the network.
  */
 export type Slot = 'local' | 'member' | 'search'
-/** The kind of slot that a pin is waiting for, or `check` if a check of its root block has to decide that first. */
+/**
+ * The concurrency pool (`Slot`) that a pin is queued for, or `check` if the tracker first has to check whether the root
+ * block is local in order to choose the pool.
+ */
 export type Route = Slot | 'check'
 
-/** One attempt of an operation. If it is `superseded`, the desired state has changed and its outcome is ignored. */
+/**
+ * One attempt to carry out an operation. `superseded` means that the desired state has changed since the attempt
+ * started, so that its outcome is ignored.
+ */
 export interface Run {
   readonly request: RequestShare
   readonly startedAt: number
@@ -31,26 +37,31 @@ export interface Run {
   /** Blocks that IPFS has so far; undefined if it does not report progress. */
   blocks: number | undefined
   bytes: number | undefined
-  /** When the run started or last received a block, in monotonic milliseconds. */
+  /** When the attempt started or last received a block, in monotonic milliseconds. */
   lastProgress: number
   lastProgressAt: number
-  /** The run is waiting for content, and has given up its slot to the next pin. */
+  /**
+   * The attempt has received no block for a while. It keeps running, but no longer counts against the concurrency
+   * limit.
+   */
   stalled: boolean
-  /** IPFS is unpinning. The next run has to wait for that to finish, since an abort might not stop it. */
+  /**
+   * An unpin request was sent to IPFS. The next attempt has to wait for it to finish, since an abort might not stop it.
+   */
   isUnpinning: boolean
-  /** The run was aborted because the pin has made no progress for `pin_timeout` in total. */
+  /** The attempt was aborted because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
   hasTimedOut: boolean
   readonly isDeferred: boolean
-  /** Only content that is already stored locally may be pinned. */
+  /** IPFS must not use the network for this attempt, so it succeeds only if all content is already stored locally. */
   readonly isOffline: boolean
 }
 
-/** The progress of a run. */
+/** How far an attempt to pin has got. */
 export type Progress = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgressAt'>
 
 /**
- * The pending work for one CID, of which there is at most one, until IPFS matches the pinset. Only `Operations` mutates
- * it.
+ * The work that is pending for one CID until IPFS matches the pinset. Each CID has at most one operation. Only the
+ * `Operations` class mutates operations.
  */
 export interface Operation {
   readonly cid: CidText
@@ -60,7 +71,7 @@ export interface Operation {
   readonly priority: boolean
   /** When the pin was created, in wall-clock milliseconds. Determines the priority. */
   readonly createdAt: number
-  /** The pin's options that matter to IPFS. If they change, a running pin is restarted. */
+  /** The pin options that matter to IPFS, as a string from `shapeOf`. If they change, a running pin is restarted. */
   readonly shape: string
   /** When the phase last changed, in wall-clock milliseconds. */
   readonly changedAt: number
@@ -71,33 +82,57 @@ export interface Operation {
   /** When the next automatic retry is due, in wall-clock milliseconds. */
   readonly nextTryAt: number | undefined
   readonly run: Run | undefined
-  /** The progress of the last run, for `pin explain`. */
+  /** How far the last finished attempt got, for `pin explain`. */
   readonly reached: Progress | undefined
-  /** The pin cannot be batched, because content is missing or IPFS needs more than the CID. */
+  /**
+   * The pin needs its own IPFS request instead of a batched one, because content is missing or the request needs
+   * options.
+   */
   readonly isSingle: boolean
   readonly route: Route
-  /** The arrival order. A pin keeps its rank when its route changes, and gets a new one when it is retried. */
+  /**
+   * The operation's number in arrival order. A pin keeps it when it moves to another queue, and gets a new one on a
+   * retry.
+   */
   readonly rank: number
-  /** The pin runs after first attempts, because it is a retry or a member is only known to have its root block. */
+  /**
+   * The pin is scheduled after pins on their first attempt, either because it is a retry, or because the member found
+   * as its source may have only the root block.
+   */
   readonly isDeferred: boolean
-  /** The pin has stalled in a `member` slot. To get another, a member must have more than just the root block. */
+  /**
+   * An attempt to fetch the content from a member has stalled. From now on, a member counts as a source only if it has
+   * the whole pin, not just the root block.
+   */
   readonly hasStalledAtMember: boolean
-  /** IPFS was found to lack some of the content since the pin was last written. */
+  /** An attempt or a check has found that IPFS lacks some of the content. Reset when the pin is written again. */
   readonly isMissing: boolean
-  /** An attempt has failed. Unlike the `error` phase, this persists during retries. */
+  /**
+   * How an earlier attempt has failed, if any has. Unlike the `error` phase, this stays set while a retry is running.
+   */
   readonly fault: 'failed' | 'no-space' | undefined
-  /** Milliseconds that earlier runs spent without progress, and the highest block count that any of them reached. */
+  /**
+   * Milliseconds that earlier attempts spent without progress. `mostBlocks` is the highest block count that they
+   * reached.
+   */
   readonly stalledMs: number
   readonly mostBlocks: number
-  /** Undefined if the operation has been in a backlog. */
+  /**
+   * The pin's allocations. Undefined if the operation has passed through a compact backlog, which does not store them.
+   */
   readonly allocations: readonly PeerId[] | undefined
-  /** IPFS has the pin, but has lost some of its blocks. The ledger persists this across restarts. */
+  /** IPFS has the pin, but has lost some of its blocks. This is also recorded on disk, so it survives a restart. */
   readonly isDamaged: boolean
-  /** A pin request was aborted. IPFS may still complete it, even after the unpin that follows. */
+  /**
+   * A pin request was aborted, but IPFS may still complete it. The pin could then reappear even after a later unpin.
+   */
   readonly mayReappear: boolean
 }
 
-/** Read access to operations. Those in a backlog are returned as copies, which do not reflect later changes. */
+/**
+ * Read access to the pending operations. An operation that is packed into a backlog (the overflow of a long queue) is
+ * returned as a copy, which does not reflect later changes.
+ */
 export interface OperationsReader {
   get(cid: CidText): Operation | undefined
   has(cid: CidText): boolean
@@ -118,7 +153,10 @@ export const statusOf = (operation: Operation): TrackerStatus => {
   }
 }
 
-/** Statuses that only operations have. A filter with only these needs neither the pinset nor IPFS. */
+/**
+ * The statuses that only a pin with a pending operation can have. A listing that filters for just these statuses needs
+ * to read neither the pinset nor IPFS.
+ */
 export const OPERATION_STATUSES: StatusFilter =
   TrackerStatus.pinError |
   TrackerStatus.unpinError |
@@ -127,19 +165,23 @@ export const OPERATION_STATUSES: StatusFilter =
   TrackerStatus.pinQueued |
   TrackerStatus.unpinQueued
 
-/** The pin's options that matter to IPFS. Two pins of one CID with the same shape need the same IPFS request. */
+/**
+ * Returns the "shape" of a pin: its options that matter to IPFS, as a string. Two pins of one CID with the same shape
+ * need the same IPFS request.
+ */
 export const shapeOf = (pin: Pin): string => `${pin.maxDepth} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
 
-/** The shape of most pins: recursive, with no origins and not an update. */
+/** What `shapeOf` returns for most pins: recursive, with no origins, and not an update of another pin. */
 export const PLAIN_SHAPE = '-1  '
 
 /**
- * The shape of a pin that was reallocated to other peers before IPFS had pinned it. An add may have stored its content
- * only on this peer, so it is pinned if it is local, and unpinned once the other peers hold it.
+ * A special value of `Operation.shape`, for a pin that was reallocated to other peers before this peer had pinned it.
+ * An add may have stored the content only on this peer. So this peer still pins the content if it is local, and unpins
+ * it once the other peers hold it.
  */
 export const MOVED_SHAPE = 'moved'
 
-/** Whether the pin updates another pin, which IPFS does without reading all of the content. */
+/** Whether the operation is a `pin update` from another CID, which IPFS performs without reading all of the content. */
 export const isUpdate = ({ shape }: Pick<Operation, 'shape'>): boolean => Boolean(shape.split(' ')[1])
 
 /** Whether this is a pin that is queued or waiting for a retry. */

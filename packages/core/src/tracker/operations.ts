@@ -19,16 +19,18 @@ const LOST_MAX = 10_000
 export class Operations implements OperationsReader {
   readonly queue: OperationQueue
   readonly #deps: TrackerDeps
-  /** All operations except those in the queue's backlogs. */
+  /** The operations that exist as objects, by CID: all except those packed into the queue's compact backlogs. */
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
   /**
-   * Pins that failed because IPFS was unreachable. They are requeued when it is back. All other operations stay queued
-   * meanwhile (`IpfsWatch`).
+   * Pins that failed because IPFS was unreachable, and are requeued when it is back. Operations that had not started
+   * are not in this set: they stay queued, since `IpfsWatch` pauses the workers.
    */
   readonly #awaitingIpfs = new Set<Operation>()
   readonly #holders: Holders | undefined
-  /** Pins without an operation that were found missing in IPFS. They count as failed until they are recovered. */
+  /**
+   * Pins that were found missing in IPFS, but are not queued to be pinned again. They count as failed until a recover.
+   */
   readonly lost = new Set<CidText>()
   readonly #onPinned: (cid: CidText) => void
   readonly #wake: () => void
@@ -45,7 +47,8 @@ export class Operations implements OperationsReader {
       this.#objects.set(operation.cid, operation)
     })
     this.#retries = new Retries(deps.clock, (operation) => {
-      // If garbage collection is running the operation right now, it is requeued when that run ends.
+      // Retry only an operation that is still waiting. It may instead be running, to protect its content from a garbage
+      // collection, and is then requeued when that attempt ends.
       if (operation.phase === 'error') this.retry(operation)
     })
     const { sources, clock, logger } = deps
@@ -76,7 +79,7 @@ export class Operations implements OperationsReader {
   }
 
   *values(): Generator<Operation> {
-    // Backlogs come first: operations that move up meanwhile are found among the objects.
+    // Iterate over the backlogs first. An operation that leaves a backlog meanwhile is then still found in `#objects`.
     const backlogs = this.queue.lanes.map(({ backlog }) => backlog).filter(({ size }) => size > 0)
     const yielded = backlogs.length === 0 ? undefined : new CidSet()
     try {
@@ -92,14 +95,14 @@ export class Operations implements OperationsReader {
     }
   }
 
-  /** The operations that have failed and are waiting for a retry. A failed operation is never in a backlog. */
+  /** Yields the failed operations, which are waiting for a retry. Only `#objects` has to be searched for them. */
   *failed(): Generator<Operation> {
     for (const operation of this.#objects.values()) if (operation.phase === 'error') yield operation
   }
 
   /**
-   * Yields every operation as a live object, since `take` does not work on a copy. To do so, it gradually drains the
-   * backlogs. Operations added during the iteration are yielded too.
+   * Yields every operation as a live object that can be passed to `take`. Operations in the compact backlogs exist only
+   * as copies, so this gradually moves them out of the backlogs. Operations added during the iteration are yielded too.
    */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
@@ -114,7 +117,9 @@ export class Operations implements OperationsReader {
     this.#holders?.stop()
   }
 
-  /** Sets the desired state of a CID from its current pin. The caller must wake the workers. */
+  /**
+   * Creates or updates the operation for a CID, given its current pinset entry. The caller must then wake the workers.
+   */
   want(cid: CidText, pin: Pin | undefined, target = this.#targetOf(cid, pin)): void {
     if (this.#stopped) return
     const operation = this.get(cid)
@@ -127,7 +132,8 @@ export class Operations implements OperationsReader {
   }
 
   /**
-   * Queues the repair of a pin. `isKnown`: the damage predates this start, so a repair has failed or was interrupted.
+   * Queues the repair of a pin that has lost blocks. `isKnown` means that the damage was recorded before this peer
+   * started, so an earlier repair has failed or was interrupted.
    */
   repair(pin: Pin, { isKnown }: { isKnown: boolean }): void {
     if (this.#stopped) return
@@ -143,7 +149,10 @@ export class Operations implements OperationsReader {
     this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
   }
 
-  /** Records that a pin is missing in IPFS. Beyond `LOST_MAX`, pins are queued instead, which takes less memory. */
+  /**
+   * Adds a pin that is missing in IPFS to the `lost` set. Once that set has `LOST_MAX` entries, further pins are queued
+   * to be pinned again instead, since the queue stores them in less memory.
+   */
   markLost(pin: Pin): void {
     if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
     else if (!this.lost.has(pin.cid)) {
@@ -166,13 +175,16 @@ export class Operations implements OperationsReader {
     for (const operation of this.#awaitingIpfs) this.retry(operation)
   }
 
-  /** Removes an operation from the queue, for a worker that starts it immediately. A failed one keeps its backoff. */
+  /**
+   * Removes an operation from the queue, so that a worker can start it immediately. If the operation has failed before,
+   * its scheduled retry stays in place.
+   */
   take(operation: Operation): void {
     if (operation.phase === 'queued') this.queue.delete(operation)
     this.#awaitingIpfs.delete(operation)
   }
 
-  /** Records that a worker has started a run of the operation. */
+  /** Records that a worker has started an attempt (`run`) of the operation. */
   begun(operation: Operation, run: Run): void {
     change(operation, { run, phase: 'running', changedAt: run.startedAt, attempts: operation.attempts + 1 })
   }
@@ -186,7 +198,8 @@ export class Operations implements OperationsReader {
     }
     const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
     if (run.superseded) this.#dispatch(operation, { type: 'retried' })
-    // Keep the backoff. Otherwise every garbage collection would let an oversized pin fill the disk again.
+    // The attempt ran ahead of its scheduled retry because of a garbage collection, and failed. Keep that retry time.
+    // Otherwise every garbage collection would let an oversized pin fill the disk again.
     else if (isBorrowed && this.#retries.has(operation))
       change(operation, { phase: 'error', attempts: operation.attempts - 1 })
     else if (outcome.type !== 'outdated') this.#dispatch(operation, { type: 'ended', run, outcome }, run)
@@ -201,12 +214,15 @@ export class Operations implements OperationsReader {
   }
 
   #add(operation: Operation): void {
-    // A backlog record cannot store the damage flag.
+    // Keep the repair of a damaged pin out of the compact backlog, whose records cannot store `isDamaged`.
     const place = this.#enqueue(operation, { isNew: !operation.isDamaged })
     if (place !== 'backlog') this.#objects.set(operation.cid, operation)
   }
 
-  /** An operation in a backlog has never been attempted, so if the target has changed it is simply replaced. */
+  /**
+   * Like `want`, for an operation in a compact backlog. Such an operation has never been attempted, so if the desired
+   * state has changed, the operation is simply replaced.
+   */
   #wantInBacklog(copy: Operation, target: Target): void {
     if (step(copy, { type: 'wanted', target }).move === 'nothing') {
       for (const { backlog } of this.queue.lanes) backlog.setCreatedAt(copy.cid, target.createdAt)
@@ -282,12 +298,12 @@ export class Operations implements OperationsReader {
     const { run } = operation
     if (run === undefined) return
     run.superseded = true
-    // An abort might not stop an unpin, so let it finish before the next run.
+    // Abort the running attempt, unless it is an unpin. An abort might not stop an unpin, so it has to finish first.
     if (!run.isUnpinning) run.request.abort()
   }
 }
 
-/** Operation fields are `readonly`, so that only this file can mutate them. */
+/** Mutates an operation. The fields of `Operation` are `readonly` so that no other file can mutate them. */
 const change = (operation: Operation, changes: Partial<Operation>): void => void Object.assign(operation, changes)
 
 const errorOf = (event: TrackerEvent): unknown =>

@@ -2,14 +2,17 @@ import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
 import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
- * Tracks which IPFS pins the cluster has created, and so may remove
- * (docs/content.md#which-pins-the-cluster-removes). The ledger records what the cluster has requested, and IPFS
- * knows whether a user has since pinned the same CID. All ledger updates go through this class.
+ * Tracks which IPFS pins the cluster has created, and is therefore allowed to remove
+ * (docs/content.md#which-pins-the-cluster-removes). The ledger on disk records which pins the cluster has requested,
+ * and IPFS knows whether a user has since pinned the same CID. All ledger updates go through this class.
  */
 export class OwnPins {
   readonly #ledger: PinLedger
   readonly #ipfs: Pick<IpfsConnector, 'ownerOf'>
-  /** CIDs found damaged since startup. A pin that was running at the time must not overwrite their entry. */
+  /**
+   * The CIDs found damaged since startup. This set keeps a pin request that was already running from recording such a
+   * CID as intact when it completes.
+   */
   readonly #damaged = new Set<CidText>()
 
   constructor({ ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'ownerOf'> }) {
@@ -18,8 +21,9 @@ export class OwnPins {
   }
 
   /**
-   * Records that a pin or unpin is about to be sent to IPFS. Await this first, since after a crash the outcome of the
-   * request is unknown. Returns the previous mark, to be passed to `held`.
+   * Records on disk that a pin or unpin request is about to be sent to IPFS. Await this before sending the request, so
+   * that after a crash the peer knows that its outcome is uncertain. Returns the CID's previous state, to be passed to
+   * `held`.
    */
   async started(cid: CidText): Promise<LedgerMark | undefined> {
     const mark = await this.#ledger.get(cid)
@@ -27,9 +31,12 @@ export class OwnPins {
     return mark
   }
 
-  /** Records that IPFS holds the pin. `mark` is its ledger entry, if the caller knows it. */
+  /**
+   * Records that IPFS has confirmed the pin. `mark` is the CID's previous state in the ledger, if the caller knows it.
+   */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    // A claim may have been withdrawn meanwhile (`adoption/claims.ts`).
+    // If `mark` says that the IPFS pin may lack the cluster's pin name, read the state again, since `withdrawClaims`
+    // (`adoption/claims.ts`) may have changed it meanwhile.
     await this.#record(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
@@ -50,7 +57,10 @@ export class OwnPins {
     await this.#ledger.set(cid, mark)
   }
 
-  /** Runs `started`, `pin` and `held` for a batch of CIDs, with batched ledger writes. Returns the damaged CIDs. */
+  /**
+   * Calls `pin` for a batch of CIDs, and records all of them as `started` before and as `held` after it, with batched
+   * writes. Returns those CIDs that are known to be damaged.
+   */
   async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
     const read = () => Promise.all(cids.map((cid) => this.#ledger.get(cid)))
     let before = await read()
@@ -64,8 +74,9 @@ export class OwnPins {
   }
 
   /**
-   * Claims an IPFS pin for the cluster even if it is unnamed, since this peer's predecessor may have created it. If the
-   * ledger was lost, only pins with the cluster's name are claimed, since only that ledger could identify the others.
+   * Records that an IPFS pin of this CID belongs to the cluster even if it lacks the cluster's pin name, since the peer
+   * that this one replaced may have created it. After the ledger of cluster-made pins was lost to corruption, the name
+   * is required, because only the lost entries could tell unnamed cluster pins from users' pins.
    */
   claim(cid: CidText): Promise<void> {
     return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')
@@ -76,7 +87,10 @@ export class OwnPins {
     this.#damaged.delete(cid)
   }
 
-  /** Whether IPFS has a cluster-created pin of this CID. If IPFS cannot tell the owner, the ledger decides. */
+  /**
+   * Whether IPFS has a cluster-created pin of this CID. If IPFS cannot report a pin's owner, an entry in the ledger
+   * suffices.
+   */
   async has(cid: CidText, options: AbortOptions): Promise<boolean> {
     const mark = await this.#ledger.get(cid)
     if (mark === undefined || mark === 'unpinned-damaged') return false

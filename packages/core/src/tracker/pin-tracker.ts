@@ -31,7 +31,10 @@ import { compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
-/** How long a "content missing" result is reported to other members without checking IPFS again. */
+/**
+ * After finding that some content is not local, this peer tells other members so for this long without checking IPFS
+ * again.
+ */
 const MISSING_FOR_MS = 10_000
 
 /**
@@ -48,7 +51,10 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #own: OwnPins
   #resync: AbortController | undefined
   #started = false
-  /** What still has to be compared with the pinset before the set of operations is complete. */
+  /**
+   * What the pinset still has to be compared with to find all pending work: the ledger of cluster-made pins, the actual
+   * pins in IPFS, or nothing.
+   */
   #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
   #knowsDamage = false
 
@@ -63,7 +69,8 @@ export class StatePinTracker implements PinTracker, Startable {
     })
     this.#workers = new Workers({ ...deps, operations: this.#operations, own: this.#own }, () => {
       this.#operations.retryPromptly()
-      // IPFS may have crashed, and lost its last pins.
+      // IPFS is back after an outage. Compare its pins with the pinset, since it may have crashed and lost the latest
+      // ones.
       this.#compareAll({ verify: true })
       deps.onIpfsBack()
     })
@@ -95,7 +102,8 @@ export class StatePinTracker implements PinTracker, Startable {
     for (const change of changes) {
       if (change.type === 'pin') this.#operations.want(change.pin.cid, change.pin)
       else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
-      // Not needed before `start`, which compares everything anyway.
+      // The whole pinset was replaced, so compare all pins. Before `start` this is not needed, since `start` does the
+      // same.
       else if (this.#started) this.#compareAll({ verify: false })
     }
     // Wake the workers only after queuing all changes, so that the pins can be batched into one request.
@@ -128,12 +136,16 @@ export class StatePinTracker implements PinTracker, Startable {
       yield [await statusOfPin(this.#listing(), cid, pin, options)]
   }
 
-  /** Repairs a pin that has lost blocks. It does not count as pinned until they have been fetched from other peers. */
+  /**
+   * Queues the repair of a pin that has lost blocks. The CID does not count as pinned until those blocks have been
+   * refetched from other peers.
+   */
   async repair(cid: CidText): Promise<void> {
     const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
-    // Queue the operation first, so that the pin stops counting as pinned even if the ledger write fails.
+    // Queue the repair before recording the damage on disk, so that the CID stops counting as pinned even if that write
+    // fails.
     this.#operations.repair(pin, { isKnown: false })
     try {
       await this.#own.damaged(cid)
@@ -154,8 +166,8 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Call this when IPFS has connected to another member's node. Kubo does not ask a new peer for content that it is
-   * already searching for, so those pins are restarted.
+   * Restarts the pins that are waiting for content. Call this when IPFS has connected to another member's node, because
+   * Kubo does not ask a newly connected peer for content that it is already searching for.
    */
   restartSearches(): void {
     this.#workers.restartSearches()
@@ -175,7 +187,10 @@ export class StatePinTracker implements PinTracker, Startable {
     return listDeviations(this.#operations, this.#deps)
   }
 
-  /** False after startup, a snapshot or an IPFS outage, until the whole pinset has been compared. */
+  /**
+   * Whether the tracker knows all pending work. It is false after startup, a snapshot or an IPFS outage, until the
+   * whole pinset has been compared with what is pinned.
+   */
   get hasCompared(): boolean {
     return this.#toCompare === undefined && this.#workers.watch.outage === undefined
   }
@@ -215,20 +230,21 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Pins all content that is allocated to this peer and already stored locally. Otherwise garbage collection would
-   * delete it, and it may be the only replica. Call this after `pause`, with an up-to-date pinset. Throws GC_MUST_WAIT.
+   * Pins all content that is allocated to this peer and already stored locally. Garbage collection would otherwise
+   * delete that content, which may be the only replica. Call this after `pause`, with an up-to-date pinset. Throws
+   * GC_MUST_WAIT.
    */
   async pinLocalContent(options: AbortOptions): Promise<void> {
     await this.#queueAll({ verify: true }, options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
     })
-    // All workers share one iterator.
+    // The concurrent `pinNext` loops below share this one iterator, so each operation is handled once.
     const operations = this.#operations.toTake()
     let refusal: Error | undefined
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
-        // Repeat if the pin has changed meanwhile.
+        // Loop, because the operation is queued again if its pin changes during the attempt.
         while (isWaitingPin(operation)) {
           if (refusal !== undefined || options.signal?.aborted) return
           this.#operations.take(operation)
@@ -262,10 +278,13 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#workers.wake()
   }
 
-  /** Compares the whole pinset with the ledger (or with IPFS, if `verify`) in the background. */
+  /**
+   * Compares the whole pinset in the background with the ledger of cluster-made pins, or, if `verify` is set, with the
+   * actual pins in IPFS.
+   */
   #compareAll({ verify }: { verify: boolean }): void {
     this.#resync?.abort()
-    // An interrupted comparison with IPFS is still pending.
+    // If the comparison just aborted was with IPFS, the new one must be too, even without `verify`.
     if (verify || this.#toCompare !== 'ipfs') this.#toCompare = verify ? 'ipfs' : 'ledger'
     const control = new AbortController()
     this.#resync = control
@@ -282,7 +301,7 @@ export class StatePinTracker implements PinTracker, Startable {
     }
   }
 
-  /** Queues an operation for each difference, and returns their number. */
+  /** Queues an operation for each CID that is out of sync with the pinset, and returns how many there are. */
   async #queueAll({ verify }: { verify: boolean }, options: AbortOptions): Promise<number> {
     let found = 0
     for await (const _ of this.#queueDifferences({ verify }, options)) found++
@@ -291,7 +310,8 @@ export class StatePinTracker implements PinTracker, Startable {
 
   async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
     const resync = this.#resync
-    // The comparison reads the ledger as of its start, so it misses pins that succeed meanwhile.
+    // Track the pins that complete during the comparison. It reads a view from its start, and so reports them as
+    // missing.
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     this.#finished.add(onPinned)
@@ -312,7 +332,7 @@ export class StatePinTracker implements PinTracker, Startable {
     }
     options.signal?.throwIfAborted()
     this.#knowsDamage = true
-    // A snapshot or an IPFS outage in the meantime would have made this comparison stale.
+    // Mark the comparison as done, unless a snapshot or an IPFS outage has started a newer one meanwhile.
     if (resync === this.#resync) this.#toCompare = undefined
   }
 

@@ -13,14 +13,17 @@ export interface QueueConfig {
   priorityPinMaxRetries: number
 }
 
-/** Out of this many picks, each lower-priority lane goes first once, so that the first lane cannot starve them. */
+/**
+ * In every cycle of this many picks, each lower-priority queue is served once, so that the top queue cannot starve
+ * them.
+ */
 const FAIRNESS = 10
 
-/** The pins waiting for one kind of slot, in lanes of descending priority. */
+/** A group of queues ("lanes") in descending priority, holding the pins that wait for the same concurrency pool. */
 class Lanes {
   readonly all: readonly Lane[]
   #picks = 0
-  /** The lanes whose next pick is from the newest end. */
+  /** The queues from which `eitherEnd` takes the newest operation next, rather than the oldest. */
   readonly #turned = new Set<Lane>()
 
   constructor(...lanes: readonly Lane[]) {
@@ -33,7 +36,7 @@ class Lanes {
     return size
   }
 
-  /** Picks the next lane to serve, among those that `isOpen` accepts. */
+  /** Picks the queue to serve next, among the non-empty queues that `isOpen` accepts. */
   pick(isOpen: (lane: Lane) => boolean = () => true): Lane | undefined {
     const lanes = this.all.filter((lane) => lane.size > 0 && isOpen(lane))
     if (lanes.length === 0) return undefined
@@ -41,7 +44,10 @@ class Lanes {
     return lanes[(FAIRNESS - this.#picks) % FAIRNESS] ?? lanes[0]
   }
 
-  /** Alternates between both ends, so that pins queued just before or after a burst do not wait for the whole burst. */
+  /**
+   * Returns which end of the queue to take from, alternating between the oldest and the newest. That way, pins queued
+   * just before or after a burst do not wait for the whole burst.
+   */
   eitherEnd(lane: Lane): End {
     if (this.#turned.delete(lane)) return 'newest'
     this.#turned.add(lane)
@@ -49,7 +55,10 @@ class Lanes {
   }
 }
 
-/** Lanes for first attempts of recent pins, first attempts of old pins, and deferred pins. */
+/**
+ * Three queues in descending priority: first attempts of recent pins, first attempts of old pins, and deferred pins
+ * such as retries.
+ */
 class FetchLanes extends Lanes {
   readonly priority: Lane
   readonly normal: Lane
@@ -64,9 +73,9 @@ class FetchLanes extends Lanes {
 }
 
 /**
- * Operations waiting for a worker. Pins are queued separately by `route`. Within a route, recent pins go first
- * (docs/go/cluster.md#the-queue-of-pins), and first attempts go before retries. Among local pins, those that can be
- * batched go before those that need their own request.
+ * Operations waiting for a worker. Pins are queued separately by `route`, which says where their content is expected to
+ * come from. Within a route, recent pins go first (docs/go/cluster.md#the-queue-of-pins), and first attempts go before
+ * retries. Among pins with local content, those that can be batched go before those that need their own request.
  */
 export class OperationQueue {
   readonly #config: QueueConfig
@@ -76,20 +85,23 @@ export class OperationQueue {
   readonly #routes: { readonly local: Lanes } & Readonly<Record<Exclude<Route, 'local'>, FetchLanes>>
   readonly #unpin: Lane
   /**
-   * Pins that have moved to other peers. Those peers have to confirm their replicas first, which can be slow, so these
-   * unpins are queued separately.
+   * Unpins of content that was reallocated to other peers. They have their own queue, because each first waits for the
+   * other peers to confirm their replicas, which can be slow.
    */
   readonly #remote: Lane
-  /** Pins whose root is being checked. They still count as queued. */
+  /** Pins for which IPFS is being asked whether it has the root block. They still count as queued. */
   readonly #checking = new Set<Operation>()
   readonly #priorityLanes: Lanes
   readonly #pinLanes: Lanes
-  /** The lanes that new operations enter. Only these have backlogs. */
+  /** The queues that new operations enter. Only these queues can overflow into a compact backlog. */
   readonly lanes: readonly Lane[]
-  /** The last local attempt found content missing. Until one succeeds, local pins are also taken from both ends. */
+  /**
+   * Whether the last attempt to pin local content found some of it missing. While this is set, such pins are taken
+   * alternately from both ends of their queue, instead of oldest first.
+   */
   isMissingContent = false
 
-  /** `onMovedUp` is called when an operation leaves a backlog and becomes an object. */
+  /** `onMovedUp` is called when an operation is unpacked from a queue's compact backlog into an object. */
   constructor(config: QueueConfig, onMovedUp: (operation: Operation) => void) {
     const lane = () => new Lane(onMovedUp)
     const lanes = () => new FetchLanes(lane(), lane(), lane())
@@ -116,8 +128,8 @@ export class OperationQueue {
   }
 
   /**
-   * Estimates how many pins can be batched. It counts the whole normal queue, since checking each pin would be too
-   * slow.
+   * Estimates how many queued pins can be batched into shared requests. All normal-priority pins with local content are
+   * counted, since checking each one would be too slow.
    */
   get sharing(): number {
     return this.#shared.size + this.#normal.size
@@ -134,7 +146,10 @@ export class OperationQueue {
     if (!this.#checking.delete(operation)) for (const lane of lanes) if (lane.delete(operation.cid)) return
   }
 
-  /** Takes the next local pin, plus neighbours that can be batched with it, up to `max` pins in total. */
+  /**
+   * Takes the next pin whose content may be local, plus queued pins that can be batched with it, up to `max` pins in
+   * total.
+   */
   nextLocal(max: number): readonly Operation[] {
     const lane = this.#routes.local.pick()
     if (lane === undefined) return []
@@ -152,7 +167,10 @@ export class OperationQueue {
     return together
   }
 
-  /** Takes the next local pin if it needs its own request. */
+  /**
+   * Takes the next pin whose content may be local, but only if that pin needs its own request rather than a batched
+   * one.
+   */
   nextSingle(): readonly Operation[] {
     const lane = this.#single.size > 0 ? this.#single : this.#normal
     const end = lane === this.#single ? this.#localEnd(lane) : 'oldest'
@@ -162,7 +180,10 @@ export class OperationQueue {
     return [next]
   }
 
-  /** Takes the next pin whose root has to be checked. It counts as queued until it is deleted. */
+  /**
+   * Takes the next pin for which IPFS has to be asked whether it has the root block. The pin still counts as queued
+   * until `delete` is called.
+   */
   nextCheck(): Operation | undefined {
     const operation = this.nextFetch('check', { mayBeDeferred: true })
     if (operation !== undefined) this.#checking.add(operation)
@@ -176,7 +197,8 @@ export class OperationQueue {
   nextFetch(route: Exclude<Route, 'local'>, { mayBeDeferred }: { mayBeDeferred: boolean }): Operation | undefined {
     const lanes = this.#routes[route]
     const lane = lanes.pick((each) => mayBeDeferred || each !== lanes.deferred)
-    // Content held by a member arrives quickly, so keep the FIFO order, in which the most urgent repairs come first.
+    // Take pins whose content a member holds in FIFO order: they complete quickly, and the most urgent repairs are
+    // queued first. Deferred pins are FIFO too. Other pins are taken alternately from both ends.
     return lane?.take(route === 'member' || lane === lanes.deferred ? 'oldest' : lanes.eitherEnd(lane))
   }
 
@@ -188,7 +210,7 @@ export class OperationQueue {
     return this.#remote.take('oldest')
   }
 
-  /** The queue that an operation is in, and how many operations are ahead of it for the same kind of slot. */
+  /** The queue that an operation is in, and how many operations are ahead of it for the same concurrency pool. */
   whereIs(operation: Operation): { queue: QueueName; position: number } | undefined {
     const isPin = operation.kind === 'pin'
     const queue = !isPin ? 'unpin' : operation.priority ? 'priority' : 'normal'
@@ -201,7 +223,10 @@ export class OperationQueue {
     return this.isMissingContent ? this.#routes.local.eitherEnd(lane) : 'oldest'
   }
 
-  /** The size limit applies to the priority queue and to the normal queue, each summed over all routes. */
+  /**
+   * The length to check against `maxPinQueueSize` before adding to `lane`. All priority pins count as one queue and all
+   * other pins as another, whichever lanes they are in.
+   */
   #sizeOfQueueWith(lane: Lane): number {
     if (lane === this.#unpin || lane === this.#remote) return lane.size
     const { size, all } = this.#priorityLanes

@@ -4,10 +4,13 @@ interface Entry<K, V> {
   readonly rank: number
 }
 
-/** Deletion is lazy: entries stay in the heaps until they reach the top, or outnumber the live ones by this many. */
+/**
+ * Deletion is lazy: a deleted entry stays in the heaps until it reaches the top. The heaps are rebuilt once the deleted
+ * entries outnumber the live ones by more than this.
+ */
 const STALE_MAX = 1_000
 
-/** A keyed double-ended priority queue. Removes the member with the lowest or highest rank in O(log n). */
+/** A keyed double-ended priority queue. It removes the entry with the lowest or highest rank in O(log n). */
 export class Ranked<K, V> {
   readonly #members = new Map<K, Entry<K, V>>()
   readonly #lowest = new Heap<Entry<K, V>>(1)
@@ -21,7 +24,7 @@ export class Ranked<K, V> {
     return this.#members.has(key)
   }
 
-  /** Replaces a member with the same key. */
+  /** Inserts an entry, replacing any entry with the same key. */
   push(key: K, value: V, rank: number): void {
     this.delete(key)
     const entry = { key, value, rank }
@@ -50,7 +53,7 @@ export class Ranked<K, V> {
     return entry?.value
   }
 
-  /** The number of members with a lower rank. It takes O(n), and is only for `pin explain`. */
+  /** The number of entries with a lower rank than `key`. This takes O(n), and is used only for `pin explain`. */
   positionOf(key: K): number | undefined {
     const entry = this.#members.get(key)
     if (entry === undefined) return undefined
@@ -66,7 +69,7 @@ export class Ranked<K, V> {
   }
 }
 
-/** Ranks are assigned in arrival order, so the lowest is the oldest. */
+/** An end of a `Ranked` queue. Ranks are assigned in arrival order, so the lowest rank is the oldest entry. */
 export type End = 'oldest' | 'newest'
 
 /** A binary heap. With `sign` 1 the lowest rank is at the top, with -1 the highest. */

@@ -13,7 +13,10 @@ interface Tracker {
   outage(): unknown
 }
 
-/** Unpins content in IPFS when its grace period has ended. */
+/**
+ * After a bulk removal, content stays pinned in IPFS for a grace period. This class unpins it when that period has
+ * ended.
+ */
 export class ReleasedPins {
   readonly #deps: TrackerDeps
   readonly #operations: Operations
@@ -53,8 +56,8 @@ export class ReleasedPins {
   }
 
   /**
-   * Resolves when all removed pins are unpinned in IPFS, except those in a grace period. Throws IPFS_FAILED, in which
-   * case the tracker keeps retrying.
+   * Resolves when all CIDs that have left the pinset are unpinned in IPFS, except those still in a grace period. Throws
+   * IPFS_FAILED if an unpin fails or IPFS is down; the tracker then keeps retrying in the background.
    */
   async whenUnpinned(options: AbortOptions): Promise<void> {
     const { clock, isHeld } = this.#deps

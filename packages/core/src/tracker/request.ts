@@ -1,12 +1,13 @@
-/** One run's reference to a possibly batched IPFS request. */
+/** A handle that one pin attempt holds on an IPFS request. Several attempts share the request if it is batched. */
 export interface RequestShare {
   readonly isAborted: boolean
-  /** Drops this run's reference. The request is aborted when no run needs it any more. */
+  /** Releases this handle. The IPFS request itself is aborted once all handles on it are released. */
   abort(): void
 }
 
 /**
- * An IPFS request for one or more runs. They share one signal, since creating a signal costs as much as a small pin.
+ * An IPFS request on behalf of one or more pin attempts. The attempts share one abort signal, since creating a signal
+ * costs as much as a small pin.
  */
 export class IpfsRequest {
   readonly #control = new AbortController()
@@ -29,7 +30,7 @@ export class IpfsRequest {
     return share
   }
 
-  /** Aborts the request, even if a run still needs it. */
+  /** Aborts the request, even if some attempts still need it. */
   end(): void {
     this.#control.abort()
   }

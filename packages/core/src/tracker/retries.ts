@@ -5,8 +5,9 @@ import type { Operation } from './operation.ts'
 /** The retry delay after the first, second, ... failure. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
 /**
- * Caps the backoff of retained replicas, so that they are unpinned soon after other peers confirm theirs. With more
- * than `max` waiting, the normal backoff applies.
+ * Caps the backoff for replicas that this peer keeps only until other peers confirm theirs, so that they are unpinned
+ * soon after that. The delay grows only to the `step`-th entry of `DELAYS_MS`. Once `max` operations are waiting with
+ * that delay, the normal backoff applies.
  */
 const RETAINED = { step: 2, max: 3_000 }
 /** Maximum operations requeued per event-loop iteration. */

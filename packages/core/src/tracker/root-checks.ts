@@ -13,7 +13,7 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
-    // If the lookup fails, IPFS may still have the block.
+    // If the lookup itself fails, assume that IPFS has the block, since it may.
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
@@ -27,12 +27,12 @@ export interface RootChecksDeps {
 }
 
 /**
- * Filters out pins whose content is not local, with one cheap request each. A check is not an attempt: the pin still
- * counts as queued, and takes no slot.
+ * Finds the pins whose content is not local, with one cheap request for the root block of each. Such a check is not a
+ * pin attempt: the pin still counts as queued, and does not count against `concurrent_pins`.
  */
 export class RootChecks {
   readonly #deps: RootChecksDeps
-  /** One controller per check, since more than ten listeners on one signal trigger a warning. */
+  /** One `AbortController` per running check, since Node warns about more than ten listeners on one signal. */
   readonly #running = new Set<AbortController>()
 
   constructor(deps: RootChecksDeps) {
@@ -47,7 +47,7 @@ export class RootChecks {
     for (const control of this.#running) control.abort()
   }
 
-  /** Never throws. */
+  /** Checks whether IPFS has the pin's root block, and reports the result to `operations`. Never throws. */
   async run(operation: Operation): Promise<void> {
     const { ipfs, operations, watch, wake } = this.#deps
     const { cid, rank } = operation
@@ -55,11 +55,12 @@ export class RootChecks {
     this.#running.add(control)
     const mayBeHere = await hasRoot(ipfs, cid, { signal: control.signal }).catch((err: unknown) => {
       if (isIpfsUnreachable(err)) watch.report(err)
-      // If the error persists, the offline pin that follows reports it.
+      // On an error, assume that the block is local. If the error persists, the offline pin attempt that follows
+      // reports it.
       return true
     })
     this.#running.delete(control)
-    // The result is stale if the pin was requeued meanwhile, since an add may have stored the content.
+    // Discard the result if the pin was requeued during the check, since an add may have stored the content meanwhile.
     if (operations.queue.isBeingChecked(operation) && operation.rank === rank) operations.checked(operation, mayBeHere)
     wake()
   }

@@ -3,10 +3,13 @@ import type { Operation, Progress, Run } from './operation.ts'
 import type { RequestShare } from './request.ts'
 
 /**
- * A pin that receives no block for this long counts as stalled. It keeps running, but frees its slot for the next pin.
+ * A pin that receives no block for this long counts as stalled. It keeps running, but no longer counts against the
+ * concurrency limit, so that the next pin can start.
  */
 const STALL_AFTER_MS = 5_000
-/** The stall timeout if IPFS does not report progress. It is longer, since the pin is most likely progressing. */
+/**
+ * Replaces `STALL_AFTER_MS` if IPFS does not report progress. It is longer, since the pin is most likely progressing.
+ */
 const UNREPORTED_STALL_AFTER_MS = 120_000
 
 export interface Running {
@@ -14,19 +17,25 @@ export interface Running {
   readonly run: Run
 }
 
-/** How a run ended. */
+/** How an attempt to pin or unpin ended. */
 export type Outcome =
   | { type: 'done' }
-  /** The operation is requeued. `why` is the error, if the run was to pin only local content for garbage collection. */
+  /**
+   * The attempt was aborted, and the operation is requeued. An attempt to pin local content before a garbage collection
+   * also ends this way if it fails, with the error in `why`.
+   */
   | { type: 'aborted'; why?: unknown }
   | { type: 'failed'; err: unknown }
-  /** A batched request has failed, and IPFS does not report which pin caused it. */
+  /** A batched request has failed. IPFS does not report which pin caused that, so each pin is retried on its own. */
   | { type: 'single' }
   /** An offline request has shown that IPFS lacks some of the content. */
   | { type: 'missing' }
-  /** The ledger marks the pin as damaged, which the operation did not know yet. */
+  /** The pin is recorded on disk as having lost blocks, which the operation did not know yet. */
   | { type: 'damaged' }
-  /** The pin is an update whose root is local. An offline request would read all of its content. */
+  /**
+   * The pin is a `pin update` whose root block is local. It has to be retried online, since an offline request would
+   * read all of its content.
+   */
   | { type: 'update' }
   /** Nothing was done, because the pinset has changed. `pin` is its current entry for the CID, if any. */
   | { type: 'outdated'; pin: Pin | undefined }
@@ -60,26 +69,26 @@ export const recordProgress = (run: Run, { blocks, bytes }: PinProgress, clock: 
 /** Whether IPFS has received no block yet, or none for a while. */
 export const isSearching = ({ blocks, stalled }: Pick<Run, 'blocks' | 'stalled'>): boolean => blocks === 0 || stalled
 
-/** Marks a run as stalled if it has received no block for too long. */
+/** Marks a pin attempt as stalled if it has received no block for too long. */
 export const checkForStall = (run: Run, clock: Clock): void => {
   const limit = run.blocks === undefined ? UNREPORTED_STALL_AFTER_MS : STALL_AFTER_MS
   if (clock.monotonic() - run.lastProgress >= limit) run.stalled = true
 }
 
 /**
- * Milliseconds that a pin has gone without progress, across all its runs. Each run recounts the blocks that are already
- * stored, so only a new highest block count is progress.
+ * Milliseconds that a pin has gone without progress, across all its attempts. In each attempt IPFS counts the already
+ * stored blocks again, so only a block count above that of all earlier attempts is progress.
  */
 export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, clock: Clock): number => {
   if (run.isOffline || run.blocks === undefined) return stalledMs
   return clock.monotonic() - run.lastProgress + (run.blocks > mostBlocks ? 0 : stalledMs)
 }
 
-/** The progress of a finished run; undefined if no block arrived or the run was superseded. */
+/** How far a finished attempt got; undefined if no block arrived, or if a pinset change made the attempt obsolete. */
 export const reachedBy = ({ superseded, startedAt, blocks, bytes, lastProgressAt }: Run): Progress | undefined =>
   superseded || !blocks ? undefined : { startedAt, blocks, bytes, lastProgressAt }
 
-/** Swallows the errors for content that is not local or is pinned by a user. */
+/** Awaits a pin request, ignoring its failure if the content is not local or a user has pinned the CID. */
 export const unlessNotHere = (pin: Promise<void>): Promise<void> =>
   pin.catch((err: unknown) => {
     if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isClusterError(err, 'PINNED_BY_USER')) throw err

@@ -1,9 +1,13 @@
 import type { Operation, Run } from './operation.ts'
 
-/** Up to this multiple of `concurrentPins` may be stalled, in addition to the active pins. */
+/**
+ * The number of stalled pins that may keep running in addition to the active ones, as a multiple of `concurrentPins`.
+ */
 const STALLED_FACTOR = 4
 
-/** Limits concurrent IPFS requests for one kind of content. A stalled run keeps running, but frees its slot. */
+/**
+ * One concurrency pool for IPFS pin requests. A stalled request keeps running, but no longer counts against the limit.
+ */
 export class Slots {
   readonly runs = new Map<Run, Operation>()
   readonly #count: number
@@ -16,14 +20,18 @@ export class Slots {
     return this.runs.size < this.#count || (!this.#isCrowded && this.#active().length < this.#count)
   }
 
-  /** Deferred pins get at most half of the slots, so that a first attempt need not wait for them to stall. */
+  /**
+   * Whether another deferred pin, such as a retry, may start. Deferred pins may use at most half of the pool, so that a
+   * new pin does not have to wait until one of them stalls.
+   */
   get hasRoomForDeferred(): boolean {
     return this.#active().filter(({ isDeferred }) => isDeferred).length < this.#count / 2
   }
 
   /**
-   * Aborts a stalled run if only the number of stalled runs blocks the next pin. The longest-stalled runs are spared:
-   * otherwise, with a long queue, no pin would reach `pin_timeout` for hours.
+   * Aborts one stalled pin attempt if the limit on stalled attempts is all that keeps the next pin from starting. The
+   * attempts that have stalled longest are spared: otherwise, with a long queue, no pin would reach `pin_timeout` for
+   * hours.
    */
   preemptStalled(): void {
     if (!this.#isCrowded || this.#active().length >= this.#count) return

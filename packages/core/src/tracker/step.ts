@@ -5,8 +5,8 @@ import { pinnedHere } from './pinned-here.ts'
 import { isSearching, type Outcome } from './run.ts'
 
 /**
- * When IPFS is back, pins with at most this many attempts are retried immediately. A pin with more may be what crashed
- * IPFS, such as a huge pin on a machine with little memory.
+ * When IPFS is back after an outage, pins with at most this many attempts are retried immediately. Pins with more
+ * attempts back off, since they may be what crashes IPFS, such as a huge pin on a machine with little memory.
  */
 const PROMPT_ATTEMPTS = 2
 const QUEUE_FULL = 'pin/unpin operation queue is full. Try increasing max_pin_queue_size'
@@ -16,13 +16,13 @@ export type Target = Pick<Operation, 'kind' | 'shape' | 'createdAt'> & Partial<P
 
 /** An input to the state machine of an operation. */
 export type TrackerEvent =
-  /** The pinset has changed, or IPFS differs from it. */
+  /** The CID's pinset entry has changed, or IPFS was found to differ from it. `target` is what has to be done now. */
   | { readonly type: 'wanted'; readonly target: Target }
-  /** A retry is due or was requested, or the operation's last run was superseded. */
+  /** A retry is due or was requested, or an attempt that a pinset change made obsolete has ended. */
   | { readonly type: 'retried' }
   /** The operation's queue is full. */
   | { readonly type: 'refused' }
-  /** The check for the root block has finished. */
+  /** IPFS has answered whether it stores the pin's root block. */
   | { readonly type: 'checked'; readonly mayBeHere: boolean }
   /** A member has reported how much of the content it holds. */
   | { readonly type: 'found'; readonly holding: Exclude<Holding, 'none'> }
@@ -30,21 +30,26 @@ export type TrackerEvent =
   | { readonly type: 'damaged' }
   | { readonly type: 'ended'; readonly run: Pick<Run, 'stalled' | 'isOffline'>; readonly outcome: Ended }
 
-/** Excludes `outdated`, which leads to a new target instead. */
+/**
+ * The outcomes that the state machine handles. For `outdated`, `Operations` derives a new `Target` from the pinset
+ * instead.
+ */
 type Ended = Exclude<Outcome, { type: 'outdated' }>
 
 /** What `Operations` does with the operation next. */
 export type Move =
   | 'nothing'
-  /** Queue it for a worker. */
+  /** Queue the operation for a worker. */
   | 'queue'
-  /** Queue it for another kind of slot, keeping its rank. */
+  /** Move the operation to the queue of another concurrency pool, keeping its place in the arrival order. */
   | 'reroute'
-  /** Restart its IPFS request, since IPFS may have received the content by other means. */
+  /** Restart the operation's IPFS request, since IPFS may have received the content by other means. */
   | 'renew'
-  /** Its current run is obsolete. Queue it once that run has ended, so that two runs for one CID never overlap. */
+  /**
+   * The running attempt is obsolete. Requeue the operation once that attempt has ended, so that attempts never overlap.
+   */
   | 'supersede'
-  /** Drop it, since IPFS matches the pinset. */
+  /** Drop the operation, since IPFS matches the pinset. */
   | 'forget'
   | 'try later'
   | 'await IPFS'
@@ -54,7 +59,7 @@ export interface Step {
   readonly move: Move
 }
 
-/** The state machine of an operation. A pure function that returns the changes and the next move. */
+/** The state machine of a pin or unpin operation. This pure function returns the field changes and what to do next. */
 export const step = (operation: Readonly<Operation>, event: TrackerEvent): Step => {
   switch (event.type) {
     case 'wanted':
@@ -81,10 +86,11 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   const { run, phase, route, fault } = operation
   const isSame = operation.kind === kind && operation.shape === shape
   const unchanged: Step = { changes: { createdAt, allocations }, move: 'nothing' }
-  // A change in the other allocations frees no space on this peer, so keep the backoff.
+  // A pin that failed for lack of space keeps its backoff if only its other allocations changed, since that frees no
+  // space on this peer.
   if (isSame && phase === 'error' && fault === 'no-space' && operation.allocations?.join() !== allocations?.join())
     return unchanged
-  // An add may have stored the content since it was found missing.
+  // When the pin is restarted, forget that its content was missing, since an add may have stored the content meanwhile.
   const restarted = {
     createdAt,
     allocations,
@@ -94,7 +100,8 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
     hasStalledAtMember: false,
   }
   if (isSame && phase !== 'error') {
-    // A pending Kubo request does not notice blocks that were imported meanwhile.
+    // Restart a request that is waiting for content, since Kubo does not notice blocks that were imported after it
+    // started.
     if (run !== undefined) return isSearching(run) ? { changes: restarted, move: 'renew' } : unchanged
     const keepsPlace = (route === 'local' && !operation.isMissing) || operation.isDamaged
     return keepsPlace ? unchanged : { changes: restarted, move: 'queue' }
@@ -115,7 +122,10 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   return { changes: { ...changes, mayReappear }, move: 'supersede' }
 }
 
-/** The route on which a pin starts over. Missing content may have arrived since, locally or on a member. */
+/**
+ * Chooses the queue in which a restarted pin begins. A pin whose content was missing goes to `check`, since the content
+ * may have arrived meanwhile, either locally or on a member.
+ */
 const restartRoute = ({ kind, shape, isDamaged, route }: Readonly<Operation>): Route => {
   if (kind !== 'pin' || shape === MOVED_SHAPE) return 'local'
   if (isDamaged) return 'member'
@@ -134,7 +144,10 @@ const found = (operation: Readonly<Operation>, holding: Holding): Step => {
   return { changes, move: run === undefined ? 'reroute' : 'nothing' }
 }
 
-/** Other kinds of operation learn of the damage from the ledger, if the CID is ever pinned again. */
+/**
+ * Turns a pin operation into a repair. Unpins are left unchanged: the damage is also recorded on disk, and is repaired
+ * if the CID is ever pinned again.
+ */
 const damaged = ({ kind, shape, isDamaged, run }: Readonly<Operation>): Step => {
   if (kind !== 'pin' || shape === MOVED_SHAPE || isDamaged) return { changes: {}, move: 'nothing' }
   return { changes: DAMAGED, move: run === undefined ? 'queue' : 'supersede' }
@@ -142,7 +155,8 @@ const damaged = ({ kind, shape, isDamaged, run }: Readonly<Operation>): Step => 
 
 const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOffline'>, outcome: Ended): Step => {
   const { route, fault, isDeferred } = operation
-  // A run counts as an attempt only if IPFS rejected the pin, or the run stalled waiting for content.
+  // The attempt count without this run. A run is counted only if IPFS rejected the pin, or if it stalled waiting for
+  // content.
   const attempts = operation.attempts - 1
   const hasStalled = run.stalled && !run.isOffline
   const hasStalledAtMember = operation.hasStalledAtMember || (hasStalled && route === 'member')
@@ -159,7 +173,8 @@ const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOff
       return { changes: { attempts, ...DAMAGED, fault: fault ?? 'failed' }, move: 'reroute' }
     case 'aborted': {
       if (run.isOffline) return { changes: { attempts }, move: 'queue' }
-      // A pin that has just been written again is already routed to a check, and is not deferred.
+      // A stalled run counts as an attempt, and puts the pin behind first attempts (`isDeferred`). The exception is a
+      // pin that was just written again, which is recognizable by its route `check`.
       const counted = hasStalled ? { isDeferred: isDeferred || route !== 'check' } : { attempts }
       return { changes: { ...counted, hasStalledAtMember, route: restartRoute(operation) }, move: 'queue' }
     }
@@ -185,10 +200,11 @@ const failure = (err: unknown): { error: string; errorCode: ErrorCode | undefine
 })
 
 /**
- * Derives this peer's target for a CID from the pinset. `before` is the existing operation. A pin that moves to other
- * peers before IPFS has pinned it is still pinned if its content is local, since that may be the only replica.
- * `hasTried` means that this has been attempted, and the other peers take over. The same applies to a pin that `isHeld`
- * after a bulk removal.
+ * Derives from the pinset what this peer has to do for a CID. `before` is the CID's existing operation.
+ *
+ * If a pin is reallocated to other peers before this peer has pinned it, this peer still pins the content if it is
+ * local, since that may be the only replica. The same goes for a pin that is in its grace period after a bulk removal
+ * (`isHeld`). `hasTried` means that this last pin attempt has already been made.
  */
 export const targetOf = (
   pin: Pin | undefined,

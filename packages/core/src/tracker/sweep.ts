@@ -8,21 +8,21 @@ import { pinnedHere } from './pinned-here.ts'
 export interface Difference {
   cid: CidText
   pin: Pin | undefined
-  /** The pin is allocated here, and the ledger marks it as damaged. */
+  /** The pin is allocated to this peer, and is recorded as having lost blocks. */
   isDamaged?: boolean
 }
 
 export interface CompareDeps extends ListingDeps {
   own: OwnPins
   isHeld?: (cid: CidText) => boolean
-  /** Whether to list the pins in IPFS instead of trusting the ledger. */
+  /** Whether to ask IPFS for its actual pins, instead of trusting the ledger of cluster-made pins. */
   verify: boolean
 }
 
 /**
- * Compares this peer's allocations with the pins in IPFS, and yields the differences. Pinset and ledger have the same
- * order, so one merge pass reads both. Concurrent changes are harmless, since each operation rereads the pinset before
- * it acts.
+ * Compares this peer's allocations with the pins in IPFS, and yields the differences. The pinset and the ledger of
+ * cluster-made pins are sorted the same way, so one merge pass reads both. Concurrent changes are harmless, since each
+ * operation rereads the pinset before it acts.
  */
 export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncIterable<Difference> {
   const marks = new Marks(deps.ledger, options)
@@ -30,7 +30,7 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
     deps.verify || ((await marks.more()) ? deps.ipfs.listsAtOnce === true : await claimWanted(deps, options))
   const held = listsIpfs ? await heldByIpfs(deps, options) : undefined
   try {
-    // Without the list from IPFS, there is no way to tell what is missing.
+    // Fail if IPFS could not list its pins, since without that list there is no way to verify which pins are missing.
     if (deps.verify && held?.failure !== undefined) throw held.failure
     yield* differences(deps, marks, held?.failure === undefined ? held : undefined, options)
   } finally {
@@ -40,9 +40,10 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
 }
 
 /**
- * Handles an empty ledger. IPFS may already have all pins, if this peer replaced another or the pinset was imported,
- * and one pin list from IPFS will show that. First, all allocated pins are claimed in the ledger, so that any that
- * leave the pinset meanwhile are unpinned too. Returns false if nothing is allocated to this peer.
+ * Called when the ledger of cluster-made pins is empty. IPFS may nevertheless have all pins already, if this peer
+ * replaced another or the pinset was imported. This records every pin that is allocated here as the cluster's, so that
+ * a pin which leaves the pinset during the following comparison is unpinned too. Returns false if nothing is allocated
+ * to this peer.
  */
 async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false
@@ -69,7 +70,8 @@ async function* differences(
       const mark = marks.next === cid ? marks.mark : undefined
       if (mark !== undefined) marks.take()
       if (!pinnedHere(pin, self)) {
-        // A retained replica must stop counting now, not when its unpin is retried.
+        // This peer may be keeping a replica until other peers confirm theirs. If IPFS has lost that replica, stop
+        // counting it now, rather than at the next retry of its unpin.
         if (held?.has(pin)) operations.lost.delete(cid)
         else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
         if (mark !== undefined) yield* leftOver(deps, cid)
@@ -84,14 +86,20 @@ async function* differences(
   while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
 }
 
-/** Yields a cluster pin if it is no longer allocated here. Yields nothing if unpinning is disabled. */
+/**
+ * Given a CID that the cluster has pinned in IPFS, yields it if it is no longer allocated to this peer. Yields nothing
+ * if unpinning is disabled.
+ */
 async function* leftOver({ state, self, ipfs, isHeld }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   if (ipfs.keepsPins) return
   const pin = await state.get(cid)
   if (pin === undefined ? !isHeld?.(cid) : !pinnedHere(pin, self)) yield { cid, pin }
 }
 
-/** A cursor over the ledger entries that represent pins of the pinset. */
+/**
+ * A cursor over the ledger of cluster-made pins. It skips the temporary pins of adds, and CIDs that are no longer
+ * pinned.
+ */
 class Marks {
   readonly #chunks: AsyncIterator<readonly (readonly [CidText, LedgerMark])[]>
   #chunk: readonly (readonly [CidText, LedgerMark])[] = []

@@ -44,7 +44,7 @@ export class TracedPins {
       ...(pinLocal && {
         pinLocal: async (cids, options) => {
           const work = pinLocal.call(ipfs, cids, options)
-          // `await work` below throws the same error.
+          // Record a span for each traced CID. Errors are ignored here, since `await work` below throws the same error.
           for (const cid of cids) if (this.#traces.has(cid)) this.#step(cid, () => work).catch(() => undefined)
           await work
         },
@@ -57,10 +57,10 @@ export class TracedPins {
     if (trace === undefined) return
     let cid: CidText
     try {
-      // Decode a copy, since decoding consumes the cached command on the original, which the pinset needs.
+      // Decode a copy. Decoding the original bytes would use up their cached decoded form, which the pinset needs next.
       cid = decodeLogOp(Uint8Array.from(command)).pin.cid
     } catch {
-      // The pinset ignores this entry too, and logs it.
+      // Skip an invalid entry silently. The pinset ignores it too, and logs a warning.
       return
     }
     this.#traces.delete(cid)

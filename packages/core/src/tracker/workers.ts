@@ -11,29 +11,33 @@ import { checkForStall, isSearching, newRun, type Outcome, type Running, stalled
 import { Slots } from './slots.ts'
 
 /**
- * Concurrent unpins, separately for removed and for reallocated pins, so that one that hangs does not block the rest.
+ * Maximum concurrent unpins. There are several, so that one unpin that hangs does not block the rest. The limit applies
+ * separately to removed pins and to pins that were reallocated to other peers.
  */
 const UNPIN_WORKERS = 4
 const STALL_CHECK_MS = 1_000
 /** Garbage collection does not wait for a pin that has received no block for this long. */
 const LOST_AFTER_MS = 60_000
 /**
- * Maximum operations started per event-loop iteration. With a hundred, each iteration would take as long as a hundred
- * IPFS calls, and every cluster write waits for several iterations.
+ * Maximum operations started per event-loop iteration. With a limit of a hundred, each iteration would take as long as
+ * a hundred IPFS calls. That would slow down cluster writes, each of which takes several iterations.
  */
 const STARTS_PER_TICK = 16
 /** Maximum pins per batched request, whose URL contains all their CIDs. */
 const SHARED_MAX = 100
 /**
- * The batching window after a batched request. It is longer if more than one pin arrives per window, since a request
- * costs as much CPU time as a few dozen pins.
+ * How long to collect pins after a batched request before sending the next one. `GATHER_MANY_MS` applies instead if the
+ * last batch had more than one pin, since a request costs as much CPU time as a few dozen pins.
  */
 const GATHER_MS = 20
 const GATHER_MANY_MS = 100
-/** Maximum concurrent batched requests. IPFS pins sequentially, and the last request must not time out. */
+/**
+ * Maximum concurrent batched requests. IPFS handles them one after another, so with more, the last one could time out.
+ */
 const SHARED_CONCURRENCY = 4
 /**
- * This many queued pins end the window early. Requests sent together share the connector's preliminary IPFS queries.
+ * Once this many pins are queued, their batches are sent without waiting for more. Batches that are sent together share
+ * the queries that the connector makes to IPFS before pinning.
  */
 const ENOUGH_GATHERED = SHARED_MAX * SHARED_CONCURRENCY
 
@@ -42,8 +46,8 @@ export interface WorkerDeps extends AttemptDeps {
 }
 
 /**
- * Takes operations from the queue and runs them in IPFS, within the concurrency limits. Each kind of content has its
- * own slots.
+ * Takes operations from the queue and runs them in IPFS. There are separate concurrency limits for content that is
+ * local, content that a member holds, and content that IPFS has to search for.
  */
 export class Workers {
   readonly #deps: WorkerDeps
@@ -108,8 +112,9 @@ export class Workers {
   }
 
   /**
-   * Resolves when no pin is running. Call `pausePins` first. Stalled pins are requeued. A pin that already has some
-   * blocks first gets `LOST_AFTER_MS` to make progress, since garbage collection would delete them.
+   * Resolves when no pin is running, so that garbage collection can start. Call `pausePins` first. Stalled pins are
+   * aborted and requeued. A stalled pin that has already fetched some blocks first gets `LOST_AFTER_MS` to make
+   * progress, since garbage collection would delete those blocks.
    */
   async endPins(options: AbortOptions): Promise<void> {
     this.#ending++
@@ -133,7 +138,7 @@ export class Workers {
     }
   }
 
-  /** Starts as many operations as the limits allow. While IPFS is unreachable, all stay queued. */
+  /** Starts as many operations as the limits allow. While IPFS is unreachable, all operations stay queued. */
   wake(): void {
     if (!this.#running || this.watch.outage !== undefined) return
     const { queue } = this.#deps.operations
@@ -157,7 +162,8 @@ export class Workers {
   }
 
   #startPins(): void {
-    // Alternate whether local pins or fetches go first, since starts per event-loop iteration are limited.
+    // Only a limited number of pins can start per event-loop iteration, so local pins and fetches take turns going
+    // first.
     if (this.#ticks % 2 === 0) this.#startLocal()
     this.#promote()
     this.#startFetches('member')
@@ -170,7 +176,8 @@ export class Workers {
     const mayShare = this.#deps.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
-      // The first request opens a new batching window. Only full batches are sent along with it.
+      // Sending the first batch restarts the timer that collects more pins. After that, this loop sends only full
+      // batches.
       const maySend = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
       const isGathering = !maySend || this.#sharedRequests >= SHARED_CONCURRENCY
       const operations = isGathering ? queue.nextSingle() : queue.nextLocal(mayShare ? SHARED_MAX : 1)
@@ -195,7 +202,10 @@ export class Workers {
     }
   }
 
-  /** Moves running searches for content that a member turns out to hold into `member` slots, freeing search slots. */
+  /**
+   * Moves a running pin from the `search` concurrency pool to the `member` pool if a member turns out to hold its
+   * content. That makes room for another search.
+   */
   #promote(): void {
     const { member, search } = this.#slots
     for (const [run, operation] of search.runs) {
@@ -228,7 +238,7 @@ export class Workers {
   }
 
   /**
-   * Pins only if all the content is local. Otherwise the operation is requeued, and this does not count as an attempt.
+   * Pins a CID only if all its content is local. Otherwise the operation is requeued, without counting as an attempt.
    * Returns the error, if any.
    */
   async pinIfHere(operation: Operation): Promise<unknown> {
@@ -250,14 +260,15 @@ export class Workers {
     }))
     const [first] = runs
     if (first === undefined) return []
-    // A batch takes only one slot.
+    // A whole batch counts as one request against the concurrency limit, so register only its first pin.
     if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
       among.add(operation)
       this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
-    // A single pin does not use `pinLocal`, with which Kubo would download any missing blocks under a root that it has.
+    // Only real batches use `ipfs.pinLocal`, since with that call Kubo downloads any missing blocks under a root that
+    // it has. A single pin uses a normal request.
     const outcomes =
       runs.length > 1
         ? await this.#share(runs, request)
@@ -279,7 +290,8 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    // Each batch reads its pins from disk in its own event-loop iteration. Reading 400 pins would stall it for 10 ms.
+    // Give each concurrent batch its own event-loop iteration in which to read its pins from disk. Reading all 400 pins
+    // in one iteration would stall the event loop for 10 ms.
     for (let before = this.#sharedRequests++; before > 0; before--) await yieldToEventLoop()
     const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.sharing)
     this.#sharedRequests--
@@ -297,7 +309,10 @@ export class Workers {
     })
   }
 
-  /** Enforces `pin_timeout` across runs. The connector times only a single run, which may be preempted before that. */
+  /**
+   * Enforces `pin_timeout` across all attempts of a pin. The connector's own timeout covers only a single attempt,
+   * which may be preempted before it times out.
+   */
   #checkProgress(operation: Operation): void {
     const { clock, ipfs } = this.#deps
     const { run } = operation

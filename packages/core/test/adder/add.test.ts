@@ -27,7 +27,7 @@ const dir = (): AddSource[] => [
   file('d/sub/b.txt', 'golden dir b\n'),
 ]
 
-/** The output recorded from the Go cluster. */
+/** The output that Go's IPFS Cluster was recorded to print when adding the test directory. */
 const DIR_LINES = [
   ['d/a.txt', 'QmcudTzydYwVLg1yLK786vscvxbZns4UYj6T2A3Ntyo5tg', 21n],
   ['d/sub/b.txt', 'QmT7Tk9FCqetWwg9GawPUpCoYE2dzfAcfHfzMoCoxMwgze', 21n],

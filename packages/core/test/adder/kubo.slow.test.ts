@@ -14,7 +14,7 @@ const missing = await kuboMissing()
 if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
 const random = new SeededRandom(42)
-/** Seeded random bytes with runs of equal values, so that the chunkers hit every case. */
+/** Seeded random bytes that include runs of equal values, so that the content-defined chunkers hit every case. */
 const bytes = (length: number): Uint8Array => {
   const data = new Uint8Array(length)
   for (let at = 0; at < length; ) {

@@ -23,7 +23,7 @@ it('pins and unpins a cluster DAG with more shards than fit into one node', asyn
   const all = await partsOf(deps, { reference: state.pins.get(root)?.reference }, {})
   expect(all).toHaveLength(5_990 + 3)
   expect([...state.pins.keys()].sort()).toEqual([root, ...all].sort())
-  // A recursive pin of the cluster DAG would copy all shards to every peer.
+  // The cluster DAG's nodes must be pinned non-recursively, since a recursive pin would copy all shards to every peer.
   const nodes = [...state.pins.values()].filter(({ type }) => type === PinType.clusterDag)
   expect(nodes.map(({ maxDepth }) => maxDepth)).toEqual([0, 0, 0])
 

@@ -14,7 +14,7 @@ afterEach(() => world.stop())
 const CHUNK = 1_000
 const data = (chunks: number): Uint8Array =>
   Uint8Array.from({ length: chunks * CHUNK }, (_, i) => (i % CHUNK < 2 ? (i / CHUNK) >> (8 * (i % CHUNK)) : i))
-/** One chunk per shard. */
+/** Options for a sharded add in which each shard has room for exactly one chunk. */
 const SHARDED = { shard: true, shardSize: 1_500n, chunker: `size-${CHUNK}`, rawLeaves: true }
 const sharded = (chunks: number, peer: Peer = world.first, options: Partial<AddOptions> = {}): Promise<AddedOutput[]> =>
   collect(peer.cluster.add(upload(file('big', data(chunks))), addOptions({ ...SHARDED, ...options })))
@@ -25,7 +25,8 @@ async function halfway(chunks: number, until: number, peer: Peer = world.first) 
   const control = new AbortController()
   const gate = Promise.withResolvers<void>()
   const content = (async function* () {
-    // A shard is flushed by the chunk after it, which in turn is stored only once another chunk follows.
+    // Send two extra chunks. A shard is pinned only when the next chunk is stored, and that chunk is stored only once
+    // one more chunk has arrived.
     const end = (until + 2) * CHUNK
     yield* pieces(data(chunks).subarray(0, end))
     await gate.promise
@@ -53,7 +54,10 @@ async function halfway(chunks: number, until: number, peer: Peer = world.first) 
   }
 }
 
-/** `peer` is the peer that received the upload. The fake IPFS nodes do not exchange blocks. */
+/**
+ * Checks that the root and all its shards are in the pinset. The last argument must be the peer that received the
+ * upload, since the fake IPFS nodes do not exchange blocks.
+ */
 const expectComplete = async (root: string, shards: number, { deps, state }: Peer = world.first): Promise<void> => {
   const pin = state.pins.get(root)
   expect(pin?.type).toBe(PinType.meta)
@@ -76,7 +80,8 @@ describe('shards shared by an old and a new version', () => {
   it('stay pinned if the old version expires during the add', async () => {
     const expireAt = BigInt(world.clock.now() + 60_000) * 1_000_000n
     const old = rootOf(await sharded(6, world.first, { expireAt }))
-    // Either peer may unpin the expired root, and has to read its cluster DAG to do so.
+    // Copy the blocks to the second peer too. Either peer may unpin the expired root, and has to read its cluster DAG
+    // for that.
     for (const [cid, block] of world.first.ipfs.blocks) world.peer(1).ipfs.blocks.set(cid, block)
     const next = await halfway(9, 4)
     await world.clock.advance(600_000)
@@ -122,7 +127,7 @@ describe('shards shared by an old and a new version', () => {
     let reads = 0
     let lines: Promise<AddedOutput[]> | undefined
     ipfs.blockGet = async (cid, options) => {
-      // The first read is of the old version's cluster DAG.
+      // The first read is of the old version's cluster DAG. Let the new add finish during the second read.
       if (++reads === 2) lines = next.finish()
       await lines
       return read(cid, options)
@@ -150,7 +155,10 @@ describe('two adds of the same content', () => {
 })
 
 describe('an add whose peer is killed', () => {
-  /** Recreates the pinset that the peer finds when it restarts. */
+  /**
+   * Simulates a kill and restart in the middle of an add: the shard pins now name an add from the peer's previous
+   * process.
+   */
   const killed = async (): Promise<void> => {
     await halfway(9, 4)
     for (const { state } of world.peers.values())

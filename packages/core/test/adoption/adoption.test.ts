@@ -31,7 +31,7 @@ const [SELF, OTHER] = PEERS
 const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]
 const elsewhere = (cid: CidText): Pin => ({ ...pinOf(cid), allocations: [OTHER] })
 
-/** Log entries: a pin, or a CID to unpin. */
+/** A list of log entries, in which a `Pin` stands for a pin command and a bare CID for an unpin. */
 type Log = readonly (Pin | CidText)[]
 const entriesOf = (log: Log, first = 1) =>
   log.map((item, i) => (typeof item === 'string' ? unpinEntry(first + i, item) : pinEntry(first + i, item)))
@@ -65,7 +65,7 @@ class NamingIpfs extends FakeIpfs {
 
 interface Start {
   readonly clusterId?: string | undefined
-  /** The peer catches up from a snapshot, and so has no earlier digests. */
+  /** If set, the peer catches up from a snapshot, and so has no pinset digests for earlier log entries. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
   readonly remote?: Partial<AdoptionDeps['remote']>

@@ -32,7 +32,7 @@ const input = (of: Partial<AllocationInput>): AllocationInput => ({
   ...of,
 })
 
-/** [title, input, expected]. */
+/** Each case is a test title, the allocation input, and the expected peers. */
 const cases: [string, Partial<AllocationInput>, PeerId[]][] = [
   ['returns an empty list for factor -1', { replicationFactorMin: -1, replicationFactorMax: -1 }, []],
   ['prefers the most free space', { replicationFactorMin: 2, replicationFactorMax: 2 }, ['p2', 'p3']],

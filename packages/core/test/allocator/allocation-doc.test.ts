@@ -15,7 +15,7 @@ const all = peers.flatMap(([, peer = '', region = '', free = '']): Metric[] => [
   { ...VALID, peer, name: 'freespace', value: free, weight: BigInt(free), partitionable: false },
 ])
 
-/** Returns the allocations for the given `pin add` flags, or the error code, in the notation of the page. */
+/** Returns the allocations for the given `pin add` flags, or the error code, formatted as in docs/allocation.md. */
 function outcomeOf(flags: string): string {
   const flag = (name: string) => new RegExp(`--${name} (\\S+)`).exec(flags)?.[1]
   const allocator = new BalancedAllocator(['tag:region', 'freespace'], new SeededRandom(1))

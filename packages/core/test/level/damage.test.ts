@@ -16,7 +16,8 @@ beforeAll(async () => {
   folder = join(root, 'whole')
   const random = new SeededRandom(1)
   for (let start = 0; start < 3; start++) {
-    // Use small files to get many of them. Random values are stored uncompressed, the others compressed.
+    // Limit LevelDB's file sizes, to get many files. LevelDB stores random data uncompressed, and repetitive data
+    // compressed.
     const level = await openLevel(folder, { writeBufferSize: 64 * 1024, maxFileSize: 64 * 1024 })
     for (let n = 0; n < 20; n++) {
       const batch = level.batch()

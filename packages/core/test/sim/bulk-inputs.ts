@@ -14,7 +14,10 @@ export async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
   yield* items
 }
 
-/** Streams the text in small chunks, so that a command could act on the start before it has seen the end. */
+/**
+ * Streams the text in small chunks, so that a buggy command could act on the start of a backup before it has seen the
+ * end.
+ */
 export const uploadOf = (text: string): AsyncIterable<Uint8Array> =>
   streamOf((text.match(/.{1,300}/gs) ?? []).map((chunk) => Buffer.from(chunk)))
 
@@ -25,7 +28,10 @@ export async function inputOf(text: string): Promise<Input> {
 
 const linesOf = (text: string): readonly string[] => text.match(/.*\n/g) ?? []
 
-/** A backup of another cluster, which shares a few CIDs with this one (under other names) but no peers. */
+/**
+ * Builds a backup of another cluster. That cluster has no peers in common with the simulated one, but pins a few of the
+ * same CIDs under other names.
+ */
 export async function foreignBackup({ random }: World, { text }: Input): Promise<Input> {
   const lines = linesOf(text)
     .slice(0, -1)
@@ -48,7 +54,7 @@ export function corrupted({ random }: World, { text }: Input): string {
   return corruptedText === text ? '' : corruptedText
 }
 
-/** A mirror source with the pins of an input. If `isCut`, it silently truncates its list. */
+/** A fake source for `mirror` that serves the given pins. If `isCut` is set, it silently truncates its list of pins. */
 export function serverOf({ random }: World, { pins }: Input, isCut: boolean): MirrorSource {
   const listed = [...pins.values()].slice(0, isCut ? random.int(0, pins.size) : pins.size)
   return {

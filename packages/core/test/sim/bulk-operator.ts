@@ -12,15 +12,15 @@ import { MINUTE, SECOND, type World } from './world.ts'
 type Pinset = ReadonlyMap<CidText, Pin>
 type Steps = (...args: Parameters<Work<unknown>>) => Promise<AsyncIterable<readonly RestoredPin[]> | undefined>
 
-/** A write whose command has failed may still be committed for this long. */
+/** A write may still be committed this long after its command has failed. */
 const SETTLE_MS = 45 * SECOND
 
 const optionsOf = (pin: Pin | undefined): string =>
   JSON.stringify(pin && [pin.name, pin.mode, pin.replicationFactorMin, pin.replicationFactorMax, pin.metadata])
 
 /**
- * Runs backups, restores, mirrors, undos and purges under faults. One command runs at a time, and the faults end after
- * it, so that every change of the pinset can be attributed to that command.
+ * Runs backups, restores, mirrors, undos and purges under faults. Only one command runs at a time, and all faults are
+ * ended after each command, so that every change of the pinset can be attributed to one command.
  */
 export class BulkOperator {
   readonly #world: World
@@ -83,7 +83,7 @@ export class BulkOperator {
       for (const cid of removable) if (after.has(cid)) world.violate('bulk', `${kind} succeeded, but ${cid} stays`)
     }
 
-    // The changes reported by an interrupted command must be undoable too.
+    // Collect the removals and changes to undo. Those reported by an interrupted command must be undoable too.
     const undoable = steps.filter(({ change, error }) => error === '' && (change === 'remove' || change === 'change'))
     const operation = undoable[0]?.operation
     if (undoable.length === 0) return
@@ -93,7 +93,10 @@ export class BulkOperator {
     await this.#undo(operation, former, purges ? [] : held.filter((cid) => former.has(cid)), since)
   }
 
-  /** Ends every grace period, so that the convergence check finds content that is never released. */
+  /**
+   * Purges all removed content that is still in its grace period, so that the convergence check can flag content that
+   * is never unpinned.
+   */
   async finish(): Promise<void> {
     if ((await this.#settle()) !== undefined) await this.#purge(undefined)
   }
@@ -179,7 +182,7 @@ export class BulkOperator {
     return this.#world.members.some(({ ipfs, isRemovalRequested }) => !isRemovalRequested && ipfs.holds(dag))
   }
 
-  /** Tells the oracle which pins a command may write and remove. */
+  /** Tells the invariant checker (`Oracle`) which pins the next command may write and which it may remove. */
   #expect(written: Pinset, removed: readonly CidText[]): void {
     const { contents } = this.#world.oracle
     for (const [cid, { replicationFactorMin }] of written)

@@ -7,12 +7,15 @@ import { COUNTERS } from './counters.ts'
 import { MUTANTS } from './mutants.ts'
 
 const SEEDS = 20
-/** The number of seeds to search if a mutant's recorded seed no longer triggers its bug. */
+/** The number of seeds to try if the seed recorded for an injected bug (a mutant) no longer triggers that bug. */
 const SEARCHED_SEEDS = 300
 
 const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
 
-/** Runs in a child process, since the simulation replaces `setImmediate` and a mutant patches modules as they load. */
+/**
+ * Runs the simulation in a child process, since it replaces `setImmediate`, and bug injection patches modules as they
+ * load.
+ */
 async function simulate(args: readonly (string | number)[], signal: AbortSignal): Promise<string> {
   const command = ['--conditions=@cluster/source', join(import.meta.dirname, 'main.ts'), ...args.map(String)]
   const child = spawn(process.execPath, command, { signal })

@@ -186,7 +186,7 @@ export class Connector implements IpfsConnector {
       }
       result.bad++
       result.why ||= `block ${block.cid} is missing or corrupt`
-      // Without the root, the leaves are unknown.
+      // Stop if the bad block is the root, since the leaves cannot be found without it.
       if (i === 0) break
     }
     if (node.holds(dag)) node.detectedAt.delete(cid)
@@ -211,7 +211,10 @@ export class Connector implements IpfsConnector {
     return false
   }
 
-  /** A block arrives only if a node that has it is up and reachable when the transfer starts and when it ends. */
+  /**
+   * Simulates fetching a block. It arrives only if a node that has the block is up and reachable at both the start and
+   * the end of the transfer.
+   */
   async #fetch(root: CidText, block: Block, options: PinCallOptions): Promise<void> {
     if (options.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid: root })
     const hasSource = () => this.#swarm().some(({ ipfs }) => ipfs.isIntact(block.cid))

@@ -6,7 +6,10 @@ import { MINUTE, SECOND, type World } from './world.ts'
 /** The convergence timeout: several times the longest retry delay. */
 const LIMIT_MS = 90 * MINUTE
 const STILL_MS = 4 * MINUTE
-/** A pin fits on a disk if this fraction stays free, which is more than the allocator's reserve. */
+/**
+ * A pin counts as fitting on a disk if this fraction of the disk stays free. That is more than the allocator keeps
+ * free.
+ */
 const MARGIN = 0.15
 
 /** Waits until the cluster has reached the desired state and has written nothing for a while. */
@@ -36,7 +39,10 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   const active = running.filter((host) => !noteOf(host)?.isDrained)
   const byCid = new Map(pins.map((pin) => [pin.cid, pin]))
   const names = (hosts: readonly Host[]) => `[${hosts.map(({ name }) => name)}]`
-  /** The pins that lack a source or space. Peers may retain these, and postpone leaving for them. */
+  /**
+   * The pins that cannot get enough replicas, because no intact copy or no space is left. A peer may keep such a pin
+   * after it was deallocated, and may postpone leaving the cluster because of it.
+   */
   const blocked = new Set<string>()
 
   for (const { api, name } of running) if (api === undefined) yield `${name} is not ready`

@@ -1,4 +1,4 @@
-/** The events that a run can exercise. The tests require each of them to occur. */
+/** The kinds of event that a simulation counts. The tests require each kind to occur at least once. */
 export const COUNTERS = [
   // Commands that succeeded.
   ...(['add', 'pinLocal', 'pinUnretrievable', 'unpin', 'setFactors', 'drain', 'undrain', 'maintenance'] as const),

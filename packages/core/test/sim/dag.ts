@@ -12,7 +12,7 @@ export const CHUNK_BYTES = 1_024
 export interface Dag {
   readonly cid: CidText
   readonly bytes: Buffer
-  /** The root comes first. */
+  /** All blocks of the DAG, starting with the root. */
   readonly blocks: readonly Block[]
   /** The total size of all blocks. */
   readonly size: number
@@ -23,7 +23,10 @@ const blockOf = (codec: number, data: Uint8Array): Block => ({
   data,
 })
 
-/** The DAG of an add with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. Files with different names share no blocks. */
+/**
+ * Builds the DAG that an add produces with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. The content is derived from
+ * `name`, so files with different names share no blocks.
+ */
 export function dagOf(name: string, chunks: number): Dag {
   const pieces = Array.from({ length: chunks }, (_, i) => Buffer.alloc(CHUNK_BYTES, `${name}/${i} `))
   const leaves = pieces.map((piece) => blockOf(raw.code, piece))

@@ -30,7 +30,9 @@ export class Faults {
     ]
   }
 
-  /** Whether a quorum stays recoverable without this peer, in any order of the pending removals. */
+  /**
+   * Whether the cluster can still reach a quorum without `host`, in whichever order the pending peer removals complete.
+   */
   canLose(host: Host, { dies = false } = {}): boolean {
     const { members } = this.#world
     const dead = members.filter((other) => other.isDead || (dies && other === host))

@@ -12,19 +12,25 @@ import { request } from './command.ts'
 import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
-/** The maximum age of a peer's cached counts and alerts. */
+/**
+ * How long nothing must have changed before an audit. It is the maximum age of a peer's cached replica counts and
+ * alerts.
+ */
 const QUIET_MS = 75 * SECOND
 const WAIT_MAX_MS = 6 * MINUTE
 
 export const listPins = async (api: ClusterApi, options?: PinListOptions): Promise<readonly Pin[]> =>
   (await Array.fromAsync(api.pins(PinType.all, options))).flat()
 
-/** Waits for a quiet period, and compares each peer's reports with the actual disk contents. */
+/**
+ * Waits until nothing has changed for a while, and then compares each peer's health reports with the actual disk
+ * contents.
+ */
 export async function auditHealth(world: World): Promise<void> {
   for (const until = world.now + WAIT_MAX_MS; world.now < until; await world.sleep(5 * SECOND)) {
     const startedAt = world.now
     if (startedAt - world.changedAt < QUIET_MS) continue
-    // Without a quorum, pinsets may differ and restarting peers do not respond.
+    // Skip the audit if there is no leader. Without a quorum, pinsets may differ and restarting peers do not respond.
     if (!world.ready.some(({ api }) => api?.peerStatus().role === 'leader')) return
     const audits = world.ready.map((host) => request(world, host, 'audit', (api) => mismatchesOf(world, host, api)))
     const answers = await Promise.all(audits)
@@ -70,7 +76,7 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   return mismatches
 }
 
-/** Applies the definitions of `ReplicaCount` to the actual disk contents. */
+/** Computes the `ReplicaCount` that peers should report for a pin, from the actual contents of the simulated disks. */
 function realCount({ members }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
   const answers = ({ api, ipfs }: Host) => api !== undefined && ipfs.isUp
   const holds = ({ ipfs }: Host) => ipfs.pins.has(pin.cid) && !ipfs.detectedAt.has(pin.cid)

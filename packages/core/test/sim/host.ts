@@ -23,10 +23,13 @@ import type { World } from './world.ts'
 
 /** The multihash prefix of an Ed25519 peer ID, up to the key bytes. */
 const ID_PREFIX = [0, 36, 8, 1, 18, 32]
-/** The time that a peer needs to record damage that it has read. If it is interrupted earlier, the finding is lost. */
+/**
+ * How long a peer needs to persist the fact that it has read a damaged block. If the peer or its IPFS goes down sooner,
+ * the peer may forget the damage.
+ */
 const RECORDING_MS = 1_000
 
-/** One run of the daemon. */
+/** One process of the cluster daemon, from its start to its exit. */
 export interface Process {
   readonly endpoint: Endpoint
   readonly ended: PromiseWithResolvers<void>
@@ -56,7 +59,7 @@ export class Host {
   readonly #raftDisk = new MemoryDisk()
   readonly #stores = emptyStores()
 
-  /** Without an initial peerset, the peer joins the existing cluster. */
+  /** If `initialPeers` returns no peers, the new peer joins the existing cluster instead of bootstrapping one. */
   constructor(world: World, spec: IpfsSpec, initialPeers: () => readonly Host[] = () => []) {
     this.#world = world
     this.#initialPeers = initialPeers
@@ -65,7 +68,7 @@ export class Host {
     this.ipfs = new IpfsNode(spec)
   }
 
-  /** Undefined unless the peer is ready. */
+  /** The peer's cluster API; undefined unless the peer is running and ready. */
   get api(): ClusterApi | undefined {
     return this.process?.phase === 'ready' ? this.process.peer?.cluster : undefined
   }
@@ -135,14 +138,15 @@ export class Host {
     const { clock, now } = this.#world
     for (const [cid, at] of detectedAt) {
       if (at <= now - RECORDING_MS) continue
-      // Both outcomes are valid, so follow the ledger.
+      // The peer may or may not have persisted the damage in time. Both are valid, so check what it has actually
+      // recorded.
       clock.schedule(RECORDING_MS, async () => {
         if (!isDamagedMark(await this.#stores.ledger.get(cid))) detectedAt.delete(cid)
       })
     }
   }
 
-  /** The steps of docs/architecture.md#startup. */
+  /** Starts the peer, following the steps of docs/architecture.md#startup. */
   async #run(process: Process): Promise<void> {
     const world = this.#world
     const adapters = this.#adaptersOf(process.endpoint)

@@ -4,7 +4,10 @@ import type { Dag } from './dag.ts'
 export interface IpfsSpec {
   readonly capacity: number
   readonly msPerBlock: number
-  /** Whether the peer can see the disk's free space. If not, it only knows a storage limit larger than the disk. */
+  /**
+   * Whether the peer can see the disk's free space. If not, the peer knows only a storage limit that exceeds the disk's
+   * size.
+   */
   readonly isDiskVisible: boolean
   readonly pinsHoldUpGc: boolean
 }
@@ -16,9 +19,9 @@ export class IpfsNode {
   readonly corrupt = new Set<CidText>()
   /** The pins, each with its creation time. */
   readonly pins = new Map<CidText, number>()
-  /** When a read first revealed to the peer that each pin is damaged. */
+  /** For each damaged pin, the time at which the cluster peer first read one of its bad blocks. */
   readonly detectedAt = new Map<CidText, number>()
-  /** When each pin was lost with its disk. */
+  /** For each pin that was lost when the disk was wiped, the time of the loss. */
   readonly lostAt = new Map<CidText, number>()
   /** Bytes that other programs use on the same disk. */
   foreignBytes = 0
@@ -44,7 +47,9 @@ export class IpfsNode {
     return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
   }
 
-  /** Returns false if the disk is full. Like Kubo, it never overwrites an existing block, even a corrupt one. */
+  /**
+   * Stores a block, and returns false if the disk is full. Like Kubo, it never overwrites a block, even a corrupt one.
+   */
   store({ cid, data }: Block): boolean {
     if (this.blocks.has(cid)) return true
     if (data.length > this.freeBytes) return false

@@ -41,10 +41,10 @@ function* seeds(): Generator<number> {
 
 async function main(): Promise<void> {
   const { mutant, trace } = values
-  // Most errors are expected, and capturing their stacks is expensive.
+  // Disable stack traces: most errors in a simulation are expected, and capturing their stacks is expensive.
   if (!trace) Error.stackTraceLimit = 0
   const planted = mutant === undefined ? undefined : plant(mutant)
-  // Load the code under test only now, so that the mutation applies.
+  // Load the code under test only now, so that the bug injected with `--mutant` is patched into it.
   const { simulate } = await import('./run.ts')
   const startedAt = performance.now()
   const totals: Counts = new Map()

@@ -3,7 +3,7 @@ import { registerHooks } from 'node:module'
 import type { Invariant } from './world.ts'
 
 interface Edit {
-  /** Relative to the sources of this package. */
+  /** The file to patch, relative to this package's `src` directory. */
   readonly file: string
   readonly right: string
   readonly wrong: string
@@ -14,7 +14,7 @@ export interface Mutant {
   readonly edits: readonly Edit[]
   /** The bug must violate at least one of these invariants. */
   readonly violates: readonly Invariant[]
-  /** A seed that triggered the bug in the last search. */
+  /** A seed that triggered the bug when seeds were last searched for one. */
   readonly seed: number
 }
 
@@ -125,7 +125,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 }
 
-/** Patches the sources as they are loaded. Throws if an edit no longer applies. */
+/** Injects the named bug by patching the source files as they are loaded. Throws if a patch no longer applies. */
 export function plant(name: string): Mutant {
   const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
   if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(MUTANTS).join(', ')}`)

@@ -12,7 +12,7 @@ export interface Endpoint {
   /** The latency of everything that the process sends. It is constant, so that messages stay in order. */
   readonly latencyMs: number
   readonly handlers: Handlers<PeerMethods>
-  /** Throws while the peer is starting. */
+  /** Whether this process accepts `peer` as a cluster member. Throws while the process is still starting. */
   readonly isTrusted: (peer: PeerId) => boolean
 }
 
@@ -78,7 +78,7 @@ export class Network {
     for (const { ends, close } of this.connections) if (ends.includes(endpoint)) close()
   }
 
-  /** Other peers relay gossip, so it gets around a single cut link. */
+  /** Delivers a pubsub message. Other peers relay it, so it still arrives if only the direct link is cut. */
   #gossip(from: Endpoint, topic: string, data: Uint8Array): void {
     const reached = new Set([from])
     for (const relay of reached)

@@ -23,7 +23,7 @@ const FACTORS = [
   [-1, -1],
 ] as const
 const MEMBERS_MAX = 6
-/** A peer that was unreachable this recently may still be considered dead. */
+/** The cluster may still consider a peer dead for this long after the peer was last unreachable. */
 const SUSPECT_MS = MINUTE
 
 /** A simulated operator, who sends commands to any peer, interrupts and repeats them, and trusts their responses. */
@@ -37,7 +37,8 @@ export class Operator {
   constructor(world: World, faults: Faults) {
     this.#world = world
     this.#faults = faults
-    // If every run used every replication factor, some pin would always block a drain or a removal.
+    // Each simulation uses only a few of the replication factors. With all of them, some pin would always block a drain
+    // or a peer removal.
     this.#factors = Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
   }
 
@@ -92,7 +93,8 @@ export class Operator {
     const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
     const isRemoved = await this.#command(kind, host.name, async (api, options) => {
       if (kind === 'peerRemove') {
-        // Go's call has no response body that could warn about the pins lost with an unreachable peer.
+        // Go's peer removal call has no response body, so it cannot warn that pins are lost with an unreachable peer.
+        // Tell the invariant checker not to expect a warning.
         world.oracle.silentRemovals.set(host, mayLose)
         return api.peerRemove(host.id, options)
       }
@@ -107,7 +109,8 @@ export class Operator {
   }
 
   async verify(): Promise<void> {
-    // An interrupted verify may have read damage without recording it, which the oracle could not know.
+    // Never interrupt a verify. It could have read damage without recording it, which the invariant checker could not
+    // know.
     const work: Work<unknown> = (api, options) => follow(api.verify?.({ ...options, isWhole: true }))
     await this.#attempt('verify', '', work)
   }
@@ -166,7 +169,7 @@ export class Operator {
     const { random } = this.#world
     const forMs = random.pick([0, 2, 5, 15]) * MINUTE
     const work: Work<void> = async (api, options) => {
-      // The end of maintenance changes the required replicas, so it counts as an event.
+      // Note a change when the maintenance ends, since the required number of replicas changes then.
       this.#world.clock.schedule(forMs, () => this.#world.note(undefined))
       await api.peerMaintenance?.(host.id, forMs, options)
     }
@@ -286,5 +289,5 @@ export class Operator {
   }
 }
 
-/** The commands that the operator uses to clean up after the faults. Other commands are no longer repeated then. */
+/** The only commands that may run once the faults have ended. The operator uses them to clean up. */
 const CALM_COMMANDS: ReadonlySet<Counter> = new Set(['verify', 'remove', 'forceRemove', 'peerRemove'])

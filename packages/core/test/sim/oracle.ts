@@ -4,32 +4,39 @@ import type { Host } from './host.ts'
 import type { World } from './world.ts'
 
 /**
- * Any response is stale by the time it is used. So a decision may rely on a replica that was lost this recently, and
- * may miss a pin or a replica that is this new.
+ * The tolerance for races, since any response is stale by the time it is used. A peer's decision may rely on a replica
+ * that was lost less than this long ago, and may miss a pin or replica that was created less than this long ago.
  */
 const RACE_MS = 15_000
 /**
- * A removal that does not wait cannot warn about a pin written between its last survey and its commit. On a slow link
- * that window is three round trips: the survey, the leader's quorum check, and the commit.
+ * A peer removal that does not wait for replicas cannot warn about a pin written between its last check of the replicas
+ * and its commit. On a slow link that window is three round trips: the check of the replicas, the leader's quorum
+ * check, and the commit.
  */
 const REMOVAL_RACE_MS = 1_500
 
 /** What the operator knows about a pin. */
 export interface Content {
   readonly dag: Dag
-  /** When its first pin was acknowledged. Undefined before that, and after the operator has requested an unpin. */
+  /**
+   * When the content was first pinned successfully. Undefined before that, and once the operator has requested an
+   * unpin.
+   */
   pinnedAt: number | undefined
-  /** Each minimum factor that the pin may have had, and when it was certainly replaced. Factor -1 counts as 1. */
+  /**
+   * Each minimum replication factor that the pin may have had, with the time by which a later write had certainly
+   * replaced it. Factor -1 counts as 1.
+   */
   readonly minimums: { readonly min: number; until: number }[]
   /** An add was acknowledged, but no IPFS node has pinned the blocks yet. */
   isOnlyUploaded: boolean
-  /** When a fault last hit one of its replicas. */
+  /** When an injected fault last destroyed or corrupted a replica of this content. */
   hitAt: number
   /** A command for this pin is running. */
   isBusy: boolean
 }
 
-/** The data loss that the removals of a peer have warned about. */
+/** The data loss that the commands to remove one peer have warned the operator about. */
 interface Announcement {
   readonly since: number
   readonly named: Set<CidText>
@@ -39,7 +46,10 @@ interface Announcement {
 /** Checks the cluster's actions and reports against the actual disk contents. */
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
-  /** For each peer removed through a call that reports no progress: whether the removal may have lost data. */
+  /**
+   * The peers that were removed with Go's call, which cannot warn about data loss. For each, a function returns whether
+   * its removal was allowed to lose data.
+   */
   readonly silentRemovals = new Map<Host, () => boolean>()
   readonly #world: World
   readonly #announcements = new Map<Host, Announcement>()
@@ -54,7 +64,8 @@ export class Oracle {
   }
 
   /**
-   * Checks that no peer drops a replica before enough other peers hold theirs, or drops the last one, even if damaged.
+   * Called before `host` unpins a CID. Checks that enough other peers hold the content. A damaged replica may be
+   * dropped only if some other peer has the pin.
    */
   beforeUnpin(host: Host, cid: CidText): void {
     const world = this.#world
@@ -63,7 +74,7 @@ export class Oracle {
     world.count('checkedDrops')
     const others = world.hosts.filter((other) => other !== host)
     if (host.ipfs.holds(content.dag)) {
-      // A lagging peer may still be using any earlier minimum.
+      // Accept the lowest minimum replication factor that the pin ever had, since a lagging peer may still be using it.
       const [held, needed] = [this.#replicas(cid, others), minimumSince(content, 0)]
       if (held < needed) world.violate('durability', `${host.name} drops ${cid}, but others hold ${held} of ${needed}`)
     } else if (content.hitAt < world.now - RACE_MS && !others.some(({ ipfs }) => ipfs.pins.has(cid)))
@@ -86,7 +97,7 @@ export class Oracle {
     const world = this.#world
     for (const content of this.pinned) {
       const { cid, blocks } = content.dag
-      // Blocks on a removed peer are checked when that peer is wiped.
+      // Blocks that exist only on a removed peer still count here. Their loss is checked when that peer is wiped.
       const exists = () => blocks.every((block) => world.hosts.some(({ ipfs }) => ipfs.isIntact(block.cid)))
       if (!content.isOnlyUploaded || exists()) continue
       content.isOnlyUploaded = false
@@ -94,7 +105,7 @@ export class Oracle {
     }
   }
 
-  /** Whether each block is intact on some member. */
+  /** Whether every block of the DAG is intact on at least one member. */
   hasSource({ blocks }: Dag): boolean {
     return blocks.every(({ cid }) => this.#world.members.some(({ ipfs }) => ipfs.isIntact(cid)))
   }
@@ -112,7 +123,10 @@ export class Oracle {
     ipfs.wipe(this.#world.now)
   }
 
-  /** Records the warning of a removal started at `since`, that these pins lose their last replica. */
+  /**
+   * Records that the command to remove `host`, started at `since`, has warned that the given pins lose their last
+   * replica.
+   */
   announce(host: Host, since: number, { count, examples }: BlockedPins): void {
     const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0 }
     for (const { cid } of examples) announcement.named.add(cid)
@@ -120,7 +134,7 @@ export class Oracle {
     this.#announcements.set(host, announcement)
   }
 
-  /** The content whose last replica is on a peer that was just removed. */
+  /** The content whose last replica is on `host`, which was just removed from the cluster. */
   lastCopiesOf(host: Host, removedAt: number): readonly Content[] {
     const { members } = this.#world
     if (this.silentRemovals.get(host)?.()) return []
@@ -132,11 +146,14 @@ export class Oracle {
     })
   }
 
-  /** Checks that wiping a removed peer loses nothing, unless its removal warned about it. */
+  /**
+   * Wipes the disk of a removed peer, and checks that this loses no content other than what the removal warned about.
+   */
   wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
-    // With two concurrent removals, the first may have warned about a loss that the second completes.
+    // Accept the warnings for any removed peer. With two concurrent removals, the first may have warned about a loss
+    // that only the second completes.
     const named = [...this.#announcements].flatMap(([other, each]) => (world.isMember(other) ? [] : [each.named]))
     const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
       announcement !== undefined &&
@@ -151,9 +168,9 @@ export class Oracle {
   }
 
   /**
-   * Checks a finished drain or removal that started at `since`: the other peers must hold the minimum replicas of all
-   * but `short` pins. `isLenient` is for Go's call, which removes a peer even if fewer than the minimum remain,
-   * provided that all of them hold the pin.
+   * Checks a finished drain or removal of `host` that started at `since`. The other peers must hold the minimum number
+   * of replicas of every pin, with at most `short` exceptions. `isLenient` is for Go's removal call, which succeeds
+   * even if fewer peers than that minimum remain, provided that all remaining peers hold the pin.
    */
   afterHandover(kind: 'drain' | 'removal', host: Host, since: number, { short = 0, isLenient = false }): void {
     const others = this.#others(host)
@@ -193,7 +210,10 @@ export class Oracle {
     })
   }
 
-  /** Counts the replicas on these hosts that a peer may assume to exist. Undetected damage is not held against it. */
+  /**
+   * Counts the replicas on `hosts` that a peer may reasonably believe to exist. That includes replicas whose damage is
+   * undetected, and replicas that were lost or found damaged only moments ago.
+   */
   #replicas(cid: CidText, hosts: readonly Host[], at = this.#world.now): number {
     const recent = at - RACE_MS
     const isCredible = ({ ipfs }: Host) =>

@@ -35,13 +35,16 @@ export function rpcClient(network: Network, caller: Endpoint): PeerClient {
     }
   }
 
-  // The method table ties names to types, which TypeScript cannot follow through a lookup.
+  // The cast is needed because TypeScript cannot follow the types of the RPC method table through a lookup by name.
   return { call, stream, isOurs: () => true } as PeerClient
 }
 
 const copy = (codec: Codec<unknown>, value: unknown): unknown => codec.decode(codec.encode(value))
 
-/** One RPC call. Each side is woken only through its own clock, so that a crashed process stays frozen. */
+/**
+ * One simulated RPC call. Caller and callee are each woken only through their own clock, so a crashed process stays
+ * frozen.
+ */
 class Call implements Connection, Disposable {
   readonly ends: readonly [caller: Endpoint, callee: Endpoint]
   readonly method: Exclude<Method, { kind: 'closed' }>
@@ -153,7 +156,7 @@ class Call implements Connection, Disposable {
     callee.clock.schedule(caller.latencyMs, () => {
       this.#gone.abort(CALLER_GONE)
       this.#failCallee?.(CALLER_GONE)
-      // As in the real server, there is no caller left to receive the handler's error.
+      // Ignore an error from the handler's cleanup. As in the real server, no caller is left to receive it.
       this.onClose?.()?.catch(() => undefined)
     })
   }

@@ -24,8 +24,9 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
 }
 
 async function play(world: World): Promise<void> {
-  // The script has its own random generator, and reseeds the world's at each step. So a timing change in the product
-  // leaves most of a run unchanged, and recorded seeds keep their meaning.
+  // The sequence of actions has its own random generator, which reseeds the world's generator at each step. So a timing
+  // change in the cluster's code leaves most of a simulation unchanged, and recorded seeds keep triggering the same
+  // bugs.
   const random = new SeededRandom(world.random.int(0, 2 ** 31))
   const faults = new Faults(world)
   const operator = new Operator(world, faults)

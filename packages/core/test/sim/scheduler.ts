@@ -57,14 +57,15 @@ export class ProcessClock implements Clock {
 
 const realSetImmediate = globalThis.setImmediate
 let immediates: (() => void)[] | undefined
-// The product and memory-level yield with setImmediate, whose order relative to virtual timers must not depend on the
-// real event loop. memory-level captures the function at load time, so this module has to be loaded first.
+// Route `setImmediate` through virtual time. The cluster's code and the memory-level package yield with it, and its
+// order relative to virtual timers must not depend on the real event loop. memory-level captures the function at load
+// time, so this module has to be loaded first.
 Object.assign(globalThis, {
   setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
 })
 
-// Node keeps a composite signal alive while it has listeners. Calls still pending at the end of a run never remove
-// theirs, and would keep the whole run in memory.
+// Track the signals from `AbortSignal.any`, so that they can be released after a simulation. Node keeps such a signal
+// alive while it has listeners, so calls that are still pending at the end would keep the whole simulation in memory.
 const realAny = AbortSignal.any.bind(AbortSignal)
 const composites: AbortSignal[] = []
 AbortSignal.any = (signals) => {
@@ -114,7 +115,8 @@ export class Scheduler {
     outcome.then(end, end)
     try {
       for (let instant = 0, tasks = 0; ; ) {
-        // A tick queued from a microtask runs once the microtask queue is empty, without the cost of a loop iteration.
+        // Wait until all microtasks have run. `nextTick` achieves that from a microtask, without the cost of an
+        // event-loop iteration.
         await new Promise((resolve) => process.nextTick(resolve))
         if (isDone) return await outcome
         const run = queue.shift() ?? this.#next()
@@ -125,7 +127,7 @@ export class Scheduler {
         run()
       }
     } finally {
-      // Node reports unhandled rejections only between iterations of the real loop.
+      // Let the real event loop run once, since Node reports unhandled rejections only between its iterations.
       await new Promise((resolve) => realSetImmediate(resolve))
       immediates = undefined
       releaseComposites()

@@ -45,7 +45,7 @@ class Reseedable extends SeededRandom {
 export class World {
   readonly random: Reseedable
   readonly scheduler = new Scheduler()
-  /** The clock of the operator and of the faults. */
+  /** The clock that schedules the simulated operator's commands and the injected faults. */
   readonly clock = new ProcessClock(this.scheduler)
   readonly network = new Network()
   readonly oracle = new Oracle(this)
@@ -134,7 +134,10 @@ export class World {
     }
   }
 
-  /** The operator wipes every machine that has left, so that a removal that wrongly succeeded causes data loss. */
+  /**
+   * Wipes a machine that has left the cluster, as an operator would. A removal that succeeded too early then shows up
+   * as data loss.
+   */
   async #decommission(host: Host, removedAt: number): Promise<void> {
     const lastCopies = this.oracle.lastCopiesOf(host, removedAt)
     this.count('removedPeers')
@@ -170,7 +173,7 @@ export class World {
     if (line !== undefined) this.trace(line)
   }
 
-  /** Records a change, which ends a quiet period. */
+  /** Records that something in the simulation has changed just now, which postpones the next health audit. */
   note(counter: Counter | undefined, line?: string): void {
     this.changedAt = this.now
     if (counter !== undefined) this.count(counter)
@@ -210,7 +213,7 @@ export class World {
   }
 }
 
-/** An error that no fault explains. */
+/** Whether an error indicates a bug, because no injected fault explains it. */
 export const isBug = (err: unknown): err is Error =>
   err instanceof TypeError || err instanceof RangeError || err instanceof ReferenceError
 
@@ -222,7 +225,8 @@ function unknown(cid: CidText): never {
 }
 
 /**
- * The service's defaults, but with slower heartbeats (which would dominate the run time) and a shorter grace period.
+ * The default settings of `ipfs-cluster-service`, but with a shorter grace period and slower heartbeats. Heartbeats
+ * would otherwise dominate the run time.
  */
 function settingsOf(random: SeededRandom): PeerSettings {
   const snapshots = random.chance(0.3) && { snapshotThreshold: 8, trailingEntries: 2, snapshotIntervalMs: 10 * SECOND }

@@ -7,7 +7,7 @@ import { encodeLogOp } from '../../src/state/log-op.ts'
 /** The `n`-th CID of an infinite sequence. Every third is a CIDv0, the rest are raw and dag-cbor CIDv1. */
 export const cidOf = (n: number): CidText => {
   const digest = new Uint8Array(32)
-  // Scramble, so that key order differs from numeric order.
+  // Scramble `n`, so that the byte order of the CIDs differs from their numeric order.
   new DataView(digest.buffer).setUint32(0, Math.imul(n, 2_654_435_761) >>> 0)
   new DataView(digest.buffer).setUint32(4, n)
   const multihash = create(0x12, digest)

@@ -21,17 +21,20 @@ const open = async (folder: string) => {
   return { state, said: logger.lines }
 }
 
-/** The directory of a state with tables and a log, as left by a kill while LevelDB was idle. */
+/**
+ * The directory of a pinset store with both table files and a log file, as left behind by a kill while LevelDB was
+ * idle.
+ */
 let killed: string
 beforeAll(async () => {
   killed = await mkdtemp(join(tmpdir(), 'damaged-state-'))
   let boot = ''
   for (let first = 1; first <= COUNT; first += 400) {
-    // On reopening, LevelDB moves the contents of its log into a table.
+    // Reopen the store to get a table file: on reopening, LevelDB moves the contents of its log into a table.
     const { state } = await open(killed)
     for (let index = first; index < first + 400; index += 50) {
       await state.apply(Array.from({ length: 50 }, (_, n) => pinEntry(index + n, pinAt(index + n))))
-      // Listing flushes buffered changes to the store.
+      // List the pins, since that flushes the buffered changes to the store.
       await cidsOf(state)
     }
     boot = await readFile(join(killed, 'BOOT'), 'utf8')
@@ -61,7 +64,8 @@ const isNoticed = async (folder: string, damage: string): Promise<boolean> => {
     expect(said, damage).toMatchObject([{ level: 'warn', text: expect.stringContaining('will be rebuilt') }])
     return true
   }
-  // The end of LevelDB's log may be lost, as after any crash. Raft replays those entries from its own log.
+  // Expect only the pins up to the applied index. The end of LevelDB's log may be lost, as after any crash, and raft
+  // would replay those entries from its own log.
   const cids = Array.from({ length: applied }, (_, n) => cidOf(n + 1))
   expect(applied, damage).toBeGreaterThanOrEqual(COUNT - 50)
   expect(pins, damage).toEqual(inKeyOrder(cids).map((cid) => expected.get(cid)))

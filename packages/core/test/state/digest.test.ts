@@ -25,13 +25,13 @@ const sumOf = (pins: readonly Pin[]): string => {
   return sum.text
 }
 const at = (index: number): SnapshotMeta => ({ index, term: 1, configuration: { servers: [] }, configurationIndex: 0 })
-/** The `n`-th pin, as written at a log index. */
+/** The `n`-th test pin, as log entry `index` would write it. */
 const pinAt = (index: number, n: number): Pin => ({
   ...pinOf(cidOf(n), { name: `${index}` }),
   timestamp: BigInt(1_800_000_000 + index) * 1_000_000_000n,
 })
 const pinned = (index: number, n: number): Entry => pinEntry(index, pinAt(index, n))
-/** A random log of pins, overwrites, unpins and non-commands, over a few CIDs. */
+/** A random log of pins, overwrites, unpins and entries that are not commands, over a few CIDs. */
 const randomLog = (random: SeededRandom, first: number, count: number): Entry[] =>
   Array.from({ length: count }, (_, i) => {
     const [index, n] = [first + i, random.int(0, 30)]
@@ -93,7 +93,7 @@ describe('the digest at a log index', () => {
     await state.apply(entries.map(({ index, hex }) => command(index, fromHex(hex))))
     const ofGo = states.map(({ allocations }) => allocations.map(pinFromJson))
     expect(ofGo.map(sumOf)).toEqual(states.map(({ afterIndex }) => state.digestAt(afterIndex)))
-    // The pins themselves do differ.
+    // The digests match even though the Go peer's pins differ from this peer's in other fields.
     expect(ofGo.at(-1)).not.toEqual(await pinsOf(state))
   })
 

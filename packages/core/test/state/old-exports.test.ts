@@ -12,7 +12,9 @@ const pinsOf = (text: string): readonly Pin[] => {
   return [...reader.read(Buffer.from(text)), ...reader.end()].map((record) => decodePinRecord(record))
 }
 
-/** Formats pins as `exportState` of those Go releases encodes the types of api/types.go. */
+/**
+ * Formats pins the way `exportState` of old Go releases encodes the types of api/types.go: as an indented JSON array.
+ */
 const exported = (pins: readonly object[]): string => `${JSON.stringify(pins, undefined, 4)}\n`
 
 describe('a state export of a Go release', () => {

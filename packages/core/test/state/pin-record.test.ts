@@ -10,7 +10,7 @@ const goJson = (pin: Pin): unknown => JSON.parse(storedPinJson(pin))
 
 describe('pin records', () => {
   for (const vector of vectors('pinpb')) {
-    // The record's key determines the CID, regardless of the CID inside.
+    // The CID comes from the key under which a record is stored, regardless of the CID inside the record.
     const cid = (vector.value as { cid: string | null }).cid ?? C1
 
     test(`${vector.name}: decodes to what Go reads`, () => {

@@ -41,7 +41,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       opened.onChange((some) => changes.push(...some))
       return opened
     }
-    /** Log entries that pin `numbers`, starting at index `first`. */
+    /** Builds log entries that pin the test CIDs with the given `numbers`, starting at log index `first`. */
     const pinsFrom = (first: number, numbers: readonly number[]) =>
       numbers.map((n, i) => pinEntry(first + i, pinOf(cidOf(n), { name: `pin ${n}` })))
 

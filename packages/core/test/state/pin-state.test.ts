@@ -23,7 +23,7 @@ pinStateSuite('LevelDB', async () => levelStores(join(root, 'state')))
 describe('the files of the pin state', () => {
   const open = (folder: string) =>
     PinState.open({ stores: levelStores(folder), clock: systemClock, logger: new MemoryLogger() })
-  /** Also returns the store, so that a test can close it to make writes fail. */
+  /** Opens a pin state and also returns its LevelDB, so that a test can close the database to make writes fail. */
   const openSeen = async (folder: string): Promise<{ state: PinState; level: Level }> => {
     const stores = levelStores(folder)
     const level = await stores.open()
@@ -38,7 +38,7 @@ describe('the files of the pin state', () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
-    // Listing flushes buffered changes to the store.
+    // List the pins, since that flushes the buffered changes to the store.
     await cidsOf(state)
     await cp(folder, join(root, 'killed'), { recursive: true })
     await cp(folder, join(root, 'cut'), { recursive: true })
@@ -81,7 +81,7 @@ describe('the files of the pin state', () => {
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
     await state.close()
-    // A new generation that was never made current, and a pointer that was never renamed.
+    // Simulate the crash: a new store directory exists, but `CURRENT.tmp` was never renamed to make it the current one.
     await cp(join(folder, '00000001'), join(folder, '00000002'), { recursive: true })
     await writeFile(join(folder, 'CURRENT.tmp'), '00000002\n')
     const again = await open(folder)

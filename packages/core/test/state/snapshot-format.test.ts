@@ -57,7 +57,7 @@ describe('snapshots', () => {
         expect(isDamage(err)).toBe(true)
       }
     }
-    // The starts of the three entries, and the end.
+    // Only four lengths are valid snapshots: those that end where one of the three entries starts, and the full length.
     expect(ends.size).toBe(4)
   })
 

@@ -33,12 +33,12 @@ export class FakeIpfs implements IpfsConnector {
   /** The progress callbacks of stuck pins, for the test to call. */
   readonly progress = new Map<CidText, (progress: PinProgress) => void>()
   away = false
-  /** Calls hang until they are aborted. */
+  /** If set, all calls hang until they are aborted. */
   hung = false
-  /** Listing all pins never finishes. */
+  /** If set, listing all pins never finishes. */
   slowList = false
   failingList: Error | undefined
-  /** Aborted pins still complete some time after the abort. See `arriveLate`. */
+  /** If set, aborted pins still complete later, when the test calls `arriveLate`. */
   finishesLate = false
   readonly #late = new Map<CidText, IpfsPinStatus>()
   swarm: readonly PeerId[] = []

@@ -88,16 +88,19 @@ export class World {
   readonly members: PeerId[] = []
   /** Peers that are cut off from all others. */
   readonly down = new Set<PeerId>()
-  /** Lagging peers, each with the committed changes that it applies only when told to catch up. */
+  /**
+   * The peers that lag behind. Each maps to the committed changes that it has not applied, until it is told to catch
+   * up.
+   */
   readonly lagging = new Map<PeerId, ((state: MemoryState) => void)[]>()
   readonly log: string[] = []
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   hasLeader = true
   /** How far all wall clocks have been set ahead. */
   setAheadMs = 0
-  /** If set, the next write loses its leader, and this runs before the write is retried with the new leader. */
+  /** If set, the next write fails as if the leader had changed, and this callback runs before the write is retried. */
   beforeRetry: (() => Promise<unknown>) | undefined
-  /** The peerstore files cannot be written. */
+  /** If set, writing the peerstore files fails. */
   hasFullDisk = false
 
   /** `clocksOffMs` is the wall-clock skew of each peer. */

@@ -4,7 +4,8 @@ import { Site } from './site.ts'
 it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {
   const site = await Site.start()
   const cid = site.local('new')
-  // The first listing finds the pinset empty. The second is slow, and starts after the ledger has been read.
+  // The tracker lists the pinset twice at startup. The first listing finds it empty. Delay the second listing, which
+  // starts after the tracker has read its ledger of cluster-made pins.
   const list = site.state.list.bind(site.state)
   const slow = Promise.withResolvers<void>()
   let lists = 0

@@ -242,7 +242,8 @@ describe('the deviations are incomplete', () => {
     site.ipfs.failingList = new Error('no list')
     site.ipfs.away = false
     await site.pass(2_000)
-    // A snapshot alone would only trigger a comparison with the ledger.
+    // Install a snapshot. On its own, that would not require asking IPFS for its pins, but the comparison with IPFS
+    // that is due after the outage must stay pending.
     site.state.replace([pinOf(cid)])
     await site.pass(0)
     expect(site.tracker.hasCompared).toBe(false)

@@ -30,7 +30,7 @@ afterEach(async () => {
 const listed = async (of: LevelLedger): Promise<Record<string, string>> =>
   Object.fromEntries((await Array.fromAsync(of.list())).flat())
 
-/** The entries that a new process would find if this one were killed now. */
+/** The ledger entries that a restarted peer would find on disk if this process were killed now. */
 async function afterKill(): Promise<Record<string, string>> {
   await rm(join(root, 'killed'), { recursive: true, force: true })
   await cp(join(root, 'pinned'), join(root, 'killed'), { recursive: true })
@@ -123,7 +123,7 @@ describe('the ledger on LevelDB', () => {
   it('is either intact, or reset with a warning, whichever bit is flipped', async () => {
     const cids = Array.from({ length: 300 }, (_, n) => cidOf(`pin ${n}`))
     await Promise.all(cids.map((cid) => ledger.set(cid, 'held')))
-    // On reopening, LevelDB moves the contents of its log into a table.
+    // Open the database twice to get a table file: on reopening, LevelDB moves the contents of its log into a table.
     for (const last of [A, B]) {
       await ledger.stop()
       await ledger.start()
@@ -148,7 +148,7 @@ describe('the ledger on LevelDB', () => {
         await opened.set(C, 'held')
         await opened.stop()
         await opened.start()
-        // The loss is logged once, but remembered permanently.
+        // The loss of entries is logged only once, but `hasLost` stays true after reopening.
         expect([opened.hasLost, logger.lines.length, await listed(opened)], flip).toEqual([true, 1, { [C]: 'held' }])
       } else if (Object.keys(found).length < cids.length + 2) expect(found, flip).toEqual(withoutLast)
       else expect(found, flip).toEqual(whole)

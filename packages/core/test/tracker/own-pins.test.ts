@@ -23,7 +23,7 @@ describe('ownership of an IPFS pin', () => {
     [false, 'held', 'user'],
     [false, undefined, 'cluster'],
     [false, undefined, 'unnamed'],
-    // Created by an earlier release, or by the Go peer that this peer replaced.
+    // The following cases are pins created by an earlier release, or by the Go peer that this peer replaced.
     [true, 'adopted', 'unnamed'],
     [true, 'claimed', 'unnamed'],
     [true, 'adopted', 'cluster'],

@@ -49,7 +49,10 @@ const start = async (config: Partial<TrackerConfig> = {}): Promise<void> => {
 
 const collect = async (lists: AsyncIterable<readonly PinInfo[]>) => (await Array.fromAsync(lists)).flat()
 const statusOf = async (cid: string) => (await tracker.status(cid)).status
-/** Pins content that has no provider. The journal starts with the search, after the offline attempt. */
+/**
+ * Pins content that has no provider, so that IPFS keeps searching for it. Removes the tracker's initial offline attempt
+ * from `ipfs.journal`, which then starts with the network search.
+ */
 const search = async (cid: string) => {
   ipfs.stuck.add(cid)
   state.pin(pinOf(cid))
@@ -136,7 +139,7 @@ describe('following the pinset', () => {
     resume()
     await settle()
     expect(await statusOf(a)).toBe(TrackerStatus.remote)
-    // None of this content is local, so the tracker does not wait for it.
+    // None of the content of `b` is local, so the tracker does not keep fetching it.
     expect(ipfs.busy.has(b)).toBe(false)
     handover = { held: 1, needed: 1 }
     await clock.advance(10_000)
@@ -571,7 +574,7 @@ describe('batched pins', () => {
     for (const cid of [a, b]) ipfs.blocks.set(cid, Uint8Array.of(1))
     state.pin(pinOf(a), pinOf(b))
     await settle()
-    // The request that is already hanging keeps hanging.
+    // Let new requests through. The batched request that is already hanging keeps hanging.
     ipfs.hung = false
     await clock.advance(11_000)
     expect(ipfs.journal.slice(0, 4)).toEqual([`pin ${a} ${b}`, `pin ended ${a} ${b}`, `pin ${a}`, `pin ${b}`])
@@ -654,7 +657,7 @@ describe('concurrency', () => {
     await clock.advance(100_000)
     expect(ipfs.pinned.has(b)).toBe(false)
     expect((await tracker.explain(a)).operation).toMatchObject({ stalled: false, blocks: undefined })
-    // Even so, the other pins do not wait forever.
+    // The pin without progress reports eventually counts as stalled too, so `b` does not wait forever.
     await clock.advance(21_000)
     expect(ipfs.pinned.has(b)).toBe(true)
   })
@@ -948,7 +951,7 @@ describe('restart', () => {
     state.pin(pinOf(a))
     await settle()
     await tracker.stop()
-    // As if the tracker had been stopped before the pin finished.
+    // Record the pin as unconfirmed, as if the tracker had been stopped before the pin finished.
     ledger.marks.set(a, 'started')
     const list = state.list.bind(state)
     const read = Promise.withResolvers<void>()

@@ -16,7 +16,7 @@ it('a ranked queue has the same ends as a sorted list under any sequence of oper
     else {
       const sorted = [...ranks].sort(([, a], [, b]) => a - b).map(([each]) => each)
       expect(queue.positionOf(key) ?? -1).toBe(sorted.indexOf(key))
-      // One end is rarely used, so that removed entries pile up in its heap.
+      // Take from the newest end only rarely, so that removed entries pile up in the heap for that end.
       const [end, wanted] = roll < 0.999 ? (['oldest', sorted[0]] as const) : (['newest', sorted.at(-1)] as const)
       expect(queue.take(end)).toBe(wanted)
       ranks.delete(wanted ?? -1)

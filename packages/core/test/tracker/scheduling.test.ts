@@ -94,7 +94,7 @@ describe('with 500 unretrievable pins queued', () => {
 
 describe('a burst of 5,000 unretrievable pins', () => {
   it('delays neither the pins right before it nor those right after it', async () => {
-    // Checking all roots takes 6 s.
+    // Make each block lookup take 10 ms, so that checking the root blocks of all pins takes 6 s.
     site.ipfs.lookup = () => new Promise((resolve) => site.clock.schedule(10, resolve))
     const before = [site.local('a'), site.onMember('b')]
     const after = [site.local('c'), site.onMember('d')]
@@ -146,7 +146,7 @@ describe('a member that has only the root block', () => {
 it('a pin with only its root stored is not downloaded in a local slot', async () => {
   const cid = site.onMember('part')
   site.ipfs.blocks.set(cid, Uint8Array.of(1))
-  // Like Kubo, which only checks that the root is local.
+  // Behave like Kubo, whose batched pin succeeds as long as the root block is local.
   site.ipfs.pinLocal = async () => void site.ipfs.pinned.set(cid, IpfsPinStatus.recursive)
   site.pin(cid)
   await site.pass(0)
@@ -192,7 +192,7 @@ describe('retries', () => {
 })
 
 describe('stalled time', () => {
-  /** Interrupts the run three times, each after a third of pin_timeout. */
+  /** Interrupts the pin attempt three times, each time after a third of `pin_timeout`. */
   const interrupt = async (between: (round: number) => void) => {
     for (let round = 0; round < 3; round++) {
       await site.pass(1_000)

@@ -14,7 +14,7 @@ export const PIN_TIMEOUT_MS = 120_000
 class FetchingIpfs extends BatchingIpfs {
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly fetchable = new Set<CidText>()
-  /** The CIDs of all requests that were allowed to fetch. */
+  /** The CIDs of all pin requests that were allowed to fetch from the network. */
   readonly fetches: CidText[] = []
   lookup = async (): Promise<void> => {}
 
@@ -22,7 +22,7 @@ class FetchingIpfs extends BatchingIpfs {
     if (!options.isOffline) {
       this.fetches.push(pin.cid)
       if (this.fetchable.has(pin.cid)) this.stuck.delete(pin.cid)
-      // Like Kubo, recount the stored blocks in each run.
+      // Like Kubo, report the already stored blocks as progress again in each attempt.
       else if (this.blocks.has(pin.cid)) options.onProgress?.({ blocks: 1, bytes: 1 })
     }
     return super.pin(pin, options)
@@ -34,18 +34,18 @@ class FetchingIpfs extends BatchingIpfs {
   }
 }
 
-/** A tracker with its IPFS and one other member, in virtual time. */
+/** A pin tracker with a fake IPFS node and one other fake cluster member, running in virtual time. */
 export class Site {
   readonly clock = new VirtualClock()
   readonly state = new MemoryState()
   readonly ipfs = new FetchingIpfs()
   readonly ledger = new MemoryLedger()
   readonly logger = new MemoryLogger()
-  /** What the member holds. */
+  /** How much of each CID's DAG the other cluster member holds. */
   readonly held = new Map<CidText, Holding>()
   members = ['member']
   isMemberDown = false
-  /** Whether the member has intact copies of the lost blocks. */
+  /** Whether the other cluster member has intact copies of the blocks that this peer has lost. */
   hasCopies = false
   handovers = 0
   confirmed = 1
