@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { LongestFirst } from './tools/test/longest-first.ts'
 
-/** Tests and type checks read sources, never a stale build. */
+/** This export condition resolves workspace packages to their sources, so that tests never use a stale build. */
 const conditions = ['@cluster/source']
 
 const project = (name: string, include: string[], extra: Record<string, unknown> = {}) => ({
@@ -11,7 +11,10 @@ const project = (name: string, include: string[], extra: Record<string, unknown>
   test: { name, include, retry: 0, environment: 'node', setupFiles: ['tools/test/seeded.ts'], ...extra },
 })
 
-/** Vitest reserves one CPU for its mostly idle main process, which would waste half of a two-CPU machine. */
+/**
+ * Use at least two workers. By default Vitest reserves one CPU for its mostly idle main process, which would waste half
+ * of a two-CPU machine.
+ */
 const maxWorkers = Math.max(2, availableParallelism() - 1)
 
 export default defineConfig({
@@ -20,10 +23,11 @@ export default defineConfig({
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'tools/**/*.test.ts'], {
         exclude: ['**/*.sim.test.ts', '**/*.slow.test.ts', '**/*.timed.test.ts'],
-        // Only catches hangs; tests assert their own time limits. A busy machine can stall a process for ten seconds.
+        // These timeouts only catch hangs; tests assert their own time limits. They are generous, because a busy
+        // machine can stall a process for ten seconds.
         testTimeout: 30_000,
         hookTimeout: 30_000,
-        // With isolation, these files spend most of their time reloading the same modules.
+        // Share modules between test files. With isolation, unit tests spend most of their time reloading modules.
         isolate: false,
         maxWorkers,
       }),

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { brokenReferences } from './references.ts'
 
-/** House rules that a compiler does not know. Each failure says where, and what to do instead. */
+/** Repository conventions that the compiler cannot check. Each failure names the file and what to do instead. */
 
 const ROOT = join(import.meta.dirname, '..')
 const LINES_MAX = 400
 
-/** Files whose job is the real world: there, clock, randomness and timers come from the platform. */
+/** Platform adapters: the only source files that may use the system clock, randomness and timers directly. */
 const ADAPTERS = [
   /^apps\//,
   /^packages\/(testkit|runtime)\//,
@@ -24,10 +24,10 @@ const ADAPTERS = [
   /^packages\/[^/]+\/src\/testing\//,
 ]
 const AMBIENT: readonly [RegExp, string][] = [
-  [/\bDate\.now\(|new Date\(\)/, 'take the Clock port'],
-  [/\bMath\.random\(/, 'take the Random port'],
-  [/\bset(Timeout|Interval)\(/, 'take the Clock port and its schedule()'],
-  [/\bconsole\./, 'take the Logger port'],
+  [/\bDate\.now\(|new Date\(\)/, 'use the Clock port'],
+  [/\bMath\.random\(/, 'use the Random port'],
+  [/\bset(Timeout|Interval)\(/, 'use schedule() of the Clock port'],
+  [/\bconsole\./, 'use the Logger port'],
 ]
 
 const tracked = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' })
@@ -40,28 +40,31 @@ const folderOf = (file: string): string => file.split('/').slice(0, 2).join('/')
 const importsOf = (file: string): string[] =>
   [...code(file).matchAll(/(?:from|import)\s*\(?\s*'([^']+)'/g)].map((match) => match[1] ?? '')
 
-/** Files that may reach members by a computed name, because the objects are our own. */
+/** Files that may use `Reflect` to access properties by a computed name, because they only do so on our own objects. */
 const REFLECTING = [
-  // Stands in for the API of a peer until that is open.
+  // Acts as a proxy for a peer's API until the real API is available.
   'apps/service/src/peer/late-api.ts',
-  // Hands our modules to plugins under a symbol of our own.
+  // Exposes our modules to plugins under a symbol that we define.
   'packages/cli/src/plugins.ts',
-  // Replaces some methods of one of our ports.
+  // Overrides some methods of one of our own port interfaces.
   'packages/core/src/with-methods.ts',
-  // Follows the path that a user names through parsed JSON.
+  // Looks up a user-supplied key path in parsed JSON.
   'packages/ipfs-connector/src/config-value.ts',
-  // Calls the handler that our table of methods names.
+  // Looks up an RPC handler by its name in our method table.
   'packages/rpc/src/functions.ts',
 ]
 
-const OFFERED = 'take what a library offers, or write that part'
-/** What makes V8, Node or a library do what they do not offer while they run. */
+const OFFERED = 'use the public API of the library, or implement the feature here'
+/**
+ * Forbidden patterns: code that changes V8 flags at run time, or that uses or patches internals of Node or a library.
+ */
 const TRICKS: readonly [pattern: RegExp, instead: string, except?: readonly string[]][] = [
-  [/\bsetFlagsFromString\b|expose[-_]gc/, 'flags are set when a process starts: `flags` in apps/*/bin'],
+  [/\bsetFlagsFromString\b|expose[-_]gc/, 'set V8 flags at process start, with `flags` in apps/*/bin'],
   [/\bReflect\.(get|set)\([^,]+,\s*'[a-z_]|\.prototype\.\w+ = /, OFFERED],
-  // A name with a capital is a field of Go's JSON.
+  // Capitalized property names are allowed, because they are fields of Go's JSON.
   [/\bReflect\.(get|set|defineProperty|deleteProperty)\b(?!\(\w+, '[A-Z]\w*'\))/, OFFERED, REFLECTING],
-  // Our own private members begin with #, so that one with an underscore is a library's. `_udp` is part of a DNS name.
+  // Our own private members start with #, so a member that starts with an underscore is a library's internal. `_udp` is
+  // allowed, because it is part of a DNS name.
   [/(?<!\.)\._(?!udp\.)\w|[\w)\].]\['_\w+'\]|\b(const|let) \{[^}]*(?<=[{,]\s+)_\w/, OFFERED],
 ]
 const tricksIn = (file: string, text: string): string[] =>
@@ -69,7 +72,7 @@ const tricksIn = (file: string, text: string): string[] =>
     ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
   )
 
-/** Which workspace packages the sources of each folder may import, by the table of docs/architecture.md. */
+/** Returns the workspace packages that each package may import, parsed from the table in docs/architecture.md. */
 function allowedImports(): ReadonlyMap<string, readonly string[]> {
   const [, section = ''] = read('docs/architecture.md').split('## Which package may import which')
   const namesIn = (text: string) => [...text.matchAll(/`([\w/-]+)`/g)].map(([, name = '']) => name)
@@ -84,8 +87,8 @@ function allowedImports(): ReadonlyMap<string, readonly string[]> {
   )
 }
 
-describe('the direction of imports', () => {
-  it('is that of docs/architecture.md', () => {
+describe('imports', () => {
+  it('follow the dependency table in docs/architecture.md', () => {
     const mayImport = allowedImports()
     const wrong = sources.flatMap((file) =>
       importsOf(file)
@@ -98,7 +101,7 @@ describe('the direction of imports', () => {
     expect(wrong).toEqual([])
   })
 
-  it('leaves the core of raft without any import but its own', () => {
+  it('in the raft core refer only to the raft core', () => {
     const core = sources.filter((file) => file.startsWith('packages/raft/src/core/'))
     const wrong = core.flatMap((file) =>
       importsOf(file)
@@ -108,7 +111,7 @@ describe('the direction of imports', () => {
     expect(wrong).toEqual([])
   })
 
-  it('of rest-api goes up in the table of its README, so that clients load no server', () => {
+  it('in rest-api follow the layer order in its README, so that clients load no server code', () => {
     const rooms = ['contract', 'client', 'http', 'add', 'rest', 'proxy', 'pinning-service', 'libp2p']
     const api = sources.filter((file) => /^packages\/rest-api\/src\/.+\//.test(file))
     const roomOf = (path: string): number => rooms.indexOf(path.split('/')[0] ?? '')
@@ -120,14 +123,14 @@ describe('the direction of imports', () => {
     expect(wrong).toEqual([])
   })
 
-  it('never reaches into another package', () => {
+  it('never use a relative path into another package', () => {
     const wrong = sources.filter((file) => importsOf(file).some((name) => /^(\.\.\/)+(packages|apps)\//.test(name)))
     expect(wrong).toEqual([])
   })
 })
 
 describe('sources', () => {
-  it('take clock, randomness, timers and output from ports', () => {
+  it('use ports for the clock, randomness, timers and output', () => {
     const wrong = sources
       .filter((file) => !ADAPTERS.some((adapter) => adapter.test(file)))
       .flatMap((file) =>
@@ -138,7 +141,7 @@ describe('sources', () => {
     expect(wrong).toEqual([])
   })
 
-  it('change no flags of V8 while they run, and reach for nothing private of others', () => {
+  it('change no V8 flags at run time, and use no internals of Node or libraries', () => {
     expect(sources.flatMap((file) => tricksIn(file, code(file)))).toEqual([])
   })
 
@@ -150,22 +153,22 @@ describe('sources', () => {
     'socket?._handle',
     "socket['_handle']",
     'const { _handle } = socket',
-  ])('may not have %s', (text) => {
+  ])('may not contain %s', (text) => {
     expect(tricksIn('any.ts', text)).not.toEqual([])
   })
 
-  it('are allowed to reflect only as long as they need it', () => {
+  it('are exempt from the Reflect rule only while they still use Reflect', () => {
     expect(REFLECTING.filter((file) => tricksIn('any.ts', code(file)).length === 0)).toEqual([])
   })
 
-  it(`have at most ${LINES_MAX} lines: split by idea`, () => {
+  it(`have at most ${LINES_MAX} lines (split longer files by topic)`, () => {
     const long = sources
       .map((file) => ({ file, lines: read(file).split('\n').length }))
       .filter(({ file, lines }) => lines > LINES_MAX && !file.endsWith('.pb.ts'))
     expect(long).toEqual([])
   })
 
-  it('carry no unfinished marks: file an issue', () => {
+  it('contain no to-do markers (file an issue instead)', () => {
     const marked = tracked
       .filter((file) => /\.(tsx?|md|cjs|yaml)$/.test(file) && file !== 'tools/tidy.test.ts')
       .filter((file) => /\b(TODO|FIXME|XXX|HACK)\b/.test(read(file)))
@@ -186,13 +189,13 @@ describe('documents', () => {
     expect(pages.filter((file) => !list.includes(`](${file.slice('docs/'.length)})`))).toEqual([])
   })
 
-  it('call scripts with `pnpm run` where pnpm has a command of that name', () => {
+  it('call scripts with `pnpm run` if pnpm has a built-in command of the same name', () => {
     const taken = /\bpnpm (audit|config|deploy|docs|licenses|pack|publish|version)\b/
     expect(tracked.filter((file) => file.endsWith('.md') && taken.test(read(file)))).toEqual([])
   })
 })
 
-it('both programs bring the same Node, and have the version of the root', () => {
+it('both programs bundle the same Node version, and have the version of the root package', () => {
   const about = (file: string): Record<string, unknown> => JSON.parse(read(file))
   const { version, optionalDependencies } = about('apps/service/package.json')
   expect(about('apps/ctl/package.json')).toMatchObject({ version, optionalDependencies })
@@ -200,7 +203,7 @@ it('both programs bring the same Node, and have the version of the root', () => 
 })
 
 describe('the lockfile', () => {
-  it('has every optional dependency: pnpm skips one that does not exist, and then resolves all others anew', () => {
+  it('lists every optional dependency, because pnpm skips a nonexistent one and then resolves all others again', () => {
     const { optionalDependencies }: { optionalDependencies: Record<string, string> } = JSON.parse(
       read('apps/service/package.json'),
     )

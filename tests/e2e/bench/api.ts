@@ -86,7 +86,7 @@ async function measured(cluster: BenchCluster, peer: BenchPeer, options: Omit<Lo
 const summary = ({ load: { perSecond, p50Ms, p99Ms }, cpuMicros }: Measured): string =>
   `${per(perSecond)}, p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, CPU us per peer ${cpuMicros.map((us) => us.toFixed(0)).join('/')}`
 
-/** `goal` is the target throughput as a multiple of Go's, if there is one. */
+/** Prints our result, and Go's if it was measured. `goal`, if set, is the target throughput as a multiple of Go's. */
 function report(title: string, [ours, go]: readonly Measured[], limit: string, goal: number | undefined): void {
   if (ours === undefined) return
   console.log(`${title}: ${summary(ours)}; ${limit}`)

@@ -7,7 +7,7 @@ import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
 import { cpuMs, type Measured } from './process-stats.ts'
 
 const PEERS = 3
-/** Long enough for a million pins on a busy machine. */
+/** Timeout for importing a state and starting with it: long enough for a million pins on a busy machine. */
 const STATE_TIMEOUT_MS = 900_000
 
 export interface BenchPeer extends Measured {
@@ -25,7 +25,7 @@ export interface BenchCluster extends AsyncDisposable {
 }
 
 export interface ClusterOptions {
-  /** A state file to import at startup. Its pins are allocated to other peers, so they cause no IPFS work. */
+  /** A state file to import at startup. Its pins are allocated to non-members, so they cause no IPFS work. */
   readonly state?: string
 }
 
@@ -53,7 +53,10 @@ export async function startOurs({ state }: ClusterOptions = {}, earlier?: Progra
   }
 }
 
-/** Imports the state on one peer and joins the others to it. Importing on every peer would create separate clusters. */
+/**
+ * Imports the state file on the first peer, and joins the other peers to that peer. Importing on every peer would
+ * create separate clusters.
+ */
 export async function startWith(file: string, [first, ...others]: readonly Peer[]): Promise<void> {
   if (first === undefined) return
   const { code, stderr } = await runCommand(first.programs.service, ['state', 'import', '-f', file], {

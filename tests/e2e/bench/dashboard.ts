@@ -30,7 +30,7 @@ const step = async <T>(name: string, run: () => Promise<T>): Promise<T> => {
   console.log(`${name}: ${seconds(ms)}`)
   return value
 }
-// The pins are allocated to a non-member, so this peer has nothing to pin. It must not take them over.
+// The pins are allocated to a non-member, so this peer has nothing to pin. Disable repinning to keep it that way.
 await peer.configure({ 'cluster.disable_repinning': true })
 await step('write the pins', () => writeState(file, PINS, '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'))
 const { code, stderr } = await step('import them', () =>
@@ -39,7 +39,7 @@ const { code, stderr } = await step('import them', () =>
 if (code !== 0) throw new Error(stderr)
 peer.start()
 await step('start', () => peer.ready(120_000))
-// The peer scans its pinset once after startup.
+// Wait for the pinset scan that the peer runs once after startup.
 await step('become idle', () => untilIdle({ peers: [peer] }))
 
 const get = async (path: string) => (await fetch(`${peer.restUrl}${path}`)).text()

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 export interface FakeKubos extends Disposable {
   /** The pid of the process that runs all the fakes. */
   readonly pid: number | undefined
-  /** The multiaddresses of their RPC APIs. */
+  /** The RPC API multiaddress of each fake. */
   readonly apis: readonly string[]
-  /** How many pins each holds. */
+  /** Returns the number of pins that each fake holds. */
   counts(): Promise<readonly number[]>
 }
 

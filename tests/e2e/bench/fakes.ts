@@ -1,7 +1,10 @@
 import { FakeKubo } from '@cluster/testkit'
 import { cidOf } from '../src/pins.ts'
 
-/** Runs fake Kubos in a separate process, to keep their CPU time out of the load's. `fakes.ts COUNT PRELOADED`. */
+/**
+ * Runs fake Kubos in a separate process, so that their CPU time is not counted as the load generator's. Usage:
+ * `fakes.ts COUNT PRELOADED`.
+ */
 const [, , count, preloaded] = process.argv
 const fakes = await Promise.all(Array.from({ length: Number(count) }, () => FakeKubo.start({ everythingExists: true })))
 for (let n = 0; n < Number(preloaded); n++) {

@@ -64,7 +64,10 @@ export class GoPeer implements AsyncDisposable {
     await run(this.#program, [...args], { env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder, ...env } })
   }
 
-  /** Starts with a fixed peerset. Go does not advertise loopback addresses, so each peer needs all the others'. */
+  /**
+   * Starts this peer with a fixed peerset. Go does not advertise loopback addresses, so the peer is given the addresses
+   * of all other peers.
+   */
   async start(peers: readonly GoPeer[]): Promise<void> {
     const ids = await Promise.all(peers.map((peer) => peer.#id()))
     const addresses = peers.map((peer, i) => `/ip4/127.0.0.1/tcp/${peer.#ports[0]}/p2p/${ids[i]}\n`)
@@ -74,7 +77,7 @@ export class GoPeer implements AsyncDisposable {
     config.consensus.raft.init_peerset = ids
     await writeFile(file, JSON.stringify(config))
     const log = openSync(join(this.#folder, 'log'), 'a')
-    // raftlib's log reveals which peer is the leader.
+    // Enable the `raftlib` logger, whose output reveals which peer is the leader.
     this.#child = spawn(this.#program, ['-l', 'info,raftlib:info', 'daemon'], {
       env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder },
       stdio: ['ignore', 'ignore', log],

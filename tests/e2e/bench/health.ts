@@ -40,8 +40,8 @@ async function measure(pins: number): Promise<void> {
   reached('the state is imported, and all peers are ready')
   const isHealthy = async (url = peers[0]?.restUrl) =>
     /"under_replicated":0\b/.test(await (await fetch(`${url}/health/replicas`)).text())
-  // Don't use the cached count in /health/ready: during startup a count scans all pins, and the next one is delayed by
-  // 20 times its duration.
+  // Poll /health/replicas, which counts replicas on demand. The cached count in /health/ready can be stale for long:
+  // during startup a count scans all pins, and the next count is delayed by 20 times that duration.
   for (const { restUrl } of peers)
     await eventually(() => isHealthy(restUrl), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
   reached('no pin is under-replicated')

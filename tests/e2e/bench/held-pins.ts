@@ -3,10 +3,13 @@ import { type BenchCluster, untilIdle } from './clusters.ts'
 import { load } from './http-load.ts'
 
 const HELD = 1_000
-/** Precomputed, because hashing on every request would make the load generator the bottleneck. */
+/** The CIDs are precomputed, because hashing on every request would make the load generator the bottleneck. */
 const HELD_CIDS = Array.from({ length: HELD }, (_, n) => cidOf(`held ${n}`))
 
-/** Read paths by request number. Successive requests cycle through the existing pins. */
+/**
+ * For each kind of read, a function that returns the URL path of the nth request. Successive requests cycle through the
+ * existing pins.
+ */
 export const READS = {
   'GET /id': () => '/id',
   'GET /allocations/CID': (n: number) => `/allocations/${HELD_CIDS[n % HELD]}`,

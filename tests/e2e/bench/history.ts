@@ -45,7 +45,7 @@ async function startCluster(service: string | undefined): Promise<(round: number
 
 const rounds = Number(values.rounds)
 const clusters = [await startCluster(undefined), await startCluster(values.against)]
-// The second pass changes the name of every pin.
+// The first pass creates the pins. The second pass overwrites each pin with a new name.
 for (const name of ['new', 'overwritten']) {
   const ratios: number[] = []
   for (let round = 0; round < rounds; round++) {

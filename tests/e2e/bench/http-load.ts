@@ -74,7 +74,10 @@ function isComplete(response: string): boolean {
   return response.endsWith(HEAD_END) && response.lastIndexOf(LAST_CHUNK) > head
 }
 
-/** Reads a list to the end. Returns the duration, the line count and the time to first byte. */
+/**
+ * Reads a streamed response with one item per line to the end. Returns the duration, the line count and the time to
+ * first byte.
+ */
 export async function list(url: string): Promise<{ seconds: number; lines: number; firstByteMs: number }> {
   const { hostname, port, pathname, search } = new URL(url)
   const socket = connect(Number(port), hostname)

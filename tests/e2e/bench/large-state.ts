@@ -23,7 +23,10 @@ const PINS = Number(values.pins)
 const REST_SECONDS = 20
 const WRITES = 1_000
 const SCRAPES = 50
-/** V8 collects garbage after a process has been idle for about 20 seconds. */
+/**
+ * How long to wait before measuring idle memory. V8 collects garbage after a process has been idle for about 20
+ * seconds.
+ */
 const IDLE_SECONDS = 30
 
 async function command(peer: Peer, ...args: string[]): Promise<string> {
@@ -32,7 +35,10 @@ async function command(peer: Peer, ...args: string[]): Promise<string> {
   return seconds(ms)
 }
 
-/** Reads a list to the end. Reports the time to first byte, total time, line count and the peer's peak memory. */
+/**
+ * Reads a streamed listing to the end. Reports the time to first byte, total time, line count and the peer's peak
+ * memory.
+ */
 async function list(peer: Peer, path: string): Promise<string> {
   const from = performance.now()
   const response = await fetch(`${peer.restUrl}${path}`)

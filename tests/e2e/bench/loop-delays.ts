@@ -15,7 +15,7 @@ interface Delays {
   readonly cpu: number
   /** The longest iteration in wall-clock time, excluding time spent waiting for a core. */
   readonly stall: number
-  /** The process's page faults during that iteration. */
+  /** The number of page faults in the process during the iteration that `stall` measures. */
   readonly faults: number
 }
 

@@ -21,7 +21,8 @@ function times(): { cpu: number; stall: number; faults: number } {
   const { user, system } = process.threadCpuUsage()
   const faults = process.resourceUsage().minorPageFault
   const now = performance.now()
-  // Retry if the thread waited for a core since the first reading: `now` would include a wait that `waited` lacks.
+  // Retry if the thread had to wait for a core after `waited` was read, because `now` would then include a wait that
+  // `waited` lacks.
   return waitedMs() === waited ? { cpu: (user + system) / 1e3, stall: now - waited, faults } : times()
 }
 

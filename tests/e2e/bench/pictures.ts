@@ -5,7 +5,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
 /**
- * Makes the pictures of docs/operations/dashboard.md anew, from three peers with some content.
+ * Regenerates the screenshots in docs/operations/dashboard.md, using three peers with sample content.
  * `node --conditions=@cluster/source tests/e2e/bench/pictures.ts`. Needs a build and Chromium.
  */
 
@@ -22,14 +22,14 @@ async function startPeers(cluster: TestCluster): Promise<readonly Peer[]> {
   for (const peer of cluster.peers)
     await peer.configure({
       ...{ 'cluster.replication_factor_min': 2, 'cluster.replication_factor_max': 2 },
-      // So that there is a curve after some seconds.
+      // Publish disk metrics often, so that the chart shows a curve within seconds.
       'informer.disk.metric_ttl': '10s',
     })
   await cluster.startFixed()
   return cluster.peers
 }
 
-/** Adds files, and gives the CID of their folder. */
+/** Adds files of the given sizes, and returns the CID of the directory that wraps them. */
 async function add({ restUrl }: Peer, query: string, files: Readonly<Record<string, number>>): Promise<string> {
   const body = new FormData()
   for (const [name, size] of Object.entries(files)) body.append('file', new Blob([Buffer.alloc(size, name)]), name)
@@ -64,7 +64,7 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
   })
   await take('pins', 'pins', see('2 replicas'))
   await take('pin', `pins/${site}`, see('index.html'))
-  // Only now, since an unavailable pin is a finding of the overview.
+  // Create the unavailable pin only after the overview screenshot, which would otherwise report it as a problem.
   await fetch(`${own.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   await take('stuck', `pins/${NOBODY_HAS}`, async (page) => {
     await page
@@ -92,7 +92,7 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
 await using cluster = await TestCluster.create()
 const peers = await startPeers(cluster)
 const [first] = peers
-if (first === undefined) throw new Error('there is no peer')
+if (first === undefined) throw new Error('the cluster has no peers')
 const site = await fill(first)
 const browser = await openBrowser()
 try {

@@ -47,7 +47,7 @@ async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
   return found
 }
 
-/** Baseline for the fakes, the load generator and HTTP: the same calls without a cluster. */
+/** Measures a baseline: the cost of the fake IPFS daemons, the load generator and HTTP, without a cluster. */
 async function baseline(): Promise<void> {
   using fakes = await startFakeKubos(PEERS)
   const urls = fakes.apis.flatMap((api) => {

@@ -51,7 +51,7 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
     return timed(() => postAll(urls, CLIENTS))
   }
   const alone = await byKubo('')
-  // The cluster names its pins, which costs Kubo a fifth disk write per pin.
+  // Also measure named pins: the cluster names its pins, which costs Kubo five disk writes per pin instead of four.
   const named = await byKubo('&name=bench')
   const byCluster = (await localContent(kubo, count)).map((cid) => `${peer.restUrl}/pins/${cid}`)
   await loopDelays([peer])
@@ -68,8 +68,9 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
 }
 
 /**
- * Gives both adds the same conditions: flushes earlier writes and pre-faults the memory that the page cache will use. A
- * virtual machine must reacquire long-unused memory page by page, which takes seconds per GiB.
+ * Gives `ipfs add` and `ctl add` the same starting conditions: flushes earlier writes and pre-faults the memory that
+ * the page cache will use. A virtual machine must reacquire long-unused memory page by page, which takes seconds per
+ * GiB.
  */
 async function settle(folder: string): Promise<void> {
   const file = join(folder, 'settle')

@@ -54,7 +54,10 @@ async function untilPinned(sites: readonly Site[], cids: readonly string[]): Pro
   await Promise.all(sites.map((site) => eventually(() => holds(site), { timeoutMs: LIMIT_MS, intervalMs: 10 })))
 }
 
-/** Waits until every peer has classified these pins as needing a network search. Pins in the middle are last. */
+/**
+ * Waits until every peer has determined that the queued pins need a search of the IPFS network. Samples the whole
+ * queue, because the pins in its middle are classified last.
+ */
 async function untilClassified(sites: Sites, queued: readonly string[]): Promise<void> {
   for (const cid of queued.filter((_, i) => i % Math.ceil(queued.length / SAMPLES) === 0)) {
     const isClassified = async () => {
@@ -104,7 +107,7 @@ async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: nu
   const fetched = await timed(() => untilPinned([target], cids))
   failing.peer.start()
   await failing.peer.ready()
-  // The next adds are allocated using this peer's metrics, so wait for them.
+  // Wait for the restarted peer's free-space metric, which is needed to allocate the next adds.
   await eventually(
     async () => {
       const metrics = await (await fetch(`${source.peer.restUrl}/monitor/metrics/freespace`)).text()

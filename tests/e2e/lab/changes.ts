@@ -11,7 +11,10 @@ export interface Change {
   readonly expectToSurvive: (options: LabOptions, context: TestContext) => Promise<void>
 }
 
-/** Outage duration: a minute in `pnpm lab`, by which time TCP retransmits only rarely. */
+/**
+ * Duration of a network outage. `pnpm lab` uses a full minute, after which TCP has backed off and retransmits only
+ * rarely.
+ */
 const OUTAGE_MS = process.env.LAB_TIMES === undefined ? 20_000 : 60_000
 
 /** Checks that a file added on one peer gets pinned on all. */

@@ -70,7 +70,9 @@ export class LabCluster implements AsyncDisposable {
     return this.#peerOn(this.lab.addHost(...addresses))
   }
 
-  /** Like `addPeer`, but in a container whose ports are published at this machine address. */
+  /**
+   * Like `addPeer`, but runs the peer in a container whose ports are published at `address` on the container's host.
+   */
   async addContained(address: string): Promise<LabPeer> {
     return this.#peerOn(
       this.lab.addContainer(
@@ -80,7 +82,10 @@ export class LabCluster implements AsyncDisposable {
     )
   }
 
-  /** Like `addContained`, but the ports are remapped, and the peer and its IPFS node announce the published ones. */
+  /**
+   * Like `addContained`, but the container's ports are published under different numbers, which the peer and its IPFS
+   * node announce.
+   */
   async addAnnounced(address: string): Promise<LabPeer> {
     const [ip] = address.split('/')
     const at = (port: number) => `/ip4/${ip}/tcp/${port + 10_000}`

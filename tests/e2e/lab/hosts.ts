@@ -68,7 +68,8 @@ export class Host {
     await this.#bridge.run('ip', 'link', 'set', near, 'nomaster')
     await this.#bridge.run(...`ip link add ${this.#port} up master bridge type veth peer name ${far}`.split(' '))
     await this.#bridge.run('ip', 'link', 'set', far, 'up')
-    // Otherwise the kernel coalesces many TCP segments into one packet, and they would all be lost together.
+    // Disable segmentation offload. The kernel would otherwise coalesce many TCP segments into one packet, and dropping
+    // that packet would lose them all.
     await this.namespace.run('ip', 'link', 'set', 'eth0', 'gso_max_segs', '1')
     return [near, far]
   }
@@ -136,7 +137,7 @@ export class Lab implements AsyncDisposable {
   async addLatency(milliseconds: number, loss: number): Promise<void> {
     const ends = await Promise.all(this.#hosts.map((host) => host.cut()))
     const [program, ...enter] = this.#bridge.enter
-    // A packet crosses two links between hosts.
+    // Each link gets half of the delay and loss, because a packet crosses two links between hosts.
     const args = [`-delay=${milliseconds / 2}ms`, `-loss=${loss / 2}`, ...ends.flat()]
     const emulator = spawn(program, [...enter, 'go', 'run', '-trimpath', EMULATOR, ...args], {
       stdio: ['pipe', 'pipe', 'inherit'],

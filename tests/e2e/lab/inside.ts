@@ -9,7 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serveNames } from './dns.ts'
 
-/** Either DNS names with their addresses, or a port to forward to, sent along with a server handle. */
+/**
+ * A message from the test to this process: either DNS names with their addresses, or a local port to forward
+ * connections to. A port comes with the handle of the server that accepts those connections.
+ */
 export type ToInside = { readonly names: Readonly<Record<string, string>> } | { readonly port: number }
 
 let names: Readonly<Record<string, string>> | undefined

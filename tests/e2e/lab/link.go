@@ -18,7 +18,8 @@ const (
 	// Linux socket options that package syscall lacks.
 	packetVnetHdr        = 15
 	packetIgnoreOutgoing = 23
-	// Each frame is preceded by its offload header. Without it, locally generated frames arrive with a wrong checksum.
+	// Size of the virtio offload header that precedes each frame. The header is forwarded too, because locally
+	// generated frames would otherwise arrive with a wrong checksum.
 	vnetHeader = 10
 	frameMax   = vnetHeader + 1<<16
 	// Maximum frames in flight. Any more are dropped, as in a router.
@@ -59,7 +60,7 @@ func open(name string) int {
 			log.Fatal(err)
 		}
 	}
-	// Package net could look up the index too, but takes half a minute to build.
+	// Look up the interface index with an ioctl, because importing package net adds half a minute to the build.
 	var request struct {
 		name  [syscall.IFNAMSIZ]byte
 		index int32

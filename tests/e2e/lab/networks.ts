@@ -12,7 +12,7 @@ export interface Network {
   addPeer(cluster: LabCluster, n: number): Promise<LabPeer>
   /** Degrades the links before the first peer starts. */
   readonly degrade?: (cluster: LabCluster) => Promise<void>
-  /** The size of the file that is added. */
+  /** The size of the file that the test adds to the cluster. */
   readonly bytes?: number
   /** The reason why this machine cannot emulate this network, if any. */
   readonly obstacle?: string | undefined

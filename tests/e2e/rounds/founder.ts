@@ -2,8 +2,8 @@ import { joinedCluster, removeAndReturn } from './joined-cluster.ts'
 import type { Scenario } from './run-rounds.ts'
 
 /**
- * More entries than a leader sends in one message, so a new member's first batch dates from when the initial peer was
- * alone.
+ * The number of pins written while the initial peer is alone. This exceeds the entries that a leader sends in one
+ * message, so the first batch that a new member receives dates entirely from the single-peer cluster.
  */
 const EARLY_PINS = 1_100
 

@@ -36,10 +36,13 @@ export async function join(cluster: WatchedCluster, joiner: Peer, through: Peer)
   await cluster.agreesOnPeerset()
 }
 
-/** Removes a member as described in docs/operations/starting.md, and rejoins it after the others have made progress. */
+/**
+ * Removes the member `gone` as described in docs/operations/starting.md, and rejoins it after the remaining peers have
+ * committed more pins.
+ */
 export async function removeAndReturn(cluster: WatchedCluster, gone: Peer, by: Peer): Promise<void> {
   const wasRunning = gone.running
-  // Without IPFS no peer can confirm a replica.
+  // Use --force: these peers have no IPFS, so none of them can confirm that it holds a replica.
   await by.ctlOk('peers', 'rm', '--force', gone.id)
   if (wasRunning) expect(await gone.exited(), `${gone.name} was removed: ${gone.tail()}`).toBe(0)
   await cluster.makesProgress()

@@ -6,7 +6,7 @@ import type { Scenario } from './run-rounds.ts'
 /** Maximum delay before a machine comes back, in milliseconds. */
 const LATE_MAX = 3_000
 
-/** One peer of a fixed peerset loses its volume while another is down. They come back in random order. */
+/** One peer of a fixed peerset loses its volume while another peer is down. The peers then restart in random order. */
 export const lostVolume: Scenario = async ({ test, random, watch }) => {
   const seeded = await SeededPeers.create(test, 3, PLAIN)
   const { peers } = seeded
@@ -24,7 +24,7 @@ export const lostVolume: Scenario = async ({ test, random, watch }) => {
     await cluster.makesProgress()
     await emptied.kill()
     await seeded.loseVolume(emptied)
-    // In half of the rounds, the only peer that has everything comes back last.
+    // In half of the rounds, the only peer that has all acknowledged pins restarts last.
     const late = random.chance(0.5) ? peers.filter((peer) => peer !== off && peer !== emptied) : [off]
     for (const peer of late) await peer.kill()
     for (const peer of peers) if (!late.includes(peer) && !peer.running) cluster.start(peer)

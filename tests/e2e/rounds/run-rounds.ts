@@ -11,7 +11,7 @@ import { WatchedCluster } from './watched-cluster.ts'
 export interface Stage {
   readonly test: TestCluster
   readonly random: SeededRandom
-  /** Creates an empty cluster that is monitored until the end. */
+  /** Creates a cluster without members, whose pins and elections are monitored until the scenario ends. */
   watch(name: string): WatchedCluster
 }
 
@@ -38,13 +38,13 @@ export interface Outcome {
   readonly tally: Tally
   /** How many rounds succeeded. */
   readonly rounds: number
-  /** Why the next round failed. */
+  /** The error of the round that failed, if any. */
   readonly failure: unknown
   /** The directory with all peers' logs, if something went wrong. */
   readonly logs: string | undefined
 }
 
-/** Rounds before switching to fresh clusters: some bugs only occur with a short log. */
+/** The number of rounds after which fresh clusters are created, because some bugs only occur with a short raft log. */
 const ROUNDS_PER_CLUSTER = 10
 
 /**

@@ -2,7 +2,7 @@
 export interface Tally {
   /** How many pins were acknowledged. */
   readonly acknowledged: number
-  /** How many of these are missing on a member at the end. */
+  /** How many acknowledged pins are missing on a member at the end. */
   readonly lost: number
   /** How many clusters have members with different pinsets at the end. */
   readonly unequal: number

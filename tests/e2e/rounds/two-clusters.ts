@@ -3,13 +3,16 @@ import { join, joinedCluster } from './joined-cluster.ts'
 import type { Scenario } from './run-rounds.ts'
 import type { WatchedCluster } from './watched-cluster.ts'
 
-/** Several election timeouts: long enough that a peer cut off from its leader would accept another one. */
+/**
+ * Minimum outage duration. It spans several election timeouts, so that a peer cut off from its leader would accept
+ * another leader.
+ */
 const OUTAGE_MIN_MS = 2_000
 const OUTAGE_MAX_MS = 5_000
 
 /**
- * Two clusters share a secret, and a peer moves from one to the other. The old cluster still lists it, so that leader
- * keeps contacting it. Then all other peers of the new cluster go down for a while.
+ * Two clusters share a secret, and a peer moves from one to the other. The old cluster still lists the moved peer as a
+ * member, so the old leader keeps contacting it. Then all other peers of the new cluster go down for a while.
  */
 export const twoClusters: Scenario = async (stage) => {
   const { random } = stage

@@ -7,7 +7,7 @@ import type { Tally } from './tally.ts'
 
 const PINS_PER_SECOND = 30
 const CLIENTS = 32
-/** Longer than any step takes, even on a busy machine. */
+/** Timeout for each step of a scenario, generous enough for a busy machine. */
 const TIMEOUT_MS = 60_000
 
 /** Tracks a cluster during a scenario: its members, acknowledged pins and leaders. */
@@ -35,7 +35,7 @@ export class WatchedCluster {
     return new Set([...this.#acknowledged, ...(this.#writer?.acknowledged ?? [])])
   }
 
-  /** Adds a member. Only its log output from now on is considered. */
+  /** Starts tracking a peer as a member. Log output that the peer wrote earlier is ignored. */
   enter(peer: Peer): void {
     this.#members.set(peer, peer.log.length)
   }

@@ -10,7 +10,7 @@ import type { Soak } from './soak.ts'
 /** Time allowed for the cluster to converge. Failed pins are retried after about ten seconds. */
 const SETTLE_MS = 90_000
 const POLL_MS = 500
-/** The check waits for pins that expire within this time. */
+/** If a pin expires within this time, the check waits until the pin is gone. */
 const SOON_MS = 5_000
 
 /** A violated invariant. */
@@ -27,7 +27,10 @@ interface Settled {
   readonly faults: readonly Fault[]
 }
 
-/** Verifies everything while the cluster is idle. Afterwards the state of every item is known. */
+/**
+ * Verifies the pinset and the content in IPFS against the model, while the cluster is idle. Afterwards the model knows
+ * the exact state of every item.
+ */
 export async function check(soak: Soak): Promise<readonly Fault[]> {
   const { sites, log } = soak
   const { pinset, unavailable, faults } = await settle(soak)
@@ -110,7 +113,8 @@ async function missingPins(
       const item = soak.itemOf(pin)
       // The pin may have expired meanwhile.
       if (why === undefined || expiryOf(pin) < Date.now()) continue
-      // For sharded content, the shards have a status but the root does not.
+      // The root of sharded content has no pin status of its own (only its shards do), so missing content is first
+      // detected here.
       if (pin.type === 'meta-pin' && !item?.isSolid) unavailable.add(pin.cid)
       else faults.push({ cid: pin.cid, why: `incomplete on ${names}: ${why}`, item })
     }
@@ -160,8 +164,8 @@ async function missingUserPins({ sites, items }: Soak): Promise<readonly Fault[]
 }
 
 /**
- * Returns the pins created by users. The cluster's pins are recognized by their name, which also shows whether they
- * replaced a user's direct pin that will be restored later.
+ * Returns the pins that users created directly in Kubo. Cluster-made pins are recognized by their name. That name also
+ * shows whether the cluster's pin replaced a user's direct pin, which then still counts as the user's.
  */
 async function usersPins(kubo: Kubo): Promise<ReadonlyMap<string, UserPin>> {
   const pins = new Map<string, UserPin>()

@@ -55,7 +55,7 @@ export class Client {
     await this.#change(item, `pin ${query}`, [until], send('POST', `${this.#url}/pins/${item.cid}?${query}`))
   }
 
-  /** Unpins everything that was added together. */
+  /** Picks a random content, and unpins all CIDs that its add created. */
   readonly unpin = async (): Promise<void> => {
     const item = this.#pick((one) => one.cid !== undefined && one.mayBePinned)
     if (item === undefined) return
@@ -65,7 +65,10 @@ export class Client {
     )
   }
 
-  /** Both items are reserved, because the result depends on their state. */
+  /**
+   * Sends a pin update from one item to another. Both items are locked against other requests, because the result
+   * depends on their state.
+   */
   readonly update = async (): Promise<void> => {
     const isFree = (one: Item) => one.cid !== undefined && !one.content.isSharded && !one.pin.isOpen
     const old = this.#pick((one) => isFree(one) && one.mayBePinned)

@@ -8,7 +8,10 @@ import { cidOf } from '../src/pins.ts'
 
 /** The chunk size of both Kubo and the cluster. */
 const CHUNK = 262_144
-/** Contents in the same family share a prefix, and therefore blocks and shards. */
+/**
+ * The number of content families. Test contents in the same family start with the same bytes, and therefore share
+ * blocks and shards.
+ */
 const FAMILIES = 4
 const CHUNKS_MAX = 12
 const FILES_MAX = 40
@@ -22,7 +25,10 @@ export interface File {
 
 /** Content for an add. */
 export interface Content {
-  /** Also the pin's name, so the pin can be found if the response with its CID was lost. */
+  /**
+   * Identifies the content. Also used as the pin's name, so that the pin can be found if the response with its CID was
+   * lost.
+   */
   readonly name: string
   /** Generates the files on demand, since keeping them all would take too much memory. */
   readonly files: () => readonly File[]
@@ -33,7 +39,7 @@ export interface Content {
   readonly query: string
 }
 
-/** The contents of one run. No two have the same root. */
+/** Generates the test contents of one soak run. No two contents have the same root CID. */
 export class Contents {
   readonly #tag: string
   #count = 0

@@ -11,7 +11,7 @@ export interface Explained extends Fault {
 export async function explain(fault: Fault, sites: readonly Site[]): Promise<Explained> {
   if (fault.cid === '') return { ...fault, nodes: [] }
   const nodes = await Promise.all(sites.map((site) => diagnose(site, fault.cid)))
-  // Verify last, because it repairs the problems that it finds.
+  // Call /verify last, because it repairs the problems that it finds and would hide them from the other diagnostics.
   const { body } = await send('POST', `${sites[0]?.peer.restUrl}/verify/${fault.cid}`)
   return { ...fault, nodes: [...nodes.flat(), `verify: ${body.trim()}`] }
 }

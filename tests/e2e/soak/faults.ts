@@ -6,7 +6,7 @@ import type { Site } from './site.ts'
 const PAUSE_MAX_MS = 12_000
 const DOWNTIME_MAX_MS = 4_000
 const FROZEN_MAX_MS = 8_000
-/** Longer than any startup takes, even on a busy machine. */
+/** Timeout for a peer's startup, generous enough for a busy machine. */
 const START_MS = 90_000
 
 export interface FaultOptions {

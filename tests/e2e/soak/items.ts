@@ -15,7 +15,7 @@ export type UserPin = 'none' | 'direct' | 'recursive'
 export class Item {
   readonly content: Content
   cid: string | undefined
-  /** Until when the cluster has pinned it. */
+  /** The wall-clock time until which the cluster keeps this CID pinned: a timestamp, `ALWAYS` or `GONE`. */
   readonly pin = new PossibleStates<number>(GONE)
   /** True if the content was added successfully or verified by a check, and has not been unpinned since. */
   isSolid = false
@@ -52,7 +52,9 @@ export class Item {
     return this.#users
   }
 
-  /** Records a request to the cluster. Afterwards the item is pinned until one of these times. */
+  /**
+   * Records a request to the cluster. If the request succeeds, the item is pinned until one of the times in `untils`.
+   */
   async change(what: string, untils: readonly number[], isAdd: boolean, answer: Promise<Answer>): Promise<void> {
     if (untils.includes(GONE) || !this.mustBePinned) this.isSolid = false
     await this.#change(this.pin, what, untils, answer)

@@ -45,7 +45,7 @@ export async function pinsetOf(sites: readonly Site[]): Promise<readonly PinLine
 
 const GOOD = ['pinned', 'remote', 'sharded']
 
-/** Returns the pins that are not pinned in IPFS yet, by CID, with the peer and the reason. */
+/** Maps the CID of each pin that is not pinned in IPFS yet to the affected peer and the reason. */
 export async function unsettled({ peer }: Site): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
   for (const { cid, peer_map: peers } of await readLines<StatusLine>(peer, '/pins')) {

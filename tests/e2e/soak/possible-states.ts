@@ -20,7 +20,7 @@ export class PossibleStates<T> {
     return this.#open.size > 0
   }
 
-  /** Call when starting a request that leads to one of these states. */
+  /** Call this when starting a request. If the request succeeds, the value is one of `outcomes`. */
   begin(...outcomes: readonly T[]): Change<T> {
     const change: Change<T> = { outcomes, others: new Set(), end: (how) => this.#end(change, how) }
     for (const other of this.#open) {

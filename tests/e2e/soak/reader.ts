@@ -6,7 +6,10 @@ import { eventually, MemoryLogger, systemClock } from '@cluster/testkit'
 import { read } from './requests.ts'
 import type { Site } from './site.ts'
 
-/** Concurrent reads. They share one connection; with more, all could time out on a busy machine. */
+/**
+ * The number of concurrent reads. The reads share one connection, so with a higher number they could all time out on a
+ * busy machine.
+ */
 const PARALLEL = 4
 /** A block that does not arrive within this time counts as missing. A busy machine can take many seconds per block. */
 const PIN_TIMEOUT = '120s'
@@ -18,8 +21,8 @@ export interface Wanted {
 }
 
 /**
- * Reads all blocks of the given content from these sites' IPFS nodes, using an empty node that is connected only to
- * them. Returns the error for each CID that cannot be read.
+ * Reads all blocks of the wanted content through a fresh, empty IPFS node that is connected only to the IPFS nodes of
+ * `sites`. Returns the error for each CID that cannot be read.
  */
 export async function readAll(sites: readonly Site[], wanted: readonly Wanted[]): Promise<ReadonlyMap<string, string>> {
   await using resources = new AsyncDisposableStack()

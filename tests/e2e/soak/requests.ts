@@ -61,7 +61,7 @@ export function upload(url: string, files: readonly File[], cut?: Cut): Promise<
       })
       response.on('error', (err) => resolve(lost(err)))
       const { statusCode: status = 0 } = response
-      // Even if the request failed, some of its roots may have been pinned.
+      // Treat an error response as an unknown outcome: a failed add may still have pinned some of its roots.
       response.on('end', () => resolve({ answer: status === 200 ? 'done' : 'lost', status, body: text }))
     })
     sent.on('error', (err) => resolve(lost(err)))

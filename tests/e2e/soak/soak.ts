@@ -29,13 +29,13 @@ export interface SoakOptions {
   readonly log: (text: string) => void
 }
 
-/** Number of recent contents to remember even after they are gone from the cluster. */
+/** The number of most recent test contents that the model remembers even after they are unpinned. */
 const LATEST_MAX = 300
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5
 
 export interface Outcome {
-  /** The first faults. */
+  /** The first invariant violations that were found, with diagnostics. */
   readonly faults: readonly Explained[]
   readonly count: number
   /** The directory with all peers' logs, if something went wrong. */
@@ -56,8 +56,8 @@ export class Soak {
   }
 
   /**
-   * Forgets contents that are gone, except for the latest ones: these may be pinned or added again. All items of a
-   * content are kept or forgotten together.
+   * Removes unpinned test contents from the model, except for the most recent ones, which clients may pin or add again.
+   * All items of one content are kept or removed together.
    */
   forget(): void {
     const alive = this.items.filter((item) => item.mayBePinned || item.isSomewhere)

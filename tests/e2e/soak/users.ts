@@ -49,7 +49,10 @@ export class KuboUser {
     await this.#change(item, site, `ipfs ${path}`, mode, pin)
   }
 
-  /** Only unpins CIDs that the cluster does not want, because Kubo keeps a single pin for both. */
+  /**
+   * Runs `ipfs pin rm`, but only for a CID that is not in the cluster's pinset, because Kubo keeps a single pin for
+   * both the user and the cluster.
+   */
   async #unpin(): Promise<void> {
     const site = this.#site()
     const matches = (item: Item) =>
@@ -88,7 +91,7 @@ export class KuboUser {
     const isCertain = (await answer) === 'done' && before !== undefined && before === after
     if (isCertain) return
     item.note(`the cluster's pin was ${before}, then ${after}; ${(await sent).body.slice(0, 300)}`)
-    // Kubo removes the old pin before it creates the new one.
+    // The CID may also end up unpinned, because Kubo removes the old pin before it creates the new one.
     item.userPin(site).begin('none').end('lost')
   }
 
@@ -112,8 +115,8 @@ export class KuboUser {
 const SETTLED = ['pinned', 'remote', 'sharded', 'unpinned']
 
 /**
- * Returns the settled state of a CID on this site's peer, or undefined while the peer is working on it or unreachable.
- * The status alone does not show that a surplus replica is being dropped.
+ * Returns the state of a CID on this site's peer, or undefined while the peer is working on the CID or is unreachable.
+ * The pin status alone is not enough, because it does not show that a surplus replica is being dropped.
  */
 async function settledStateOf({ peer }: Site, { cid }: Item): Promise<string | undefined> {
   const text = await read(peer, `/pins/${cid}/explain`).catch(() => '{"peers":[]}')

@@ -48,7 +48,10 @@ export class Auditor {
     }
   }
 
-  /** Waits until every peer has all acknowledged pins and, except for `open`, holds them in IPFS. Also runs `check`. */
+  /**
+   * Waits until every peer has all acknowledged pins in its pinset and in its IPFS. The CIDs in `open` need not be in
+   * IPFS yet. Also runs `check`.
+   */
   async converged(timeoutMs: number, open: ReadonlySet<string> = new Set()): Promise<void> {
     const peers = this.#audited.map(({ peer }) => peer)
     await within(timeoutMs, peers, async () => {

@@ -1,7 +1,10 @@
 import { expect } from 'vitest'
 import type { Peer } from './peer.ts'
 
-/** "Verifying a good start": on every peer, `peers ls` lists all peers, and each of them sees all the others. */
+/**
+ * Runs the manual's check "Verifying a good start": on every peer, `peers ls` lists all peers, and each listed peer
+ * sees all the others.
+ */
 export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   for (const peer of peers) {
     const listing = await peer.ctlOk('peers', 'ls')

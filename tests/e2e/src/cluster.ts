@@ -14,7 +14,7 @@ export class TestCluster implements AsyncDisposable {
   readonly folder: string
   readonly secret = randomBytes(32).toString('hex')
   readonly peers: Peer[] = []
-  /** The latency-adding proxies in front of the peers, in the same order. Empty without `delayMs`. */
+  /** The latency-adding proxy in front of each peer, in the order of `peers`. Empty unless `delayMs` is set. */
   readonly links: SlowLink[] = []
   readonly #delayMs: number | undefined
 

@@ -61,7 +61,7 @@ export function startCommand(
   child.stderr.setEncoding('utf8').on('data', (chunk) => {
     stderr += chunk
   })
-  // A command may exit without reading its input. Its exit code and output are the result.
+  // Ignore a broken pipe: a command may exit without reading its input, and only its exit code and output matter.
   child.stdin.on('error', (err: NodeJS.ErrnoException) => {
     if (err.code !== 'EPIPE') throw err
   })

@@ -2,7 +2,9 @@ import { expect } from 'vitest'
 import { within } from './checks.ts'
 import type { Peer } from './peer.ts'
 
-/** Setup for peers without IPFS, which elections do not involve, and with the raft debug log that this file parses. */
+/**
+ * Peer setup for election tests: no IPFS, which elections do not need, and raft debug logging, which this file parses.
+ */
 export const PLAIN = {
   ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' },
   env: { IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' },
@@ -12,7 +14,10 @@ const LINE = /\traft\t(became leader|new leader)\t(\{.*\})$/gm
 
 /** Tracks the leader of each term, as logged by the peers of one cluster. */
 export class Elections {
-  /** How often each term was won. More than once is a violation, even by the same peer. */
+  /**
+   * For each term, how often a peer logged that it won the election. More than once violates raft's safety, even if it
+   * was the same peer.
+   */
   readonly #won = new Map<number, number>()
   readonly #seen = new Map<number, Set<string>>()
 

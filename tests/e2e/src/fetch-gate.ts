@@ -6,8 +6,8 @@ import { pipeline } from 'node:stream'
 const FETCHING = /^POST \/api\/v0\/pin\/(add|update)\?(?!\S*offline=true)/m
 
 /**
- * A proxy between a peer and its Kubo's RPC API. While it is closed, it blocks pins that may fetch content from other
- * nodes. Everything else passes, including uploads and their pins.
+ * A proxy between a peer and its Kubo's RPC API. While the gate is closed, it blocks pin requests that may make Kubo
+ * fetch content from other nodes. All other requests pass, including uploads and their pins.
  */
 export class FetchGate implements AsyncDisposable {
   /** The number of requests blocked so far. */
@@ -21,7 +21,7 @@ export class FetchGate implements AsyncDisposable {
     this.#port = port
   }
 
-  /** `api` is a multiaddress on loopback. */
+  /** Starts a gate in front of the Kubo RPC API at `api`, a loopback multiaddress. */
   static async before(api: string): Promise<FetchGate> {
     const gate = new FetchGate(Number(api.split('/')[4]))
     await once(gate.#server.listen(0, '127.0.0.1'), 'listening')

@@ -35,7 +35,10 @@ export async function gatedCluster<Kubo extends Daemon>(count: number, startKubo
     return found
   }
 
-  /** Adds files allocated to exactly these peers, or to all if none are given. Resolves when they are pinned. */
+  /**
+   * Adds files that are allocated to exactly `holders`, or to all peers if no holders are given. Resolves when the
+   * files are pinned.
+   */
   const addFiles = async (names: readonly string[], ...holders: readonly Member<Kubo>[]): Promise<string[]> => {
     const running = cluster.peers.filter((peer) => peer.running)
     const via = holders[0]?.peer ?? member(0).peer

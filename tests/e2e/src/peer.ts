@@ -36,7 +36,7 @@ export interface PeerSetup {
   env: Record<string, string>
   /** A command prefix that runs programs on the peer's host, if that is not this machine. */
   enter?: readonly string[]
-  /** The programs of another release. */
+  /** The executables to run, if the peer should run another release. */
   programs?: Programs | undefined
 }
 
@@ -86,7 +86,7 @@ export class Peer {
     return `${this.tcpAddress}/p2p/${this.id}`
   }
 
-  /** The peer's address without its id, which is known before `init`. */
+  /** The peer's multiaddress without the /p2p/ID suffix. Unlike the id, it is known before `init` has run. */
   get tcpAddress(): string {
     const { cluster, announced = cluster } = this.setup.ports
     return `/ip4/127.0.0.1/tcp/${announced}`
@@ -129,7 +129,7 @@ export class Peer {
     if (code !== 0) throw new Error(`init of ${name} exited with code ${code}: ${stderr}`)
   }
 
-  /** Runs another service command on this peer's directory. */
+  /** Runs an `ipfs-cluster-service` command on this peer's directory. */
   service(args: readonly string[], env: Record<string, string> = {}, stdin = ''): Promise<CommandResult> {
     return runCommand(this.programs.service, args, { env: { ...this.env, ...env }, stdin, enter: this.setup.enter })
   }

@@ -66,8 +66,8 @@ it(
     await moreWrites(writer, others)
     await new Promise((resolve) => setTimeout(resolve, Math.max(0, FREEZE_MS - (performance.now() - stoppedAt))))
     const before = [...writer.acknowledged]
-    // This is the first request that the old leader sees when it resumes. It must not respond as if it were still
-    // leader.
+    // Send a consistent read to the frozen leader, so that it is the first request it sees when it resumes. The old
+    // leader must not respond as if it were still the leader.
     const { answer } = await requestPins(frozen)
     frozen.signal('SIGCONT')
     const { status, body } = await answer
@@ -138,7 +138,7 @@ it.runIf(isRoot)(
       await expectPins(peer, beforeStart)
     }
     const acknowledged = await writer.stop()
-    // A follower learns of the last commit a few milliseconds after the client does.
+    // Use a consistent read, because a follower learns of the last commit a few milliseconds after the client does.
     for (const peer of peers) await expectPins(peer, acknowledged, '?consistent=true')
   },
 )
@@ -166,7 +166,8 @@ it.runIf(hasFiles)('10,000 idle clients and 100 slow ones do not block other req
   for (let n = 0; n < IDLE; n += 500) await Promise.all(Array.from({ length: 500 }, open))
   const slow = await Promise.all(Array.from({ length: SLOW }, open))
   for (const [n, socket] of slow.entries()) {
-    // Half request a list and never read it; the other half send a request very slowly (slowloris).
+    // Half of the slow clients request the pinset and never read the response. The other half send their request very
+    // slowly (slowloris).
     if (n % 2 === 0) socket.pause().write('GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(20))
     else socket.write('POST /add HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n-')
   }

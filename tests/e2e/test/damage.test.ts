@@ -8,7 +8,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing listens at this address, so nothing is actually pinned. */
+/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const walOf = (folder: string) => join(folder, 'raft/wal/000000000001.wal')
@@ -51,7 +51,8 @@ async function peerWithPins(cluster: TestCluster): Promise<Peer> {
   await peer.ready()
   const cids = Array.from({ length: 20 }, (_, n) => cidOf(`pin ${n}`))
   for (const cid of cids) await pin(peer, cid)
-  // Listed pins have reached the on-disk state, which is how a truncated log is detected.
+  // Listing the pins ensures that they have reached the on-disk pin state. The peer later detects a truncated log by
+  // comparing the log with that state.
   await expectPins(peer, cids)
   await peer.kill()
   return peer
@@ -131,7 +132,7 @@ it('a corrupt snapshot is harmless, and a truncated one loses no pins, even with
   joiner.start({ args: ['--bootstrap', peer.address] })
   await joiner.ready()
   await expectPins(joiner, cids)
-  // Without IPFS no peer can confirm a replica.
+  // Use --force: these peers have no IPFS, so none of them can confirm that it holds a replica.
   await peer.ctlOk('peers', 'rm', '--force', joiner.id)
 
   await change((bytes) => bytes.subarray(0, -20))

@@ -26,7 +26,7 @@ const levelOf = (state: string): string => join(state, readFileSync(join(state, 
 
 /** Ways to corrupt the state directory; `level` is the LevelDB inside it. */
 const DAMAGES: Readonly<Record<string, (state: string, level: string) => void>> = {
-  // This case must come first: a rebuilt pinset has everything in its log and no tables.
+  // This case must run first: after any case has caused a rebuild, LevelDB has all data in its log and no table files.
   'a wrong bit in a table': (_, level) => flip(level, /\.ldb$/),
   'a wrong bit in its log': (_, level) => flip(level, /\.log$/),
   'no manifest': (_, level) => {
@@ -82,8 +82,8 @@ it('a peer that detects a corrupt pin state at run time restarts itself and does
   expect(await peer.stop()).toBe(0)
   peer.start()
   await peer.ready()
-  // Files are trusted for a minute after a check. Let the startup comparison of the pinset with IPFS, which falls in
-  // that minute, finish first.
+  // After an integrity check, the peer trusts its database files for a minute. The startup comparison of the pinset
+  // with IPFS runs within that minute, so let it finish before corrupting a file.
   await peer.ctlOk('recover')
   flip(levelOf(join(peer.setup.folder, 'raft/state')), /\.ldb$/)
 

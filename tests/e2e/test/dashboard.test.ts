@@ -66,7 +66,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       await peer.configure({
         'api.restapi.basic_auth_credentials': { [USER.user]: USER.password },
         'api.restapi.show_log': true,
-        // The default of new clusters makes every peer hold everything.
+        // Set replication factors explicitly, because by default every peer of a new cluster holds every pin.
         'cluster.replication_factor_min': 1,
         'cluster.replication_factor_max': 2,
       })
@@ -153,7 +153,8 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
     await see('This CID is not pinned.')
     await press('Undo')
-    // Pinning the CID again would not bring this option back.
+    // The "Update of" option shows that Undo restored the original pin. Simply pinning the CID again would have lost
+    // the option.
     await see('Update of')
     await press('Unpin')
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
@@ -180,7 +181,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       user: USER.user,
       held_until: expect.any(String),
     })
-    // The earlier unpin has an Undo button too.
+    // Click the last Undo button, because the earlier unpin has one too.
     await page.getByRole('button', { name: 'Undo' }).last().click()
     await see('Restored 1 pin.')
     await page.getByRole('link', { name: 'mine' }).waitFor()
@@ -221,7 +222,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
 
   it('pins a CID and explains why it is stuck', async () => {
     await open('pins')
-    // Keyboard only.
+    // Operate the dialog with the keyboard only.
     const entry = page.locator('dialog input:focus')
     await page.getByRole('button', { name: 'Pin', exact: true }).press('Enter')
     await entry.waitFor()
@@ -350,7 +351,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   })
 
   it('fails over to another peer when its own stays down, keeping the route and the session', async () => {
-    // For the tests that follow: a pin that needs every peer, and one that only this peer holds.
+    // Create two pins for the following tests: one allocated to every peer, and one that only peer0 holds.
     await api(`/pins/${cid}?name=mine&replication=-1`, 'POST')
     const body = new FormData()
     body.append('file', new Blob(['only here']), 'only.txt')
@@ -361,7 +362,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await badgeOf('only', 'ok', '1 replica')
     await open('peers')
     await peerAt(0).kill()
-    // The page goes to whichever peer responds first.
+    // The dashboard fails over to whichever other peer responds first.
     await page.waitForURL(({ origin, hash }) => origin !== peerAt(0).restUrl && hash === '#/peers', { timeout: 60_000 })
     await see(/Served by peer[12]/)
     await see(/peer0 and peer\d cannot reach each other|peer\d and peer0 cannot reach each other/)

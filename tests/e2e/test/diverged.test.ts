@@ -29,7 +29,7 @@ function start(...peers: Peer[]): Promise<unknown> {
   return Promise.all(peers.map((peer) => peer.ready()))
 }
 
-/** Returns the file in which the peer saved its pins. */
+/** Waits until the diverged peer is out of service, and returns the path of the file in which it saved its pins. */
 const untilOutOfService = (peer: Peer): Promise<string> =>
   within(15_000, [peer], async () => {
     const answer = await fetch(`${peer.restUrl}/health/ready`)

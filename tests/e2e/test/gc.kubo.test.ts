@@ -39,7 +39,7 @@ const collect = (peer: Peer) =>
 /** Creates acknowledged adds that are not pinned yet, by killing Kubo once their blocks are stored. */
 async function addWithoutPins({ kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'>, query = ''): Promise<string[]> {
   const adding = addMany(peer, FILES, query)
-  // All blocks are stored before the first pin is written.
+  // Wait for the first pin in the pinset: an add stores all of its blocks before it writes any pin.
   await within(30_000, [peer], async () => expect((await allocations(peer)).size).toBeGreaterThan(0))
   await kubo.kill()
   return adding

@@ -15,12 +15,15 @@ beforeAll(async () => {
 })
 afterAll(() => one[Symbol.asyncDispose]())
 
-/** Larger than one block, so that the root has children. */
+/** Creates a file that is larger than one block, so that its root has children. */
 const file = (name: string) => one.file(name, name.repeat(100_000))
 const added = async (name: string, ...args: string[]) => kubo.ipfs('add', '--quieter', ...args, await file(name))
 const recursivePins = async () => (await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n')
 
-/** Waits for queued unpins. They run in order, so once this marker is unpinned, all earlier ones are too. */
+/**
+ * Waits for all queued unpins by pinning and unpinning a marker CID. Unpins run in order, so once the marker is
+ * unpinned, all earlier unpins are done.
+ */
 async function unpinsAreDone(): Promise<void> {
   const last = await added('last', '--pin=false')
   await peer.ctlOk('pin', 'add', last)

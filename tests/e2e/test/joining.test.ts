@@ -8,7 +8,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing listens at this address, so nothing is actually pinned. */
+/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const backupsOf = async (peer: Peer) =>
@@ -60,7 +60,8 @@ describe('a repeatedly retried join', () => {
       joiner.start({ args: ['--bootstrap', member.address] })
       await untilLogged(joiner, moment)
       await joiner.kill()
-      // Until the join intent is on disk, the restarted peer cannot know that it was joining.
+      // The joiner records its intent to join in `raft.join`. If it was killed before writing that file, it does not
+      // know after a restart that it was joining.
       const isKnown = existsSync(join(joiner.setup.folder, 'raft.join'))
       joiner.start({ args: isKnown || moment !== 'listening on' ? [] : ['--bootstrap', member.address] })
       await joiner.ready()
@@ -220,7 +221,7 @@ describe('a bad join target', () => {
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
     await cluster.startFixed()
-    // Without a quorum, the join has to wait.
+    // Stop two of the three members, so that the join has to wait for a quorum.
     for (const peer of [b, c]) expect(await peer.stop()).toBe(0)
     const joiner = await cluster.addPeer(NO_IPFS)
     joiner.start({ args: ['--bootstrap', a.address] })
@@ -253,7 +254,8 @@ describe('removed and lost members', () => {
         () => joiner.exited(5_000),
       ),
     ])
-    // If its request was still in flight, the peer is admitted again. If it already had the response, it exits.
+    // If the joiner's request was still in flight when it was removed, it is admitted again. If it had already received
+    // the response, it exits.
     expect(['ready', 0, 4], joiner.tail()).toContain(outcome)
     await expectGoodStart(outcome === 'ready' ? cluster.peers : [member, other])
   })
@@ -268,7 +270,7 @@ describe('removed and lost members', () => {
     await b.ready()
     await a.ctlOk('peers', 'rm', b.id)
     expect(await b.exited()).toBe(0)
-    // Repeat, as a supervisor would.
+    // Start the removed peer twice, as a supervisor that restarts it would.
     for (let attempt = 0; attempt < 2; attempt++) {
       const before = b.log.length
       b.start()

@@ -150,11 +150,11 @@ it('a pin whose only holder has failed is reported as unavailable everywhere, ev
   expect(removal.code).toBe(0)
   expect(removal.stderr).toMatch(new RegExp(`WARNING: 1 pin may lose its last replica.*\\n.*${lost}`))
   expect(await listed('--unavailable')).toEqual([lost])
-  // All members are reachable now, so the exit code reflects only the pin.
+  // All members are reachable now, so the exit code of `verify` depends only on the state of the given pin.
   expect(await peer.ctl('verify', lost)).toMatchObject({ code: 1 })
   expect(await peer.ctl('verify', healthy)).toMatchObject({ code: 0 })
 
-  // The failed peer's disk has survived.
+  // The failed peer's disk was not lost, so rejoining that peer makes the content available again.
   await holder.kubo.restart()
   holder.peer.start({ args: ['--bootstrap', peer.address] })
   await expectCounts(0)

@@ -48,7 +48,7 @@ it('a removal completes exactly once despite Ctrl-C, a restart and a leader chan
   expect(missingIn([asked, other], cids)).toEqual([])
   await within(5_000, peers, async () => expect(await membersOf(asked.peer)).not.toContain(leaving.peer.id))
 
-  // It returns as an active peer, which can be drained without leaving.
+  // The removed peer rejoins as an active member, and can then be drained without being removed again.
   leaving.peer.start({ args: ['--bootstrap', asked.peer.address] })
   await leaving.peer.ready()
   for (const peer of peers) await within(20_000, peers, () => expectMetrics(peer, peers))
@@ -74,7 +74,8 @@ it('a move without enough space reports its pins and the reason, and waits; --fo
     for (const cid of large) expect(notice).toMatch(new RegExp(`${cid}.*(space|room)`))
     expect(missingIn([full], [fitting])).toEqual([])
   })
-  // Until the old replica is dropped, the new one may not be confirmed, and the warning would count this pin too.
+  // Wait until the leaving peer has dropped the pin that could move. Before that, the new replica may be unconfirmed,
+  // and the --force warning would count that pin as at risk too.
   await within(45_000, cluster.peers, async () => expect(missingIn([leaving], [fitting])).toEqual([fitting]))
   expect(removal.isRunning).toBe(true)
   expect(missingIn([leaving], large)).toEqual([])
@@ -126,7 +127,7 @@ it('`peers check` tells scripts whether a peer can be stopped, and whether its d
   await asked.peer.ctlOk('peers', 'drain', sole.peer.id)
   expect(await check(sole)).toMatchObject({ stop: 0, wipe: 0 })
 
-  // The verdict is based on what IPFS holds now, not on allocations.
+  // The result of `peers check` is based on what IPFS holds now, not on allocations.
   asked.kubo.contents.set(twice, { type: 'missing' })
   asked.kubo.repo.pins.delete(twice)
   expect(await check(shared)).toEqual({ stop: UNSAFE, wipe: UNSAFE, text: expect.stringContaining(twice) })

@@ -4,7 +4,9 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 
-/** The log writes 20 lines of a kind per period, and a burst may fall into two periods. */
+/**
+ * Enough events to exceed the logger's rate limit of 20 similar lines per period, even if the burst spans two periods.
+ */
 const BURST = 50
 
 /** Returns the lines of a peer's log that contain this text, starting at the given offset. */

@@ -119,8 +119,8 @@ describe('a cluster formed by joining', () => {
   })
 
   it('readmits its initial peer after it lost its log, as a follower rather than a single-peer leader', async () => {
-    // The latency leaves time for an election between two messages, the first of which dates from when the initial peer
-    // was alone.
+    // Add latency, so that an election could happen between two of the leader's catch-up messages. The first message
+    // only has entries from when the initial peer was the sole member.
     await using test = await TestCluster.create({ delayMs: 50 })
     const { peers, cids } = await joined(test, 1_100)
     const [founder, second] = peers

@@ -61,7 +61,8 @@ describe('removing peers', () => {
     await cluster.startFixed()
     const [a, b, back] = peers
     if (!a || !b || !back) throw new Error('three peers')
-    // A peer with pins in its embedded IPFS lingers for a few seconds in case others need them.
+    // Give the peer a pin. A removed peer with pins in its embedded IPFS keeps running for a few seconds, in case other
+    // peers need the content.
     await pinnedEverywhere(a, await addText(back, 'file', 'held by all'), peers)
     await a.ctlOk('peers', 'rm', back.id)
     const added = await fetch(`${a.restUrl}/peers`, { method: 'POST', body: JSON.stringify({ peer_id: back.id }) })
@@ -72,7 +73,7 @@ describe('removing peers', () => {
     await b.kill()
     const cids = Array.from({ length: 5 }, (_, n) => cidOf(`with the one that is back ${n}`))
     for (const cid of cids) await pin(a, cid)
-    // By this point, a removed peer would have exited.
+    // Wait until the peer decides whether to exit: it either stops, or logs that it was added again.
     await within(10_000, peers, async () =>
       expect(!back.running || back.log.includes('this peer was added back in the meantime')).toBe(true),
     )
@@ -106,7 +107,8 @@ describe('removing peers', () => {
     await off.kill()
     await a.ctlOk('peers', 'rm', off.id)
     await within(10_000, peers, () => expectGoodStart([a, b]))
-    // On the first start, the leader may notify the peer if it is still trying. Otherwise the peer asks the others.
+    // On the first start, the removed peer may learn of its removal from the leader, if the leader is still retrying
+    // that notification. Otherwise it learns by asking the other peers.
     for (let start = 0; start < 2; start++) {
       off.start()
       expect(await off.exited(15_000)).toBe(7)

@@ -7,7 +7,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing listens at this address: most startup mistakes do not involve IPFS. */
+/** No IPFS daemon listens at this address. Most of the startup mistakes tested here do not involve IPFS. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const fingerprintOf = async (peer: Peer): Promise<string | undefined> =>
@@ -33,7 +33,7 @@ describe('a failed start explains the cause', () => {
     expect(ours).not.toBe(theirs)
     expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs is ${theirs})`)
     expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs is ${ours}`)
-    // The dialled peers log it too, but not on every attempt.
+    // The peers that accept the connections also log the mismatch, but not for every attempt.
     for (const { log } of [a, b])
       expect(log.split('refused a peer from /ip4/127.0.0.1: the secrets differ')).toHaveLength(2)
   })
@@ -198,7 +198,8 @@ describe('a start succeeds despite', () => {
     b.start({ args: ['--bootstrap', a.address] })
     hidden.start({ args: ['--bootstrap', a.address] })
     await Promise.all([b.ready(), hidden.ready()])
-    // Peers that join concurrently learn of each other slightly later, and only one of these two can dial.
+    // Poll, because peers that join concurrently learn of each other slightly later, and `b` has to wait for `hidden`
+    // to dial it.
     await within(5_000, cluster.peers, () => expectGoodStart(cluster.peers))
     const cid = cidOf('through the back door')
     await pin(hidden, cid)
@@ -215,7 +216,7 @@ describe('a start succeeds despite', () => {
     const cid = cidOf('for later')
     await pin(a, cid)
     await expectPins(a, [cid])
-    // Of all components that need IPFS, one logs the fix and one logs that this pin is waiting.
+    // Only two components log that IPFS is unreachable: one with the fix, and one to say that this pin is waiting.
     await within(10_000, [a], async () => {
       const told = [...a.log.matchAll(/^\S+\t\w+\t(\w+)\t.*IPFS is not reachable/gm)].map(([, facility]) => facility)
       expect(told.toSorted()).toEqual(['cluster', 'pintracker'])
@@ -223,7 +224,7 @@ describe('a start succeeds despite', () => {
   })
 
   it('leave_on_shutdown on every peer: the last one keeps the pins', async () => {
-    // A peer leaves only when another one has confirmed its pins.
+    // Use fake IPFS daemons, because a peer only leaves after another peer has confirmed that it holds the pins.
     await using first = await FakeKubo.start({ everythingExists: true })
     await using second = await FakeKubo.start({ everythingExists: true })
     await using cluster = await TestCluster.create()

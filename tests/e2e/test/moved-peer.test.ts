@@ -13,7 +13,7 @@ const HASTY = {
     CLUSTER_RAFT_LEADERLEASETIMEOUT: '250ms',
   },
 } as const
-/** Several election timeouts: long enough that a peer cut off from its leader would accept another one. */
+/** The outage spans several election timeouts, so that a peer cut off from its leader would accept another leader. */
 const OUTAGE_MS = 4_000
 
 async function found(founder: Peer, ...joiners: readonly Peer[]): Promise<void> {

@@ -5,7 +5,10 @@ import { labObstacle } from '../lab/namespace.ts'
 import { expectClusterToWork, NETWORKS } from '../lab/networks.ts'
 import { row } from '../lab/row.ts'
 
-/** The networks with distinct behaviour, which run by default. LAB_NETWORKS=all runs the rest too. */
+/**
+ * Matches the titles of the networks that are tested by default, chosen because they behave differently from each
+ * other. Set LAB_NETWORKS=all to test all networks.
+ */
 const DEFAULT_NETWORKS = /^(public IPv4|private|links)/
 
 const obstacle = (await labObstacle()) ?? (await kuboMissing())

@@ -145,7 +145,8 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       await writeFile(join(first.setup.folder, 'service.json'), '{')
       first.signal('SIGHUP')
       await eventually(() => first.log.includes('keeping the current configuration'))
-      // Without IPFS no peer is eligible. The error shows that the last valid replication factor is in effect.
+      // Without IPFS no peer can be allocated, so the pin fails. Its error message shows that the last valid
+      // replication factor is still in effect.
       await expect(pin(first, cidOf('after reloads'))).rejects.toThrow('Wanted at most: 3')
     },
   }

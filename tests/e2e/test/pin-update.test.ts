@@ -4,7 +4,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { addText, allocations, cidOf, pin, pinnedEverywhere } from '../src/pins.ts'
 
-/** More than one block. */
+/** Content that spans more than one block. */
 const LARGE = 'x'.repeat(300_000) + 'y'.repeat(300_000)
 
 it('an update from a direct pin leaves the new version completely pinned', async () => {

@@ -72,7 +72,7 @@ describe('pinning under faults', () => {
     const before = writer.acknowledged.size
     await within(10_000, world.cluster.peers, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 50))
     const [waiting = ''] = [...writer.acknowledged].slice(-1)
-    // Another peer acknowledged the pin, so it may reach this one slightly later.
+    // Poll, because a different peer may have acknowledged the pin, and it reaches `peer` slightly later.
     await within(5_000, world.cluster.peers, async () =>
       expect(await explanation(peer, waiting)).toContain('IPFS on this peer is unreachable'),
     )
@@ -107,7 +107,8 @@ describe('pinning under faults', () => {
     await auditor.pin(peer, cids('others', 40))
     await auditor.converged(40_000, new Set(missing))
     const [stuck = ''] = missing
-    // The other pins do not wait for it, so they may finish before it has gone 5 s without a block.
+    // Poll, because a pin is only reported as stuck after 5 s without a new block, and the other pins may finish sooner
+    // than that.
     await within(20_000, [peer], async () => {
       expect(await explanation(peer, stuck)).toMatch(/no (new )?block|no provider seems to have|no peer/i)
     })
@@ -116,7 +117,7 @@ describe('pinning under faults', () => {
   })
 
   it('a peer that dies during an add is skipped, and gets the content when it is back', async () => {
-    // Only added content exists, so a pin has to fetch its blocks.
+    // The fake IPFS nodes only have content that was added, so pinning has to fetch the blocks from another node.
     await using world = await AuditedCluster.start(3, { everythingExists: false })
     const auditor = world.auditor()
     const [first, last] = [world.at(0), world.at(2)]

@@ -37,7 +37,8 @@ describe('ipfs pin remote', () => {
   it('pins, lists and removes content that only the user has', async () => {
     const cid = await user.ipfs('add', '--quieter', '--pin=false', await one.file('mine'))
     await remote('add', '--name=mine', '--background', cid)
-    // The service normally tells the user's node where to connect, but loopback addresses are never advertised.
+    // Connect the two Kubo nodes manually. The pinning service normally tells the user's node where to connect, but it
+    // never advertises loopback addresses.
     for (const address of await behind.swarmAddresses()) await user.ipfs('swarm', 'connect', address)
     await within(20_000, [peer], async () => {
       expect(await remote('ls', '--name=mine')).toBe(`${cid}\tpinned\tmine`)

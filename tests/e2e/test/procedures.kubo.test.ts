@@ -134,7 +134,8 @@ describe('with real Kubo daemons', () => {
     await kubo.kill('SIGKILL')
     const cids = [...first, ...(await during), await add(40)]
     await kubo.restart()
-    // The timeout is below `connect_swarms_delay`: a restarted Kubo knows no other node until its peer reconnects it.
+    // A restarted Kubo knows no other node until its cluster peer reconnects it. The timeout is shorter than
+    // `connect_swarms_delay`, to check that the peer reconnects it without that delay.
     for (const cid of cids) await pinnedEverywhere(b, cid, cluster.peers, 25_000)
     const held = new Set((await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n'))
     expect(cids.filter((cid) => !held.has(cid))).toEqual([])

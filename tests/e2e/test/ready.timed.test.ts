@@ -4,13 +4,19 @@ import { TestCluster } from '../src/cluster.ts'
 import { slowness } from '../src/machine.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
-/** READY means that the peer is a reachable member and has applied everything committed before it started. */
+/**
+ * The number of restarts and joins to time until READY. READY means that the peer is a reachable member and has applied
+ * everything committed before it started.
+ */
 const ROUNDS = Number(process.env.READY_ROUNDS ?? 4)
 const LIMIT_MS = 2_000
 const WRITES_PER_SECOND = 200
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-/** Scales the limit by the machine's slowness, measured `before` and now. The reference starts Node in 30 ms. */
+/**
+ * Checks that all times are within the limit, scaled by how much slower this machine is than a reference machine that
+ * starts Node in 30 ms. Uses the higher of the slowness `before` the test and the slowness now.
+ */
 async function expectReadyInTime(what: string, times: readonly number[], before: number): Promise<void> {
   const sorted = [...times].sort((a, b) => a - b).map(Math.round)
   const limit = LIMIT_MS * Math.max(before, await slowness())
@@ -67,7 +73,7 @@ it(
       await joiner.ready()
       times.push(performance.now() - started)
       await expectPins(joiner, before)
-      // Without IPFS no peer can confirm a replica.
+      // Use --force: these peers have no IPFS, so none of them can confirm that it holds a replica.
       await first.ctlOk('peers', 'rm', '--force', joiner.id)
       expect(await joiner.exited()).toBe(0)
     }

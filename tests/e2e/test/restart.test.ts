@@ -55,7 +55,8 @@ describe('restarting', () => {
     await Promise.all([b.kill(), c.kill()])
     const held = cidOf('while the majority was away')
     const write = () => fetch(`${left.restUrl}/pins/${held}`, { method: 'POST', signal: AbortSignal.timeout(25_000) })
-    // A leader that has not noticed yet that it is alone can only report an unknown outcome.
+    // Accept any 5xx status: a leader that has not yet noticed the loss of its quorum can only report that the write's
+    // outcome is unknown.
     expect((await write()).status).toBeGreaterThanOrEqual(500)
     const refused = await write()
     expect(refused.status).toBeGreaterThanOrEqual(500)

@@ -39,7 +39,7 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
     add('unpinned'),
   ])
 
-  // Removed while running.
+  // Case 1: the peer is removed while it is running.
   await first.ctlOk('peers', 'rm', peer.id)
   await peer.exited()
   await kubo.ipfs('pin', 'add', users)
@@ -49,7 +49,7 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
   await rejoin()
   await expectPins(needed, users)
 
-  // Removed while down, and cleaned while still a member.
+  // Cases 2 and 3: the peer is removed while it is down, or its state is cleaned up while it is still a member.
   const remove = () => peer.stop().then(() => first.ctlOk('peers', 'rm', peer.id))
   for (const leave of [remove, cleanUp]) {
     const cid = await add(`unpinned after ${leave.name}`)
@@ -59,7 +59,8 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
     await expectPins(needed, users)
   }
 
-  // In a new cluster nothing is released, and the orphan list can restore the pin.
+  // A peer that starts a new cluster unpins nothing from IPFS. It lists its old pins in orphans.txt, from which they
+  // can be imported.
   await cleanUp()
   await peer.configure({ 'consensus.raft.init_peerset': [] })
   peer.start()

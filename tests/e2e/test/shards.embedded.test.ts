@@ -122,7 +122,7 @@ describe('sharded content that shares shards', () => {
     await reaches(kept, peer, 'shard-2')
     const last = cidIn(cut, 'shard-4')
     cut.cut()
-    // Once the last one is gone, the others have been examined too.
+    // Wait until the aborted add's last shard is unpinned. By then, the cleanup has also examined its other shards.
     await within(20_000, [peer], async () => expect(await allocations(peer)).not.toContain(last))
     kept.send(5, 9)
     await expectWhole(peer, await kept.finish(), 9)

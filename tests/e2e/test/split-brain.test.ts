@@ -37,7 +37,10 @@ async function expectNamed(peer: Peer, pins: readonly Named[]): Promise<void> {
   ).toEqual(pins)
 }
 
-/** Runs the documented commands in order: the first block on each abandoned peer, then the second block. */
+/**
+ * Runs the two command blocks of split-brain.md: the first block on every abandoned peer, then the second block on
+ * every abandoned peer.
+ */
 async function followRunbook(abandoned: readonly Peer[], kept: Peer): Promise<void> {
   const blocks = [...(await readFile(DOC, 'utf8')).matchAll(/```console\n([\s\S]*?)```/g)].map((match) =>
     [...(match[1] ?? '').matchAll(/^ *\$ (.*)$/gm)].map((line) => line[1] ?? ''),
@@ -60,7 +63,8 @@ async function runLine(line: string, peer: Peer, kept: Peer): Promise<void> {
 }
 
 /**
- * One peer bootstraps a cluster and two join it. `alone` runs in between, and can access the first peer's directory.
+ * Bootstraps a cluster on one peer, then joins two more. Before they join, the initial peer is stopped and the `alone`
+ * callback runs, so that it can access that peer's directory.
  */
 async function bootstrapped(cluster: TestCluster, alone: (initial: Peer) => Promise<void> = async () => {}) {
   const [initial, b, c] = await cluster.addPeers(3, NO_IPFS)

@@ -7,7 +7,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing listens at this address, so nothing is actually pinned. */
+/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const untilLogged = (peer: Peer, text: string) => within(10_000, [peer], async () => expect(peer.log).toContain(text))

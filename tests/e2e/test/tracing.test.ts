@@ -60,10 +60,10 @@ it("a request produces one trace, from the client through raft to every peer's I
   await within(20_000, peers, async () => {
     expect(new Set(spans.filter(({ name }) => name === 'IPFS: pin').map(({ peer }) => peer)).size).toBe(2)
     expect(spans.filter(({ name }) => name === 'POST /pins/:hash')).toHaveLength(2)
-    // Only one of the peers is the leader.
+    // Only the leader records a commit span.
     expect(spans.filter(({ name }) => name === 'raft: commit')).toHaveLength(1)
   })
-  // Nothing else is sampled.
+  // All spans belong to the client's trace: no other activity is sampled.
   expect(new Set(spans.map((span) => span.traceId))).toEqual(new Set([traceId]))
   const byId = new Map(spans.map((span) => [span.spanId, span]))
   const rootOf = (span: Span): string => {

@@ -8,7 +8,7 @@ import { runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText } from '../src/pins.ts'
 
-/** UNDO_PINS=10000 runs it at the size of a real cluster. */
+/** Set UNDO_PINS=10000 to run this test with the pinset size of a real cluster. */
 const PINS = Number(process.env.UNDO_PINS ?? 50)
 const WAIT_MS = 30_000 + PINS * 60
 
@@ -28,7 +28,7 @@ async function addFiles(peer: Peer): Promise<Map<string, string>> {
 /** Returns every pin with all its options, including shards. Omits sizes, which peers measure in the background. */
 async function pinsetOf(peer: Peer): Promise<Record<string, unknown>> {
   const text = await (await fetch(`${peer.restUrl}/allocations?filter=all&consistent=true`)).text()
-  // Each write of a shard gives it a new version.
+  // Strip the version markers of shards, because they change each time a shard's pin is written.
   const pins = text
     .replace(/version=\S+ former=\S+ /g, '')
     .split('\n')
@@ -117,7 +117,7 @@ it('a restore of the wrong backup is undone after garbage collection', { timeout
   files.delete(single[0])
   await expectFreed(new Map([single]))
 
-  // It waits until Kubo has unpinned everything, which takes minutes for a large pinset.
+  // `history --purge` waits until Kubo has unpinned everything, which takes minutes for a large pinset.
   const purge = [
     '--host',
     `/ip4/127.0.0.1/tcp/${b.setup.ports.rest}`,

@@ -27,17 +27,17 @@ it('verify detects corrupt blocks and refetches them from the other peer', async
 
   const leaves = (await kubos[1].ipfs('refs', cid)).split('\n')
   await kubos[1].damage(leaves[0] ?? '')
-  // Kubo cannot decode this one.
+  // Overwrite the second block with zeros, so that Kubo cannot even decode it.
   await kubos[1].damage(leaves[1] ?? '', (bytes) => Buffer.alloc(bytes.length))
   const { code, stdout } = await first.ctl('verify', cid)
   expect(code).toBe(1)
   expect(stdout).toContain('1 fault, being repaired')
-  // Blocks are read concurrently, so either one may be found first.
+  // Blocks are read concurrently, so either corrupt block may be reported first.
   expect(stdout).toMatch(new RegExp(`${cid}: block (${leaves[0]}|${leaves[1]}) does not match its hash`))
   await within(60_000, [first, second], async () => expect(await first.ctlOk('verify', cid)).not.toContain('fault'))
   expect(await kubos[1].ipfs('repo', 'verify')).toContain('all blocks validated')
 
-  // Now no peer has an intact copy.
+  // Corrupt the same block on both peers, so that no intact copy remains.
   for (const kubo of kubos) await kubo.damage(leaves[3] ?? '')
   await first.ctl('verify', cid)
   await within(20_000, [first, second], async () => {

@@ -20,7 +20,8 @@ type Discovery struct {
 	found map[peer.ID][]string
 }
 
-// startDiscovery announces this peer and browses for others in the modes "dial" and "look"; "off" does neither.
+// startDiscovery announces this peer over mDNS and browses for other peers. Mode "dial" also dials the peers found,
+// "look" only records them, and "off" disables mDNS.
 func startDiscovery(p *Peer, mode string) (*Discovery, error) {
 	d := &Discovery{peer: p, dials: mode == "dial", found: map[peer.ID][]string{}}
 	if mode == "off" {

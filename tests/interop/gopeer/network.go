@@ -44,7 +44,7 @@ func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.Pub
 	if err != nil {
 		return nil, nil, err
 	}
-	// Tests only use loopback addresses, which the LAN DHT filters out by default.
+	// Accept all addresses: tests only use loopback addresses, which the LAN DHT filters out by default.
 	all := func(addresses []ma.Multiaddr) []ma.Multiaddr { return addresses }
 	routing, err := dual.New(ctx, bare, dual.DHTOption(dht.Concurrency(10)), dual.LanDHTOption(dht.AddressFilter(all)))
 	if err != nil {

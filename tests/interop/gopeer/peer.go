@@ -131,7 +131,8 @@ func (p *Peer) startRaft(s Start) error {
 	return nil
 }
 
-// join asks a member to add this peer. Like a Go peer, it then waits for a leader, for voter status and for the log.
+// join asks a member to add this peer. Like a Go cluster peer, this peer then waits until it knows a leader, is a
+// voter, and has caught up with the log.
 func (p *Peer) join(address string) error {
 	ctx, cancel := context.WithTimeout(p.ctx, joinTimeout)
 	defer cancel()

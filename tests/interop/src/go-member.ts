@@ -4,7 +4,10 @@ import type { RestPeer } from './rest.ts'
 export interface GoOptions {
   readonly name: string
   readonly secret: string
-  /** Only supported by the real Go service, which then cannot join other peers. Default: `raft`. */
+  /**
+   * The consensus component. Default: `raft`. Only the real Go service supports `crdt`, and a CRDT peer cannot use
+   * `join`.
+   */
   readonly consensus?: 'crdt'
   /** Raft takes a snapshot after `threshold` entries and retains `trailing` entries. */
   readonly snapshots?: { readonly threshold: number; readonly trailing: number }
@@ -23,14 +26,17 @@ export type InitialPeer = Pick<GoMember, 'id' | 'address'>
 /** A Go peer: either gopeer or the real Go service. */
 export interface GoMember extends RestPeer {
   readonly id: string
-  /** Ends in /p2p/ID. */
+  /** The peer's multiaddress, ending in /p2p/ID. */
   readonly address: string
   readonly running: boolean
   /** The peer's log output, including raft's. */
   readonly log: string
   /** Bootstraps a cluster of these peers. Call it on each of them with the same list. */
   found(initialPeers: readonly InitialPeer[]): Promise<void>
-  /** Resolves when the peer is a voter and has caught up. `others` are Go peers that it knows from the start. */
+  /**
+   * Joins the cluster through `address`, and resolves when this peer is a voter and has caught up. `others` are Go
+   * peers whose addresses this peer is given at startup.
+   */
   join(address: string, others?: readonly GoMember[]): Promise<void>
   leads(): Promise<boolean>
   /** The number of log entries that the peer could not decode. */

@@ -12,7 +12,7 @@ import { RunningProgram } from './process.ts'
 
 const run = promisify(execFile)
 const READY_MS = 30_000
-/** raftlib's log reveals which peer is the leader and which peers install snapshots. */
+/** Enables the `raftlib` logger, whose output reveals which peer is the leader and which peers install snapshots. */
 const LOG_LEVELS = 'info,raftlib:info'
 
 /** Path of Go's `ipfs-cluster-service`, if available. */
@@ -65,7 +65,7 @@ export class GoService implements GoMember {
     return this.#options.name
   }
 
-  /** The multiaddress of its IPFS daemon. */
+  /** The multiaddress of this peer's fake IPFS daemon. */
   get ipfs(): string {
     return this.#ipfs.api
   }
@@ -105,7 +105,7 @@ export class GoService implements GoMember {
     return [...this.log.matchAll(/Installed remote snapshot/g)].length
   }
 
-  /** Also removes the peer's directory. */
+  /** Kills the process and removes the peer's directory. */
   async kill(): Promise<void> {
     await this.#running?.kill()
     await this.#ipfs[Symbol.asyncDispose]()

@@ -7,7 +7,7 @@ import { GoPeer } from './go-peer.ts'
 import { GO_SERVICE, GoService } from './go-service.ts'
 import { type PinFields, pinset, type RestPeer } from './rest.ts'
 
-/** Nothing listens at this address: these tests only care about pins in the raft log. */
+/** No IPFS daemon listens at this address. These tests only care about pins in the raft log. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 /** The Go implementations under test: gopeer, and the real Go service if available. */

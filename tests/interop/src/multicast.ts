@@ -15,7 +15,10 @@ export async function needsMulticast(): Promise<void> {
   beforeEach(({ skip }) => skip(reason))
 }
 
-/** Sends a packet to the group over a network interface, as both kinds of peer do, and waits to receive it. */
+/**
+ * Returns why multicast does not work on this machine, or undefined if it works. Sends a packet to the mDNS group over
+ * a network interface, as Go and TypeScript peers do, and waits to receive it.
+ */
 async function whyNoMulticast(): Promise<string | undefined> {
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   if (!interfaces.some(({ family, internal }) => family === 'IPv4' && !internal)) return 'no IPv4 network interface'

@@ -25,7 +25,7 @@ export async function call(server: RestPeer, method: string, path: string, body?
   const response = await fetch(`${server.restUrl}${path}`, {
     method,
     signal: AbortSignal.timeout(TIMEOUT_MS),
-    // A Go peer may close a keep-alive connection just as the next request is sent.
+    // Disable keep-alive, because a Go peer may close an idle connection just as the next request is sent.
     headers: { connection: 'close' },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })

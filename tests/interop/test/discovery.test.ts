@@ -15,7 +15,7 @@ const LIMIT_MS = 20_000
 describe('mDNS discovery with no configured addresses', () => {
   it.each(GO_KINDS)('our peer discovers %s, and a mixed cluster forms from peer ids alone', async (kind) => {
     await using cluster = await MixedCluster.create()
-    // The Go peer does not dial here, so ours must.
+    // In `look` mode the Go peer only records the peers that it discovers, so the TypeScript peer has to dial.
     const go = await cluster.addGo(kind, { mdns: 'look' })
     const ours = await cluster.addOurs(MDNS)
     await ours.configure({ 'consensus.raft.init_peerset': [go.id, ours.id] })

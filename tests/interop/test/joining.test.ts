@@ -7,7 +7,7 @@ import { call, linesOf, pin, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** Returns the peers that this peer lists, each as reported by that peer itself. */
+/** Returns the peers in the server's peer listing. Each entry is what the listed peer reported about itself. */
 async function listedBy(server: RestPeer): Promise<string[]> {
   const peers = linesOf(await call(server, 'GET', '/peers'))
   return peers.map(({ id, error }) => (error ? `${id}: ${error}` : id)).sort()

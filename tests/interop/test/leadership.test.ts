@@ -11,8 +11,8 @@ needsGo()
 const MISSED_LEADER = 'heartbeat timeout reached'
 
 /**
- * Waits for the target to catch up, because a Go leader abandons a transfer to a lagging peer after a second. A peer
- * that started late can lag for a while, as replication to it backs off.
+ * Transfers leadership, but first waits for the target to catch up, because a Go leader abandons a transfer to a
+ * lagging peer after a second. A peer that started late can lag for a while, as replication to it backs off.
  */
 async function moveLeadership(cluster: MixedCluster, from: GoPeer, to: GoPeer): Promise<void> {
   const { applied } = await from.raft()

@@ -8,7 +8,10 @@ import { call, pin, pinset, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** Covers every stored option. A pin with options precedes one without, to expose fields that leak between pins. */
+/**
+ * Test pins that together cover every stored option. A pin with options precedes one without, to expose fields that
+ * leak from one pin into the next.
+ */
 const cases = (id: string) => ({
   full: {
     name: 'with everything ✓',
@@ -24,7 +27,8 @@ const cases = (id: string) => ({
 })
 
 /**
- * Pins all cases through this peer. Expects every field to match on the `exact` peers, and no unexpected pins anywhere.
+ * Creates all test pins through the peer `from`. Expects every field to match on the `exact` peers, and no unexpected
+ * pins on any peer.
  */
 async function expectAllFields(
   cluster: MixedCluster,
@@ -76,7 +80,8 @@ describe.each(GO_KINDS)('%s', (kind) => {
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     const all = [go, ours]
-    // The real Go service leaks fields of the previous pin into the one that it stores (docs/compatibility.md).
+    // Don't expect exact fields on the real Go service: it leaks fields of the previous pin into the next pin that it
+    // stores (docs/compatibility.md).
     const exact = kind === 'gopeer' ? all : [ours]
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact })
   })

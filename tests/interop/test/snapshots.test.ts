@@ -13,7 +13,8 @@ needsGo()
 const snapshotsOf = (peer: Peer): Promise<string[]> => readdir(join(peer.setup.folder, 'raft/snapshots'))
 
 /**
- * Use the same options for all pins: the real Go service would leak them from the previous pin (docs/compatibility.md).
+ * All pins use the same options, because the real Go service leaks the options of one pin into the next
+ * (docs/compatibility.md).
  */
 const OPTIONS = { 'meta-a': 'b', 'expire-at': '2041-02-03T04:05:06Z' }
 const COUNT = 60

@@ -17,7 +17,10 @@ const SAMPLE_MS = 1_000
 const PINS = 200
 /** After this many pins, every bounded structure has reached its limit. */
 const WARM_PINS = 3 * PINS
-/** Allowed growth in a Go peer's open streams. Covers calls in flight; 5 s of leaked heartbeats would exceed it. */
+/**
+ * Allowed growth in the number of a Go peer's open streams. The margin covers calls in flight, but leaking one stream
+ * per heartbeat would exceed it within 5 s.
+ */
 const STREAMS_MORE = 30
 
 /**
@@ -68,7 +71,7 @@ async function streamsDuring(seconds: number, go: readonly GoPeer[], loading: Pr
   return samples
 }
 
-/** Measures one peer at a time, so that a quorum is never paused at once. */
+/** Measures memory on one peer at a time, because measuring pauses a peer and the cluster must keep its quorum. */
 async function memoryOf(meters: readonly MemoryMeter[]): Promise<Memory[]> {
   const all: Memory[] = []
   for (const meter of meters) all.push(await meter.measure())
@@ -134,7 +137,7 @@ async function soak(
 it(
   `${SECONDS} s of load on two peers of each kind, each kind leading for half: no stream leaks, flat memory, no elections`,
   async () => {
-    // Without IPFS, every unpin would stay queued and use memory.
+    // Use a fake IPFS daemon. Without one, every unpin would stay queued and use memory.
     await using ipfs = await FakeKubo.start({ everythingExists: true })
     await using cluster = await MixedCluster.create()
     const settings = { ...SETTINGS, 'ipfs_connector.ipfshttp.node_multiaddress': ipfs.api }
