@@ -6,7 +6,7 @@ import { join } from 'node:path'
  * their results relative to baselines measured in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
-  goals: ['tests/e2e/bench/goals.ts', 'tests/e2e/bench/starvation.ts'],
+  compare: ['tests/e2e/bench/compare.ts', 'tests/e2e/bench/starvation.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],
   loop: ['tests/e2e/bench/loop.ts'],
   health: ['tests/e2e/bench/health.ts'],
@@ -25,7 +25,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
 }
 
 const args = process.argv.slice(2)
-const name = args[0]?.startsWith('-') === false ? args.shift() : 'goals'
+const name = args[0]?.startsWith('-') === false ? args.shift() : 'compare'
 const files = BENCHES[name ?? '']
 if (files === undefined) {
   console.error(`unknown benchmark ${JSON.stringify(name)}: choose one of ${Object.keys(BENCHES).join(', ')}`)

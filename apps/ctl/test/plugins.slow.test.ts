@@ -61,7 +61,7 @@ describe('a plugin', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ name: 'first' })
     expect(await run('pin', 'expiring', '--within', 'soon')).toMatchObject({
       code: 1,
-      stderr: 'error parsing within: soon is no duration\n',
+      stderr: 'error parsing within: soon is not a valid duration\n',
     })
     expect(await run('--host', '/ip4/127.0.0.1/tcp/1', 'pin', 'expiring')).toMatchObject({ code: 1 })
   })
@@ -69,7 +69,7 @@ describe('a plugin', () => {
   it('is in help and completion', async () => {
     expect((await run('help', 'pin')).stdout).toContain('expiring  List pins that expire soon')
     expect((await run('pin', 'expiring', '-h')).stdout).toContain(
-      '--within value  How soon, as 30m or 24h (default: "24h")',
+      '--within value  Time window, such as 30m or 24h (default: "24h")',
     )
     expect((await run('completion', 'bash')).stdout).toContain("'pin expiring')")
   })

@@ -44,7 +44,7 @@ describe('a plugin', () => {
     expect((await run('-c', join(home, '.ipfs-cluster'), 'addresses', '--host', '10.0.0.7')).stdout).toMatch(
       /^\/ip4\/10\.0\.0\.7\/tcp\/9096\/p2p\/12D3KooW\w+\n$/,
     )
-    expect(await run('addresses', '--host', 'here')).toMatchObject({ code: 2, stderr: 'here is no IPv4 address\n' })
+    expect(await run('addresses', '--host', 'here')).toMatchObject({ code: 2, stderr: 'here is not an IPv4 address\n' })
     expect(await run('addresses', '--nothing')).toMatchObject({ code: 2 })
   })
 

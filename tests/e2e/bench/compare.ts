@@ -5,29 +5,28 @@ import { arch, cpus, tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Kubo, kuboMissing } from '@cluster/testkit'
+import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
 import { type BenchCluster, startBoth, startOurs, untilIdle } from './clusters.ts'
 import { createGoPeers, GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
-import { load } from './http-load.ts'
+import { type Load, load } from './http-load.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**
  * Prints the table of measurements in docs/performance.md. Includes Go if GO_CLUSTER_SERVICE points to its
  * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations alternate. Needs a build.
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
- * `node --conditions=@cluster/source tests/e2e/bench/goals.ts [--rounds N] [--seconds N] [--only
- * idle,ctl,pins,reads,adds]`.
+ * `pnpm bench [--rounds N] [--seconds N] [--only idle,ctl,pins,reads,failover,adds]`.
  */
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
     beside: { type: 'string' },
-    only: { type: 'string', default: 'idle,ctl,pins,reads,adds' },
+    only: { type: 'string', default: 'idle,ctl,pins,reads,failover,adds' },
   },
   strict: false,
 })
@@ -63,11 +62,11 @@ function spread(samples: readonly number[]): string {
 
 const cells = (texts: readonly string[]): void => console.log(`| ${texts.join(' | ')} |`)
 
-function row(title: string, goal: string, rounds: Rounds): void {
+function row(title: string, rounds: Rounds): void {
   const of = (name: Name) => spread(rounds.flatMap((round) => round[name] ?? []))
   // Compute ratios per round, since the speed of a shared machine varies from minute to minute.
   const ratios = rounds.flatMap(({ ours, earlier }) => (ours && earlier ? [ours / earlier] : []))
-  cells([title, of('go'), of('ours'), of('ipfs'), goal, ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
+  cells([title, of('go'), of('ours'), of('ipfs'), ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
 }
 
 async function inRounds(run: (round: number) => Promise<Partial<Record<Name, number>>>): Promise<Rounds> {
@@ -82,6 +81,11 @@ async function ofEach(clusters: readonly BenchCluster[], measure: (cluster: Benc
   return samples
 }
 
+const startClusters = async (): Promise<readonly BenchCluster[]> => [
+  ...(await startBoth()),
+  ...(EARLIER ? [await startOurs({}, EARLIER)] : []),
+]
+
 async function idle(clusters: readonly BenchCluster[]): Promise<void> {
   const busy = ({ peers }: BenchCluster) => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
   const shares = await inRounds(async () => {
@@ -92,10 +96,10 @@ async function idle(clusters: readonly BenchCluster[]): Promise<void> {
       return since / (IDLE_SECONDS * 10)
     })
   })
-  row('three idle peers, % of a core', '2', shares)
+  row('three idle peers, % of a core', shares)
   const memory = async ({ peers }: BenchCluster) =>
     peers.reduce((sum, peer) => sum + memoryMb(peer).all, 0) / peers.length
-  row('memory of an idle peer, MB', '90', [await ofEach(clusters, memory)])
+  row('memory of an idle peer, MB', [await ofEach(clusters, memory)])
 }
 
 async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
@@ -108,34 +112,58 @@ async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
       return ms
     }),
   )
-  row('`ctl id`, ms', '45', rounds)
+  row('`ctl id`, ms', rounds)
 }
 
-const PIN_GOALS = { 1: 2, 16: 6, 64: 10, 256: 10 }
-
 async function pins(clusters: readonly BenchCluster[]): Promise<void> {
-  for (const [clients, times] of Object.entries(PIN_GOALS)) {
-    const rounds = await inRounds((round) =>
-      ofEach(clusters, async (cluster) => {
+  for (const connections of [1, 16, 64, 256]) {
+    const results: ReadonlyMap<Name, Load>[] = []
+    for (let round = 0; round < ROUNDS; round++) {
+      const loads = new Map<Name, Load>()
+      for (const cluster of clusters) {
         const { restUrl: url } = await cluster.leader()
-        const path = (n: number) => `/pins/${cidOf(`${clients} ${round} ${n}`)}`
-        const { perSecond } = await load({
-          url,
-          method: 'POST',
-          connections: Number(clients),
-          seconds: SECONDS,
-          path,
-        })
+        const path = (n: number) => `/pins/${cidOf(`${connections} ${round} ${n}`)}`
+        loads.set(cluster.name, await load({ url, method: 'POST', connections, seconds: SECONDS, path }))
         await untilIdle(cluster)
-        return perSecond
-      }),
-    )
-    row(`pins acknowledged by the leader, /s, clients: ${clients}`, `${times} times Go's`, rounds)
+      }
+      results.push(loads)
+    }
+    const of = (key: keyof Load): Rounds =>
+      results.map((loads) => Object.fromEntries([...loads].map(([name, result]) => [name, result[key]])))
+    const clients = connections === 1 ? '1 client' : `${connections} clients`
+    row(`write throughput, ${clients}, pins/s`, of('perSecond'))
+    if (connections !== 1 && connections !== 64) continue
+    row(`write latency, ${clients}, p50, ms`, of('p50Ms'))
+    row(`write latency, ${clients}, p99, ms`, of('p99Ms'))
   }
 }
 
+/** Kills the leader, and returns the milliseconds until a follower acknowledges a pin. */
+async function failoverMs(cluster: BenchCluster): Promise<number> {
+  await untilIdle(cluster)
+  const leader = await cluster.leader()
+  const follower = cluster.peers.find((peer) => peer !== leader)
+  if (leader.pid === undefined || follower === undefined) throw new Error(`${cluster.name} is not running`)
+  process.kill(leader.pid, 'SIGKILL')
+  const pin = async () => {
+    const response = await fetch(`${follower.restUrl}/pins/${cidOf('failover')}`, { method: 'POST' })
+    if (!response.ok) throw new Error(await response.text())
+  }
+  return (await timed(() => eventually(pin, { timeoutMs: 120_000 }))).ms
+}
+
+async function failover(): Promise<void> {
+  const rounds = await inRounds(async () => {
+    await using running = new AsyncDisposableStack()
+    return await ofEach(
+      (await startClusters()).map((cluster) => running.use(cluster)),
+      failoverMs,
+    )
+  })
+  row('failover after `kill -9` of the leader, ms', rounds)
+}
+
 async function reads(clusters: readonly BenchCluster[]): Promise<void> {
-  const goals = { 'GET /allocations/CID': 15_000, 'GET /pins/CID': 1_500 } as const
   for (const title of ['GET /allocations/CID', 'GET /pins/CID'] as const) {
     const rounds = await inRounds(() =>
       ofEach(clusters, async (cluster) => {
@@ -143,7 +171,7 @@ async function reads(clusters: readonly BenchCluster[]): Promise<void> {
         return (await load({ url, connections: 32, seconds: SECONDS, path: READS[title] })).perSecond
       }),
     )
-    row(`\`${title}\`, 32 clients, /s`, text(goals[title]), rounds)
+    row(`\`${title}\`, 32 clients, /s`, rounds)
   }
 }
 
@@ -195,27 +223,20 @@ async function adds(): Promise<void> {
       await mkdir(path)
       for (let n = 0; n < 2_000; n++) await writeFile(join(path, String(n)), randomBytes(1_000))
     }
-    row('`ctl add` of 2,000 files of 1 kB, files/s', "1.5 times `ipfs add`'s", await compare(2_000, files))
+    row('`ctl add` of 2,000 files of 1 kB, files/s', await compare(2_000, files))
     const large = (path: string) => writeFile(path, randomBytes(100_000_000))
-    row('`ctl add` of 100 MB, MB/s', "0.9 of `ipfs add`'s", await compare(100, large))
+    row('`ctl add` of 100 MB, MB/s', await compare(100, large))
   } finally {
     await rm(folder, { recursive: true })
   }
 }
 
 console.log(`${cpus().length} CPUs (${cpus()[0]?.model}, ${arch()}), Node ${process.versions.node}, ${ROUNDS} rounds\n`)
-const head = [
-  'median (min to max)',
-  'Go',
-  'ours',
-  '`ipfs add`',
-  'goal',
-  ...(EARLIER ? ['earlier', 'ours / earlier'] : []),
-]
+const head = ['median (min to max)', 'Go', 'ours', '`ipfs add`', ...(EARLIER ? ['earlier', 'ours / earlier'] : [])]
 cells(head)
 cells(head.map(() => '---'))
 if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
-  const clusters = [...(await startBoth()), ...(EARLIER ? [await startOurs({}, EARLIER)] : [])]
+  const clusters = await startClusters()
   try {
     for (const cluster of clusters) await untilIdle(cluster)
     if (wanted.has('idle')) await idle(clusters)
@@ -227,4 +248,5 @@ if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
   }
 }
+if (wanted.has('failover')) await failover()
 if (wanted.has('adds')) await adds()
