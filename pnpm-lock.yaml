@@ -8,7 +8,7 @@ overrides:
   react-native-webrtc: '-'
   '@helia/libp2p': '-'
 
-pnpmfileChecksum: sha256-Kn0CYladR2LPpHYqkgDamZZyqHWRlMNYw4/7nuayPCw=
+pnpmfileChecksum: sha256-M3JxXG+o3+nNIoLj+k9CGhhds2nwb2vMKh+g0aPJNFw=
 
 importers:
 
