@@ -58,8 +58,8 @@ export async function* applyBulkChange(
   let isRecorded = false
   const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
     const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
-    // A Go leader drops the operation ID from writes, so nothing can be undone. Report the ID only once the history has
-    // recorded it.
+    // Report the operation ID only once the history has recorded the operation. A Go leader drops the ID from writes,
+    // and the operation can then not be undone.
     isRecorded ||= history.hasRecorded(operation.id)
     return steps.map(({ pin, change, what }, i): RestoredPin => {
       const { cid, name } = pin

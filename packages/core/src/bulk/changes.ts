@@ -35,7 +35,10 @@ export function applyChanges(
     for (const phase of ['removals', 'sharded removals'] as const)
       for await (const removals of plan.steps(phase, options))
         for (const { pin } of removals)
-          if (plan.has('pins', pin.cid)) throw badRequest(`${pin.cid} is both pinned and unpinned: send one of the two`)
+          if (plan.has('pins', pin.cid))
+            throw badRequest(
+              `${pin.cid} is both pinned and unpinned in this request: send only the pin or only the unpin`,
+            )
   }
   return applyBulkChange(deps, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
 }

@@ -65,9 +65,9 @@ async function planRestore(
   } finally {
     await view.close()
   }
-  // A finishing add marks its shards, and lastly its cluster DAG nodes, as belonging to a root. If a still unmarked
-  // node references a root that is in the backup, the add had stored all its content, so its shards and nodes are
-  // restored.
+  // When an add (upload) finishes, it marks its shards as belonging to a root, and then its cluster DAG nodes. So a
+  // backup can contain an unmarked node whose root is in the backup too. That add had already stored all its content,
+  // so its shards and nodes are restored.
   const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
   const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
   for (const part of unrooted) {

@@ -20,7 +20,8 @@ export class ShardCheck {
   #through: number
 
   /**
-   * `plannedAt` is the log index at which the plan was made, or undefined if the plan may have lacked shards even then.
+   * `plannedAt` is the log index at which the bulk change was planned. Pass undefined if the input of the bulk change
+   * may itself lack shards.
    */
   constructor(deps: ClusterDeps, plannedAt: number | undefined) {
     this.#deps = deps

@@ -2,12 +2,18 @@ import { type Clock, isEverywhere, type Logger, type Pin, type Timer } from '@cl
 import { isFull, type Space } from './space.ts'
 import { heldNote, NO_SPACE_MAX, type SpaceReport } from './space-report.ts'
 
-/** How long pings keep reporting a pin that did not fit, so that peers that were offline also get the alert. */
+/**
+ * After a pin has failed for lack of disk space, this peer's pings report the failure for this long, so that peers that
+ * were offline also raise the alert.
+ */
 const REPORT_MS = 3_600_000
 /** Debounce interval for publishing changes. */
 const DEBOUNCE_MS = 200
 const WARN_INTERVAL_MS = 10_000
-/** Maximum length of the error text for a pin that did not fit. Pings must stay small, and IPFS errors can be long. */
+/**
+ * Maximum length of the error text that a ping carries for a pin that ran out of disk space. Pings must stay small, and
+ * IPFS errors can be long.
+ */
 const WHY_MAX = 400
 
 /** The space report that this peer publishes to the other peers. */
@@ -76,7 +82,7 @@ export class OwnSpace {
   refused(pin: Pin, why: string): void {
     const { cid } = pin
     const next = isEverywhere(pin)
-      ? 'It is pinned on all peers, so it waits until this peer has space'
+      ? 'The pin is allocated to all peers, so it cannot move and waits until this peer has space'
       : 'It will be reallocated as soon as a peer has enough space'
     const text = `no space left for ${cid}: ${why.slice(0, WHY_MAX)}${this.heldNote}. ${next}`
     this.#noSpace = [...this.#noSpace, { at: this.#clock.now(), text }].slice(-NO_SPACE_MAX)

@@ -4,7 +4,8 @@ import type { AbortOptions, Clock, Logger, Timer } from '@cluster/interface'
 const DEBOUNCE_MS = 500
 const PAUSE_MS = 60_000
 /**
- * Garbage collection blocks pins and adds, so the next collection waits this many times as long as the last one took.
+ * Garbage collection blocks pins and adds. The pause before the next collection is therefore the duration of the last
+ * collection times this factor.
  */
 const PAUSE_FACTOR = 10
 
@@ -54,10 +55,10 @@ export class Reclaimer {
     try {
       await collect({ signal })
       this.#isFailing = false
-      logger.info('collected garbage to free the blocks of content that did not fit')
+      logger.info('ran garbage collection to delete the blocks left by a pin or upload that ran out of disk space')
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
-        logger.warn('cannot free the blocks of content that did not fit; will retry', { err })
+        logger.warn('cannot delete the blocks left by a pin or upload that ran out of disk space; will retry', { err })
       this.#isFailing = true
       this.#isWanted = true
     }

@@ -10,9 +10,9 @@ export interface RetryCandidate {
 }
 
 /**
- * When several pins have filled the disk together, lets only one of them retry at a time, so that any pin that fits on
- * its own succeeds. Retries always arrive in the same order, so the first pin would always win; to prevent that, a pin
- * that is more likely to fit preempts the running pin.
+ * When several pins have filled the disk together, this class lets only one of them retry at a time. A pin that fits on
+ * the disk by itself then succeeds. A pin that is more likely to fit preempts the running pin. Without preemption the
+ * same pin would win every time, because retries always arrive in the same order.
  */
 export class RetrySlot {
   readonly #waiting = new Set<CidText>()

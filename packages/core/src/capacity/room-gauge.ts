@@ -31,8 +31,8 @@ export class RoomGauge {
   /** Records a free-space measurement, such as one made by the disk informer. */
   update({ free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
-    // For an external daemon (the only connector with `ownerOf`), only the disk is the limit: Kubo does not enforce
-    // StorageMax, and many repositories are far larger than that setting.
+    // For an external IPFS daemon, only the free disk space counts: Kubo does not enforce StorageMax, and many
+    // repositories are far larger than that setting. Only the connector for an external daemon has `ownerOf`.
     const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
     this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)

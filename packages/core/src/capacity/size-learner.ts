@@ -164,7 +164,7 @@ export class SizeLearner implements Startable {
       return
     }
     this.#isWalking = true
-    // Use up all attempts: reading every block of the replica is too expensive to retry.
+    // Mark all attempts as used, so that this lookup is not retried: reading every block of the replica is expensive.
     wanted.attempts = RETRY_MS.length
     void this.#try(pin, wanted, (options) => sources.fromReplica(pin, options)).finally(() => {
       this.#isWalking = false

@@ -117,8 +117,8 @@ export class SizeService implements Startable {
   }
 
   /**
-   * Adds cached sizes to statuses. A status does not include the pin depth, so the size is briefly stale after a direct
-   * pin has become recursive.
+   * Adds cached sizes to pin statuses. A status does not include the pin's depth, so the cached depth cannot be
+   * checked. After a direct pin has become recursive, its old size is therefore shown briefly.
    */
   async *ofStatuses(lists: AsyncIterable<readonly GlobalPinInfo[]>): AsyncIterable<readonly GlobalPinInfo[]> {
     for await (const infos of lists) {

@@ -33,11 +33,14 @@ const CHECK_INTERVAL_MS = 250
 /** A pin that filled the disk is retried once the available space has grown by this factor. */
 const MORE_ROOM = 1.1
 /**
- * A pin that did not fit is retried after this time even if no space was freed, because something else may have filled
- * the disk.
+ * A pin that failed for lack of disk space is retried after this time even if no space was freed, because something
+ * other than that pin may have filled the disk.
  */
 const REMEMBER_MS = 6 * 3_600_000
-/** Backoff after the second failure of a pin that should have fit, judging by its size. It doubles each time. */
+/**
+ * Delay before retrying a pin that has run out of disk space twice, although its size suggests that it fits. The delay
+ * doubles with each further failure.
+ */
 const FIRST_BACKOFF_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
 /**
@@ -54,7 +57,10 @@ export interface SpaceGuardDeps extends SamplerDeps {
   onNoSpace: (pin: Pin, why: string) => void
   /** Called when a pin or an add has used up the space and left unpinned blocks behind. */
   onFilled: () => void
-  /** Returns a message suffix that states how much content is held for undo. */
+  /**
+   * Returns a suffix for out-of-space messages. It states how much removed content IPFS still keeps so that the removal
+   * can be undone.
+   */
   heldNote?: () => string
 }
 
@@ -118,9 +124,9 @@ export class SpaceGuard {
   }
 
   /**
-   * Pins CIDs whose content should already be local. If Kubo has only their root blocks, it still downloads the rest,
-   * without any space check, until the tracker's timeout. So when space is tight this method rejects, and the tracker
-   * falls back to pinning each CID individually, with space checks.
+   * Pins CIDs whose content should already be stored locally. If Kubo has only their root blocks, it downloads the rest
+   * without any space check, until the tracker's timeout. This method therefore throws when disk space is low. The
+   * tracker then pins each CID individually, with space checks.
    */
   async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
     const { ipfs, gauge, onFilled } = this.#deps
@@ -169,7 +175,8 @@ export class SpaceGuard {
       if (!isClusterError(err, 'IPFS_NO_SPACE')) this.forget(cid)
       throw err
     }
-    // Release all waiting pins: retrying them one at a time would complete only one per retry interval.
+    // The retry fit on the disk, so let all pins that were waiting for their turn run again. Retrying them one at a
+    // time would complete only one pin per retry interval.
     for (const other of this.#retrySlot.end(candidate, { hasFit: true })) this.#refusals.delete(other)
     return true
   }
@@ -239,7 +246,11 @@ export class SpaceGuard {
 
   async #checkRunning(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
     if ((await this.#deps.gauge.recent(options)) <= 0)
-      return { needs: needsAfterFilling(fetch), hasFilledDisk: true, why: 'the peer reached its reserve' }
+      return {
+        needs: needsAfterFilling(fetch),
+        hasFilledDisk: true,
+        why: 'the free space of the peer dropped to reserve_bytes',
+      }
     return fetch.size === undefined ? this.#checkSize(fetch, options) : undefined
   }
 

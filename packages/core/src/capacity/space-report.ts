@@ -31,7 +31,10 @@ export function spaceReportOf({ value }: Metric): SpaceReport {
   }
 }
 
-/** A suffix for out-of-space messages. Empty if no content is held for undo. */
+/**
+ * Returns a suffix for out-of-space messages that states how much removed content is kept so that the removal can be
+ * undone. Empty if there is no such content.
+ */
 export const heldNote = (held: SpaceReport['held']): string =>
   held === undefined
     ? ''

@@ -18,8 +18,8 @@ export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER
 /** Used instead of a peer ID in records that apply to the whole cluster. */
 export const WHOLE_CLUSTER = 'cluster'
 /**
- * How long admin records about a former member are kept. They must override outdated records on peers that missed the
- * member's removal.
+ * How long admin records (drain, maintenance and so on) about a former member are kept. A peer that missed the member's
+ * removal still has outdated records, and the kept records must override those.
  */
 const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 /** Maximum number of records sent to other peers, newest first. They must fit into a ping. */
@@ -140,7 +140,7 @@ export class AdminStates {
     details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
   ): Promise<void> {
     const before = this.#records.get(keyOf({ peer, what }))
-    // The previous record may come from a peer whose clock is ahead of ours.
+    // Make the new record newer than the previous record, which may come from a peer whose clock is ahead of ours.
     const saidAt = Math.max(this.#deps.clock.now(), (before?.saidAt ?? 0) + 1)
     this.#apply({ peer, what, until, saidAt, ...details })
     await this.#write()

@@ -31,10 +31,10 @@ export async function allocatePin(
 }
 
 /**
- * Allocates a pin, treating `size` only as a hint: it may be overestimated, and some of the content may already be
- * stored. If too few peers have room, the allocation is retried first ignoring the space that running downloads will
- * take, then ignoring `size`. Peers that already have the pin, or that the user named, are never excluded for lack of
- * room.
+ * Allocates a pin. `size` is only a hint: it may be overestimated, and some of the content may already be stored. If
+ * too few peers have enough free space, a second attempt ignores the space that running downloads will take, and a
+ * third attempt ignores `size`. Peers that already have the pin, or that the user named, are never excluded for lack of
+ * space.
  */
 function allocateBySize(
   deps: ClusterDeps,

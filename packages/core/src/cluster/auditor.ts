@@ -52,7 +52,8 @@ export class Auditor {
     const { ipfs, tracker, logger } = this.#deps
     const { cid } = pin
     // Ask IPFS whether the CID is pinned before reading its blocks, because missing blocks are normal while a pin is in
-    // progress. The tracker status cannot tell this, because the tracker may have queued a complete pin again.
+    // progress. The tracker's status is not used for this, because the tracker can queue a pin that IPFS has already
+    // completed.
     const held = await ipfs.pinLsCid(pin, options)
     const found = await ipfs.readBack?.(pin, options)
     if (found === undefined || found.bad === 0) return
@@ -61,10 +62,13 @@ export class Auditor {
     // Repair only a completed pin, or a failed pin with a corrupt block, which may be the reason why it failed.
     if (!isHeld && !(hasFailed && found.hasCorruptBlock)) return
     if (!hasFailed)
-      logger.error('IPFS has lost blocks of a pin; fetching them from other peers. Check its disk', {
-        cid,
-        why: found.why,
-      })
+      logger.error(
+        'IPFS has lost blocks of a pin; fetching them from other peers. Check the disk of the IPFS repository',
+        {
+          cid,
+          why: found.why,
+        },
+      )
     await tracker.repair(cid)
   }
 }

@@ -40,8 +40,8 @@ export async function partsOf(
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 
 /**
- * Pins all nodes below the given top nodes of cluster DAGs, so that garbage collection cannot remove those nodes and
- * orphan the shards. Each top node's own pin is updated last, which marks its whole DAG as pinned.
+ * Pins all nodes of the cluster DAGs whose top nodes are `tops`, so that garbage collection cannot remove those nodes
+ * and orphan the shards. The pin of each top node is updated last, to record that its whole DAG is pinned.
  */
 export async function pinAllNodes(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
   for (let at = 0; at < tops.length; at += READ_CONCURRENCY) {
@@ -70,7 +70,10 @@ async function nodesBelow(
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsUnreachable(err)) throw err
-    logger.error('cannot read a Cluster DAG, so its shards are unknown: add its content again', { root, err })
+    logger.error('cannot read a Cluster DAG, so the shards that it lists are unknown: add the sharded content again', {
+      root,
+      err,
+    })
     return undefined
   }
 }
@@ -106,7 +109,7 @@ async function nodesAmong(
   const unknown: CidText[] = []
   for (const link of links) {
     const type = (await state.get(link))?.type
-    // A node's links are all of one kind, so one shard means that there are no further nodes.
+    // A node links either only to shards or only to other nodes. So if one link is a shard, no link is a node.
     if (type === PinType.shard) return []
     if (type === PinType.clusterDag) nodes.push(link)
     else unknown.push(link)

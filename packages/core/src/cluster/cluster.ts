@@ -108,7 +108,7 @@ export class Cluster implements ClusterApi, Startable {
     this.#tasks.configure(next)
   }
 
-  /** Publishes this peer's metrics immediately, for a peer that lacks them. */
+  /** Publishes this peer's metrics immediately. Called when another peer has no current metrics from this peer. */
   publishMetrics(): void {
     this.#tasks.push.now()
   }
@@ -196,7 +196,7 @@ export class Cluster implements ClusterApi, Startable {
     assertWritable(this.#deps)
     assertMember(this.#deps, peer)
     logAdminState(this.#deps, what, { peer, until }, options)
-    // A removal depends on the drain, so undraining also cancels the removal.
+    // A graceful removal needs the peer to be drained, so ending the drain also cancels a pending removal.
     if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
       await this.#deps.adminStates.set('leave', peer, 0)
     await this.#deps.adminStates.set(what, peer, until)

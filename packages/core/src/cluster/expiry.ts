@@ -26,7 +26,7 @@ import { endKilledAdds, unpinRoot } from './unpin.ts'
  * Unpins expired pins. A pin counts as expired only if a majority of the members' clocks agree, so that one wrong clock
  * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
  *
- * The same pass also removes the shards that killed adds left behind, unpins replaced pins, and pins all nodes of
+ * The same pass also unpins replaced pins and the shards of uploads whose peer was killed, and pins all nodes of
  * cluster DAGs written by old releases.
  */
 export async function unpinExpired(
@@ -85,10 +85,11 @@ export async function unpinExpired(
     await endKilledAdds(deps, killed, { signal })
   } catch (err) {
     signal.throwIfAborted()
-    logger.error('cannot unpin the shards left behind by killed adds', { pins: killed.length, err })
+    logger.error('cannot unpin the shards left behind by uploads whose peer was killed', { pins: killed.length, err })
   }
   await unpinReplaced(deps, replaced, { signal })
-  // Log at info level only: right after startup, a pin lacks a majority simply because no pings have arrived yet.
+  // Log at info level only: right after startup, no majority can confirm an expiry, simply because the pings that carry
+  // the other peers' clock times have not arrived yet.
   if (disputed > 0)
     logger.info('keeping pins that have expired by the local clock but not by the clocks of a majority', {
       pins: disputed,

@@ -32,12 +32,12 @@ type Status = Pick<PeerPinStatus, 'status' | 'error'>
 
 const NO_PROBLEM: Cause = { cause: '', fix: '' }
 const PINSETS_DIFFER: Cause = {
-  cause: 'its pinset differs from that of the queried peer: one of them is behind',
+  cause: 'the pinset on this peer differs from that on the peer you queried: one of the two peers is behind',
   fix: 'wait a moment; with --consistent, the queried peer catches up first',
 }
 const PEER_LEFT: Cause = {
   cause: 'this peer is no longer a member, and its pins were not reallocated',
-  fix: '`ipfs-cluster-ctl recover CID` reallocates it; this is automatic if cluster.disable_repinning is false',
+  fix: '`ipfs-cluster-ctl recover CID` reallocates the pin; this is automatic if cluster.disable_repinning is false',
 }
 
 /** Explains a pin's status on each peer, naming the most likely cause if something is wrong. */
@@ -130,7 +130,9 @@ function allocationOf({ allocator, monitor, consensus }: ClusterDeps, pin: Pin, 
     return consensus.peers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no longer a member'
   const missing = allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
   const chosen = `${pin.allocations.length === 1 ? 'another peer was' : 'other peers were'} chosen (min ${pin.replicationFactorMin}, max ${pin.replicationFactorMax})`
-  return missing.length === 0 ? chosen : `${chosen}; it publishes no valid ${missing.join(', ')} and cannot be chosen`
+  return missing.length === 0
+    ? chosen
+    : `${chosen}; this peer cannot be chosen because it publishes no valid ${missing.join(', ')} metric`
 }
 
 function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerExplanation | undefined): Cause {
@@ -142,18 +144,18 @@ function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerE
     case TrackerStatus.unexpectedlyUnpinned:
       return {
         cause: 'it is no longer pinned in IPFS',
-        fix: 'the next automatic recover pins it again; `recover CID` does it now',
+        fix: 'wait for the next periodic recovery to pin it again, or run `recover CID` to pin it now',
       }
     case TrackerStatus.clusterError:
       return { cause: error, fix: 'check that the peer is running and its IPFS is reachable' }
     case TrackerStatus.pinError:
     case TrackerStatus.unpinError:
-      return { cause: error, fix: 'it is retried automatically; `recover CID` does it now' }
+      return { cause: error, fix: 'wait for the automatic retry, or run `recover CID` to retry now' }
     case TrackerStatus.pinning:
     case TrackerStatus.pinQueued:
     case TrackerStatus.unpinQueued:
     case TrackerStatus.unpinning:
-      return { cause: 'an operation on it is in progress', fix: 'no action needed' }
+      return { cause: 'the CID is being pinned or unpinned', fix: 'no action needed' }
     default:
       return error === '' ? NO_PROBLEM : { cause: error, fix: ERRORS.COPIES_PENDING.fix }
   }
@@ -177,17 +179,17 @@ function waitingFor(
     const alone = monitor.latest('ping').filter(({ peer }) => peer !== self).length === 0
     return {
       cause: alone ? `${found}, and no other cluster peer is up` : found,
-      fix: 'connect the IPFS daemon to a peer that has it, or name one with --origins',
+      fix: 'connect the IPFS daemon to an IPFS node that has the content, or name such a node with --origins',
     }
   }
   return byPhase(operation)
 }
 
 const WAITS_FOR = {
-  local: 'a slot for local content',
-  check: 'a check whether its content is local',
-  member: 'a slot for content that a member holds',
-  search: 'a search slot, since no member is known to hold its content',
+  local: 'a pinning slot for content that is already stored locally',
+  check: 'a check of whether its content is already stored locally',
+  member: 'a download slot for content that another cluster peer holds',
+  search: 'a search slot: no cluster peer is known to hold the content, so IPFS must search the network for it',
 } as const
 
 function byPhase({

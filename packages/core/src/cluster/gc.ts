@@ -25,8 +25,8 @@ const KEYS_MAX = 50_000
 
 interface CollectOptions extends AbortOptions {
   /**
-   * The disk is full, probably with blocks of a pin that did not fit. Garbage collection then runs even if it removes
-   * the only partial copy of a pin.
+   * Set if the disk is full, probably with the blocks of a pin that was too large for it. Garbage collection then runs
+   * even if it removes the only partial copy of a pin.
    */
   readonly isFull?: boolean
 }

@@ -33,8 +33,8 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     peerRemove: (removed, { from, ...options }) =>
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
-      // If this peer's pinset has diverged, fail the request. Other peers then treat it as unreachable, and count it
-      // towards neither replicas nor quorum.
+      // If this peer's pinset has diverged, fail the request. Other peers then treat this peer as unreachable, so it
+      // counts neither as a replica nor towards the quorum.
       assertNotDiverged(deps.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },

@@ -17,7 +17,7 @@ export function logPinned({ logger }: Deps, pin: Pin, options: ChangeOptions): v
   else logger.info('pinset: update', { ...named(pin), of: pinUpdate, ...requesterOf(options) })
 }
 
-/** `why` is set if the peer unpins without a request. */
+/** Logs an unpin. `why` gives the reason when no user requested the unpin, for example because the pin expired. */
 export function logUnpinned({ logger }: Deps, pin: Pin, { why, ...options }: { why?: string } & ChangeOptions): void {
   logger.info('pinset: unpin', { ...named(pin), ...(why !== undefined && { why }), ...requesterOf(options) })
 }
@@ -58,7 +58,10 @@ export function logBulkChange({ logger }: Deps, command: string, fields: object,
 }
 
 export function logPurge({ logger }: Deps, operation: string | undefined, options: ChangeOptions): void {
-  logger.info('history: purging held content', { operation: operation ?? 'all', ...requesterOf(options) })
+  logger.info('history: ending the undo grace period, so that removed content can be garbage-collected', {
+    operation: operation ?? 'all',
+    ...requesterOf(options),
+  })
 }
 
 const named = ({ cid, name }: Pin) => ({ cid, ...(name !== '' && { name: name.slice(0, NAME_MAX) }) })

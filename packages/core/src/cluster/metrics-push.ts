@@ -21,7 +21,10 @@ export interface MetricsPushDeps {
   pingIntervalMs: number
   /** The cluster-wide tasks that this peer opts out of. */
   leavesToOthers: () => readonly string[]
-  /** Whether this peer's last replica report listed no difference between the pinset and what its IPFS has pinned. */
+  /**
+   * Whether this peer's IPFS node had exactly the pins that it should have, according to this peer's last replica
+   * report.
+   */
   isInSync: () => boolean
   adminStates: AdminStates
   capacity: Pick<Capacity, 'own'>
@@ -76,7 +79,7 @@ export class MetricsPush implements Startable {
     await Promise.all([this.#refresh, ...this.#pushes].map((loop) => loop.stop()))
   }
 
-  /** Publishes all metrics immediately, for a peer that lacks them. Rate-limited. */
+  /** Publishes all metrics immediately, because another peer has no current metrics from this peer. Rate-limited. */
   now(): void {
     const now = this.#clock.monotonic()
     if (now - this.#requestedAt < REQUEST_INTERVAL_MIN_MS) return

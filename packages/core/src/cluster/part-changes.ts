@@ -23,7 +23,7 @@ const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean 
   return peer === self ? running.has(add) : members.includes(peer)
 }
 
-/** Returns the running adds that need a shard or cluster DAG node, omitting killed adds. */
+/** Returns the adds (uploads) that need `part`, a shard or cluster DAG node, and that may still be running. */
 export const liveAddsOf = ({ self, consensus }: ClusterDeps, part: Pin): readonly string[] =>
   needsOf(part).adds.filter((add) => mayRun(add, self, consensus.peers()))
 

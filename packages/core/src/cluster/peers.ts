@@ -42,7 +42,7 @@ export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): 
 function hintFor({ monitor }: ClusterDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
   const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)
   if (!hasPing || !isClusterError(error, 'PEER_UNREACHABLE')) return ''
-  return '. Its pings arrive: if it is running, set its cluster.announce_multiaddress to an address reachable from here'
+  return '. Pings from that peer still arrive: if it is running, set its cluster.announce_multiaddress to an address that other peers can reach'
 }
 
 const unreachablePeer = (peer: PeerId, err: unknown, hint = ''): PeerInfo => ({

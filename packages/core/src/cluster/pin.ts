@@ -43,8 +43,8 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
 }
 
 /**
- * Attaches history operation details to a pin write only if there is a user name to record. The history can derive all
- * other details from the pin itself.
+ * Returns write options that tag a pin write as an operation for the undo history, but only if there is a user name to
+ * record. The history can derive all other details of the operation from the pin itself.
  */
 const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
@@ -94,7 +94,9 @@ export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
   const fault = replicationFault(min, max)
   if (fault !== undefined) {
     const isHalfSet = (pin.replicationFactorMin === 0) !== (pin.replicationFactorMax === 0)
-    throw refuse(`${fault}: they are ${min} and ${max}${isHalfSet ? ', which is the default: set both' : ''}`)
+    throw refuse(
+      `${fault}: they are ${min} and ${max}${isHalfSet ? ', one of which is the cluster default: set both factors' : ''}`,
+    )
   }
   return {
     ...pin,
@@ -112,7 +114,7 @@ const isKey = (cid: CidText): boolean => {
 }
 
 function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | undefined): Pin {
-  if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin /ipns/KEY`)
+  if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
   if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
   if (existing !== undefined && existing.type !== pin.type)
     throw refuse(
@@ -128,8 +130,8 @@ function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | und
   const held = pin.maxDepth === 0 && existing === undefined ? history.holds.get(pin.cid) : undefined
   if (held !== undefined && held.maxDepth !== 0)
     throw refuse(
-      `a direct pin would drop the content of ${pin.cid}, which is held for undo.` +
-        ` Free it first: ipfs-cluster-ctl history --purge --operation ${held.operation}`,
+      `a direct pin would drop the content of ${pin.cid}, which is kept so that its removal can be undone.` +
+        ` To give up that content, first run: ipfs-cluster-ctl history --purge --operation ${held.operation}`,
     )
   const fault = typeFault(pin)
   if (fault !== undefined) throw refuse(fault)

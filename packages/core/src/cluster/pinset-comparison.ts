@@ -41,8 +41,8 @@ const INTERVAL_MS = 60_000
  */
 const DIFFERING_INTERVAL_MS = 5_000
 /**
- * A recorded pinset difference with a non-member is dropped when that peer has sent no comparison request for this
- * long.
+ * A recorded difference between this peer's pinset and a non-member's pinset is forgotten when the non-member has sent
+ * no comparison request for this long.
  */
 const NON_MEMBER_TTL_MS = 3 * INTERVAL_MS
 /**
@@ -125,10 +125,12 @@ export class PinsetComparison implements Startable {
   }
 
   /**
-   * Whether raft must ignore requests from `peer` while some pinsets are known to differ. A voter whose pinset differs
-   * is ignored as long as the remaining voters could form a majority, so that it cannot win this peer's vote before the
-   * remaining voters are up. A voter that has not been compared yet is ignored until the next comparison finishes,
-   * which may show that this peer has diverged.
+   * Whether raft must ignore requests from `peer`. Applies only while some pinsets are known to differ from this
+   * peer's.
+   *
+   * A voter with a different pinset is ignored as long as the remaining voters could form a majority. Otherwise it
+   * could win this peer's vote before the remaining voters are up. A voter whose pinset has not been compared yet is
+   * ignored until the next comparison finishes, which may show that this peer has diverged.
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
@@ -183,7 +185,7 @@ export class PinsetComparison implements Startable {
       // been rolled back.
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
       if (!this.#compare(peer, theirs)) return undefined
-      // A lagging peer cannot compare our latest digest, so send it the one for its own index.
+      // A lagging peer does not have our latest log index yet, so send it our digest at the index that it has reached.
       if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
       return indexOf(theirs)
     }

@@ -71,7 +71,10 @@ async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: bo
   return await planRebalance(deps, survey, options)
 }
 
-/** Counts the pins created before the rebalance whose new peer has not confirmed its replica yet. */
+/**
+ * Counts the moves that are still copying: pins that existed before the rebalance, and whose new peer has not confirmed
+ * its replica yet.
+ */
 async function transfersOf(
   deps: ClusterDeps,
   { startedAt, sources }: { startedAt: UnixNanos; sources: readonly PeerId[] },

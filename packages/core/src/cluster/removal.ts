@@ -11,7 +11,7 @@ import { polls } from './watch.ts'
 
 /** A forced removal stops waiting when no pin was reallocated for this long. The reconciler continues afterwards. */
 const NO_PROGRESS_MS = 30_000
-const LAST_STEP = 'uploads involving the peer must finish, and then all members verify their replicas'
+const LAST_STEP = 'uploads to or through the leaving peer must finish, and then all members verify their replicas'
 const LAST_STEP_NOTICE_MS = 5_000
 /**
  * The admin states that a removal sets on the departing peer. `evict` stays set after the removal, so that pins still
@@ -139,7 +139,7 @@ export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, opt
     const why = last.waitingFor ?? `other peers have not confirmed ${last.pending} of its pins in time`
     throw new ClusterError(
       'BAD_REQUEST',
-      { why: `${why}. Start it again and run \`ipfs-cluster-ctl peers rm\`` },
+      { why: `${why}. Start this peer again, then remove it with \`ipfs-cluster-ctl peers rm\`` },
       { cause: err },
     )
   }

@@ -54,8 +54,8 @@ export async function replacePin(
 }
 
 /**
- * Unpins replaced pins once enough peers hold their replacement. Every peer runs this check. If it were left to the
- * peer closest to the CID, as expiry is, the old pin would stay forever whenever the closest peer runs Go.
+ * Unpins replaced pins once enough peers hold their replacement. Every peer runs this check, not only the peer closest
+ * to the CID as for expiry. The closest peer may be a Go peer, which would never unpin the old pin.
  */
 export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
   const { logger } = deps

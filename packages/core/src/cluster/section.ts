@@ -32,7 +32,7 @@ export const clusterKeys = z.object({
   state_sync_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.stateSyncIntervalMs)),
     'How often to unpin expired pins and pins whose replacement is complete.',
-    'Longer: they stay pinned longer. Shorter: the whole pinset is read more often.',
+    'Longer: such pins are unpinned later. Shorter: the whole pinset is read more often.',
   ),
   pin_recover_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.pinRecoverIntervalMs)),
@@ -56,7 +56,7 @@ export const clusterKeys = z.object({
   ),
   peer_watch_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.peerWatchIntervalMs)),
-    'How often this peer checks whether its removal is committed, when a Go leader sent the removal and then stopped contacting it.',
+    'How often this peer asks the other peers whether its removal from the cluster is final. Only needed with a Go leader, which does not tell a removed peer.',
     'Longer: the removed peer shuts down later. Shorter: more requests.',
   ),
   pin_only_on_trusted_peers: withoutEffect(z.boolean().prefault(false), 'with raft every member is trusted'),
@@ -66,7 +66,7 @@ export const clusterKeys = z.object({
   ),
   disable_repinning: about(
     z.boolean().prefault(defaults.disableRepinning),
-    'Do not reallocate the pins of a failed peer. They have one replica fewer until it returns.',
+    'Do not reallocate the pins of a failed peer. Those pins have one replica fewer until the peer returns.',
   ),
   repin_grace_period: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(defaults.repinGraceMs)),
@@ -75,8 +75,8 @@ export const clusterKeys = z.object({
   ),
   history_retention: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(history.retentionMs)),
-    'How long this peer keeps unpins and overwrites in its history, so that they can be undone.',
-    'They are kept for at least `removal_grace_period`.',
+    'How long this peer keeps a record of each removed or overwritten pin, so that the change can be undone.',
+    'Records are kept for at least `removal_grace_period`.',
   ),
   history_max_bytes: about(
     z.int().positive().meta({ hidden: true }).prefault(history.maxBytes),

@@ -23,8 +23,8 @@ export interface MergeOptions extends AbortOptions {
 
 /**
  * Maximum number of statuses by which one peer's stream may be ahead of the slowest stream. The limit is raised if the
- * streams would deadlock. It is small because every minor V8 garbage collection copies the buffered statuses: that
- * takes 10 ms when two peers are each 4,096 ahead.
+ * streams would deadlock. The limit is small because every minor V8 garbage collection copies the buffered statuses,
+ * which takes 10 ms when two streams are each 4,096 statuses ahead.
  */
 const AHEAD_MAX = 512
 /** Number of CIDs per output batch. Backpressure applies while more than one batch is waiting. */

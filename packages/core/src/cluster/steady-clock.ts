@@ -4,8 +4,8 @@ import { Loop } from './loop.ts'
 /** A forward jump of the system clock by more than this counts as a clock step. */
 const STEP_MS = 60_000
 /**
- * After a restart, downtime looks the same as a forward jump of the system clock. An advance of up to this much since
- * the last saved time is trusted immediately.
+ * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
+ * ahead of the time that was last saved to disk, it is trusted immediately.
  */
 const DOWNTIME_MS = 600_000
 /** How long a forward jump of the system clock is ignored, in case the clock gets corrected. */
@@ -15,7 +15,10 @@ const SAVE_INTERVAL_MS = 60_000
 export interface TrustedTime {
   /** Unix milliseconds. */
   readonly now: number
-  /** A forward jump that is not trusted yet, and the remaining uptime until it is. */
+  /**
+   * A forward jump of the system clock that is not trusted yet: its size, and how much longer the peer must run before
+   * it trusts the jump.
+   */
   readonly doubt?: { readonly aheadMs: number; readonly leftMs: number } | undefined
 }
 

@@ -76,8 +76,8 @@ export class SwarmLinks implements Startable {
       const announced = ipfsAddresses.map((address) =>
         address.includes('/p2p/') ? address : `${address}/p2p/${ipfsId}`,
       )
-      // An IPFS node runs on the same host as its cluster peer, so also dial it at the hosts in the cluster peer's
-      // addresses.
+      // An IPFS node runs on the same host as its cluster peer, so also try to reach the IPFS node at the IP addresses
+      // and hostnames of that cluster peer.
       return [...withoutLoopback(announced), ...withPortMapping(announced, addresses.addressesOf(peer))]
     })
     if (found.length === 0) return

@@ -64,7 +64,8 @@ export async function unpinPath(deps: ClusterDeps, path: string, options: Change
  */
 export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOptions): Promise<void> {
   const dag = meta.reference === undefined ? undefined : await deps.state.get(meta.reference)
-  // Pin the whole cluster DAG first: after an interruption it is needed to find the remaining shards.
+  // Pin all nodes of the cluster DAG before unpinning any shard. If the unpin is interrupted, the DAG is needed to find
+  // the remaining shards.
   if (dag !== undefined && mayBeTopOnly(dag)) await pinAllNodes(deps, [dag], options)
   const own = await ownParts(deps, meta, options)
   if (own.isLost) await settleParts(deps, [own.reference], { ...options, rootsNeed: async () => new Set() })
@@ -150,10 +151,13 @@ async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pr
     // Consider the cluster DAG lost only if IPFS is reachable. Otherwise rethrow the read error.
     const { error } = await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => ipfs.id(to))
     if (error !== '' || reference === undefined) throw err
-    logger.error('the Cluster DAG of the unpinned content is lost: its shards stay pinned until it is added again', {
-      cid,
-      err,
-    })
+    logger.error(
+      'the Cluster DAG of the unpinned content is lost: the shards cannot be found, and stay pinned until the content is added and unpinned again',
+      {
+        cid,
+        err,
+      },
+    )
     return { isLost: true, reference }
   }
 }

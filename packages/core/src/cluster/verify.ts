@@ -177,7 +177,7 @@ async function readPin(
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsUnreachable(err)) throw err
-    return `it cannot be read: ${errorText(err)}`
+    return `IPFS cannot read the content: ${errorText(err)}`
   }
 }
 

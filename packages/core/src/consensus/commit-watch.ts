@@ -58,7 +58,8 @@ export class CommitWatch {
   }
 
   /**
-   * The latest leader's commit index. Undefined until it is known to include everything that earlier leaders committed.
+   * The commit index that the latest leader has announced. Undefined until that index is known to include everything
+   * that earlier leaders committed.
    */
   get heard(): HeardCommit | undefined {
     return this.#heard

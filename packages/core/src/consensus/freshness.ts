@@ -15,7 +15,7 @@ export interface FreshnessDeps {
 export class Freshness {
   readonly #deps: FreshnessDeps
   readonly #unsubscribe: readonly (() => void)[]
-  /** When this peer last had applied everything committed, in monotonic time. */
+  /** The last time, in monotonic milliseconds, at which this peer had applied all committed log entries. */
   #freshAt: number | undefined
   /**
    * The first commit index that the leader announced after `#freshAt` and that is not applied yet, with its arrival

@@ -251,14 +251,16 @@ export class Membership {
       this.#target ??= raft.appliedIndex
     } catch (err) {
       options.signal?.throwIfAborted()
-      this.#deps.logger.debug('lost the leadership before the first read', { err })
+      this.#deps.logger.debug('this peer lost the leadership before it could confirm that its pinset is up to date', {
+        err,
+      })
       await this.until(() => (raft.leader === raft.id ? undefined : true), options)
     }
   }
 
   /**
-   * Notifies the listeners if this peer's removal is committed. While committed log entries are still missing, it does
-   * not, because one of those entries may add this peer again.
+   * Notifies the listeners if this peer's removal is committed. The listeners are not notified while this peer still
+   * lacks committed log entries, because one of those entries may add this peer again.
    */
   #checkRemoved(configuration: Configuration | undefined): void {
     const { raft, watch } = this.#deps

@@ -39,7 +39,10 @@ export interface StartRecord {
    * bootstrap.
    */
   readonly members: readonly PeerId[]
-  /** The state was removed with `state cleanup`, so the peer may bootstrap regardless of its previous cluster. */
+  /**
+   * True if an operator deleted the peer's data with `state cleanup`. The peer may then bootstrap a new cluster, even
+   * if it belonged to a cluster before.
+   */
   readonly isAnew: boolean
   /**
    * This peer once had a raft log. If the log is gone, this peer bootstraps only after all other peers report that they

@@ -53,7 +53,7 @@ const keys = z.strictObject({
   ),
   wait_for_leader_timeout: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
-    'Timeout for a first start to reach a quorum, for a join to reach a member, and for a write to reach a leader.',
+    'How long a write waits for a leader. Also how long a new peer waits for a quorum on its first start, or for a member to reply when it joins.',
     'Longer: more time for peers that start late. Shorter: requests fail sooner when there is no leader.',
     '`0s`: no timeout.',
   ),
@@ -70,7 +70,7 @@ const keys = z.strictObject({
   ),
   backups_rotate: about(
     z.int().positive({ error: 'should be larger than 0' }).prefault(6),
-    'Number of backups of replaced state to keep, as `raft.old.0` (the latest), `raft.old.1` and so on.',
+    'Number of backups to keep when the raft directory is replaced, for example by `state cleanup`. They are named `raft.old.0` (the latest), `raft.old.1` and so on.',
     'Higher: more disk space. Lower: the oldest are deleted earlier.',
   ),
   datastore_namespace: withoutEffect(
@@ -100,7 +100,7 @@ const keys = z.strictObject({
   trailing_logs: about(
     wholeNumber.prefault(defaultOf(node.trailingEntries)),
     'Number of log entries kept after a snapshot. A peer that lags further behind receives the whole pinset.',
-    'Higher: a peer can be offline longer before that, but every peer needs more memory and disk. Capped at 125000.',
+    'Higher: a peer can be offline longer and still catch up from the log, but every peer needs more memory and disk. Capped at 125000.',
   ),
   snapshot_interval: about(
     timeout.prefault(formatGoDuration(defaultOf(node.snapshotIntervalMs))),

@@ -26,8 +26,9 @@ export class TransportGate {
       start: () => inner.start(),
       send: (request) => (this.#state === 'open' ? inner.send(request) : void later(() => inner.send(request))),
       sendSnapshot: (request, source, options) => {
-        // Only the open and closed states occur here, because raft sends a snapshot only to a peer that has replied. If
-        // the gate is closed, pass an aborted signal, so that the inner transport just closes `source`.
+        // The gate is either open or closed here, never still holding messages back, because raft sends a snapshot only
+        // to a peer that has replied. If the gate is closed, pass an aborted signal, so that the inner transport just
+        // closes `source`.
         const signal = this.#state === 'open' ? options?.signal : AbortSignal.abort()
         inner.sendSnapshot(request, source, signal && { signal })
       },

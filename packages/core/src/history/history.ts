@@ -119,7 +119,7 @@ export class History implements StateJournal {
 
   /**
    * Whether IPFS must keep an unpinned CID so that the unpin can be undone. True for every CID while history entries
-   * are missing, because any of them could start a grace period.
+   * are missing, because a missing entry could start a grace period for any CID.
    */
   isHeld(cid: CidText): boolean {
     return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
@@ -146,8 +146,9 @@ export class History implements StateJournal {
   }
 
   opened(applied: number): void {
-    // Treat a brand-new history as missing all entries up to `applied`. An existing history is not checked: `through`
-    // is saved only along with entries, so it can lag behind `applied` although nothing is missing.
+    // Treat a brand-new history as missing all entries up to log index `applied`. An existing history is assumed to be
+    // complete. Its `through` index is saved only when an entry is written, so `through` can be lower than `applied`
+    // although nothing is missing.
     if (this.#meta.through === 0) this.skipped(0, applied)
   }
 

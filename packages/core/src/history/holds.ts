@@ -10,8 +10,8 @@ export interface Hold {
   readonly index: number
   readonly operation: string
   /**
-   * When the grace period ends, in Unix milliseconds. 0 for a shard that is kept only because a root that is in its own
-   * grace period may share it.
+   * When the grace period ends, in Unix milliseconds. 0 for a shard that has no grace period of its own. Such a shard
+   * is kept only because it may belong to a root that is still in its grace period.
    */
   readonly until: number
   readonly type: Pin['type']

@@ -6,8 +6,8 @@ import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000
 /**
- * Delay before retrying to fetch missing history entries, and before measuring the content held for undo after it has
- * changed.
+ * A short delay, used in two cases: before another attempt to fetch missing history entries, and before measuring again
+ * how much removed content is kept for undo.
  */
 const SOON_MS = 1_000
 
@@ -61,7 +61,10 @@ export class HistoryMaintenance implements Startable {
     }
     const dropped = await history.prune(now, options)
     if (dropped > 0)
-      logger.warn('the history is full and is dropping entries early: raise history_max_bytes', { dropped })
+      logger.warn(
+        'the undo history is full and is dropping entries before history_retention has passed: raise history_max_bytes',
+        { dropped },
+      )
     const started = clock.monotonic()
     if (this.#hasChanged && started >= this.#pausedUntil) {
       await this.#measure(options)

@@ -23,7 +23,7 @@ export async function completeHistory(deps: ClusterDeps, options: AbortOptions):
   assertNotDiverged(deps.divergence())
   await catchUp(deps, options)
   if (await fillGap(deps, options)) return
-  throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from other peers' })
+  throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching the history from other peers' })
 }
 
 export async function* listHistory(

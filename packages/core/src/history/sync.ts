@@ -85,9 +85,9 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
 }
 
 /**
- * Starts a grace period for content that a snapshot removed from the pinset although the history has no unpin for it.
- * That happens if the snapshot came from a diverged peer, when disks were rolled back and the pinsets could not be
- * compared.
+ * Starts a grace period for pins that disappeared when this peer installed a snapshot, although the history has no
+ * unpin for them. That happens if the snapshot came from a peer with a diverged pinset, after disks were rolled back
+ * and the two pinsets could not be compared.
  */
 async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps
@@ -101,8 +101,12 @@ async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortO
   }
   unpinned.clear()
   if (found.pins === 0) return
-  const text = 'a snapshot removed pins that have no unpin in the history: their content is held for the grace period'
-  logger.error(`${text}. Pin them again, unless they were unpinned before history_retention`, found)
+  const text =
+    'a raft snapshot removed pins that have no unpin in the history: their content is kept for removal_grace_period'
+  logger.error(
+    `${text}. Pin them again, unless they were deliberately unpinned longer ago than history_retention`,
+    found,
+  )
 }
 
 async function fetchFrom(

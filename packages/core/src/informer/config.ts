@@ -16,7 +16,7 @@ export const diskConfig = z
     metric_type: z
       .enum(['freespace', 'reposize'])
       .describe(
-        'The metric to publish: free or used space. If `allocate_by` lists the other one, this peer gets no pins.',
+        'The metric to publish: free or used space. It must be the metric that `allocate_by` lists, or this peer gets no pins.',
       ),
     reserve_bytes: z
       .int()
@@ -62,7 +62,7 @@ export const pinQueueConfig = z
       .nonnegative()
       .prefault(0)
       .describe(
-        'Queue lengths are compared in buckets of this many pins. Larger: other metrics decide more often. 0: no bucketing.',
+        'Queue lengths are compared in buckets of this many pins. Larger: more peers tie, so other metrics decide the allocation more often. 0: no bucketing.',
       ),
   })
   .describe(

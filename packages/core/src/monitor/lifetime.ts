@@ -45,8 +45,10 @@ export interface Lifetime {
 /**
  * Computes how long a received metric stays valid. The sender sets the expiry by its own clock, which may be wrong, and
  * may use a different TTL than this peer. Trusting that expiry could make a live peer look dead, or a dead one alive
- * forever. So the lifetime is clamped: it is at least this peer's own TTL and the TTL implied by the arrival intervals
- * (peers publish twice per TTL), and at most a few times the longer of the two.
+ * forever.
+ *
+ * The lifetime is therefore clamped. The lower bound is the longer of two TTLs: this peer's own, and the one implied by
+ * how often the metric arrives (peers publish twice per TTL). The upper bound is a few times the lower bound.
  */
 export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arrival): Lifetime {
   const claimedMs = millisOf(metric.expire) - nowMs

@@ -50,7 +50,8 @@ export class MetricStore {
   }
 
   /**
-   * Extends metrics that expired while this process was suspended (`from` to `to`), so that new ones can arrive first.
+   * Extends the lifetime of the metrics that expired while this process was suspended (between `from` and `to`). Other
+   * peers then have time to send new metrics before they are considered down.
    */
   resume(from: number, to: number): void {
     for (const own of this.#byPeer.values())

@@ -136,7 +136,8 @@ export class PubSubMonitor implements Monitor {
       if (data.length > MESSAGE_MAX) throw new Error(`${data.length} bytes`)
       const metric = this.#deps.codec.decode(withoutOldPrefix(data))
       // A sender can put any peer ID into a metric, so accept only its metrics about itself.
-      if (metric.peer !== from) throw new Error(`a metric of ${metric.peer}, signed by ${from}`)
+      if (metric.peer !== from)
+        throw new Error(`the metric is about peer ${metric.peer}, but was signed by peer ${from}`)
       this.receive(metric)
     } catch (err) {
       this.#warn(`message ${from}`, 'a peer published a malformed metric, or a metric of another peer', {

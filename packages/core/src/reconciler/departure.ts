@@ -109,8 +109,8 @@ export async function assessDeparture(
     ].filter((why) => why !== undefined)
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
-  // With `readsAll`, the result decides whether the peer may be removed, so every pin in doubt is checked. Without it,
-  // the result only shows progress, so a few are enough.
+  // With `readsAll`, the result decides whether the departing peer may be removed, so that peer is asked about every
+  // pin that it might store. Without `readsAll`, the result only shows progress, so a few pins are enough.
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions())

@@ -62,8 +62,8 @@ async function uploadsFinished(
     for await (const _ of changes.read({ since, signal })) if ((await state.get(cid)) !== undefined) return
   }
   try {
-    // `isAlone` skips the wait for uploads that sent blocks here before this peer restarted. That is safe, because such
-    // an upload fails if its allocated peers have left by the time it is pinned.
+    // With `isAlone`, this peer does not wait for uploads that sent it blocks before it last restarted. Skipping the
+    // wait is safe: if the peers allocated to such an upload have left by the time it is pinned, the upload fails.
     const reopen = await intake.close(untilPinned, { isAlone: true, ...options })
     reopen()
     return true

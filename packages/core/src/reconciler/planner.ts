@@ -51,7 +51,8 @@ export class Planner {
   }
 
   /**
-   * Non-members that pins are allocated to. They keep those allocations for `repin_grace_period`, in case they join.
+   * The peers that pins are allocated to but that are not members. The pins stay allocated to those peers for
+   * `repin_grace_period`, in case the peers join.
    */
   get awaited(): readonly PeerId[] {
     return [...this.#awaited].sort()

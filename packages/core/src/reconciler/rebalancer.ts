@@ -9,8 +9,8 @@ import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
 export const REBALANCE_PER_SECOND = 32
 /**
- * One `step` makes at most as many moves as the rate limit allows in this time, so that repairs do not queue behind a
- * rebalance.
+ * Each call of `step` makes at most this many milliseconds' worth of moves at the rate limit, so that repairs of
+ * under-replicated pins do not wait for a whole rebalance.
  */
 const SLICE_MS = 3_000
 /** Minimum delay before planning again while the target peers have no room for the remaining pins. */

@@ -25,9 +25,10 @@ export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): Rec
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
 
 /**
- * Returns the coordinator, the one peer that reallocates pins: the reachable member whose settings allow it to
- * reconcile the most, with ties broken by peer ID. If peers briefly disagree about the coordinator, no harm is done,
- * because each write is conditional on the allocations that it was planned for.
+ * Returns the coordinator, the one peer that reallocates pins. Among the reachable members, those whose settings
+ * restrict reallocation the least are preferred, and ties are broken by peer ID. If peers briefly disagree about the
+ * coordinator, no harm is done: a move is written only if the pin's allocations are still those that the move was
+ * planned for.
  */
 export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
   const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
@@ -167,7 +168,7 @@ export class Reconciler implements Startable {
     const { logger, settings } = this.#deps
     if (peers.length > 0 && peers.join() !== this.#awaited)
       logger.warn(
-        'pins are allocated to peers that are not members. Unless those join within repin_grace_period, the pins move ' +
+        'pins are allocated to peers that are not members. Unless those peers join within repin_grace_period, the pins move ' +
           'to other peers; `ipfs-cluster-ctl recover` moves them now',
         { peers, graceMs: settings.repinGraceMs },
       )

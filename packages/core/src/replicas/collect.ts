@@ -77,8 +77,8 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 
 /**
  * Fallback for peers without the `ReplicaReport` RPC: reads the statuses of their unfinished pins, which they serve
- * from memory. These peers do not report their applied log index, so with `isVerified` only the pins that they
- * explicitly list as pinned count as replicas.
+ * from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With `isVerified`,
+ * a replica therefore counts only if the peer explicitly lists the pin as pinned.
  */
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report

@@ -25,8 +25,8 @@ export interface Cover {
 
 export interface CoverOptions {
   /**
-   * A peer whose replica must not be counted, because it is about to be dropped although the pin is still allocated to
-   * that peer.
+   * Do not count this peer's replica. The pin is still allocated to the peer, but the peer is about to drop the
+   * replica.
    */
   readonly without?: PeerId
   /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */

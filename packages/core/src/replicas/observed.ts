@@ -30,9 +30,9 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
 const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
 
 /**
- * Whether an allocated peer other than `except` may still finish fetching the pin. Until it has finished, even a
- * partial copy on `except` matters: that copy may have the only blocks that the fetching peer lacks, for example after
- * `pin update`.
+ * Whether an allocated peer other than `except` may still finish fetching the pin. While that is so, even a partial
+ * copy on the peer `except` must be kept: it may be the only source of blocks that the fetching peer lacks, for example
+ * after `pin update`.
  */
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))

@@ -57,8 +57,8 @@ function countByStatus(
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
     const state = status === undefined ? reported : stateOfStatus(status)
-    // If the peer's report is `unknown`, ignore any status other than pinned: a peer whose IPFS is down still shows the
-    // status of its last attempt.
+    // If the peer's replica report gives the state as `unknown`, trust the peer's pin status only if it is `pinned`. A
+    // peer whose IPFS node is down still shows the status of its last pin attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))
@@ -66,8 +66,9 @@ function countByStatus(
 }
 
 /**
- * Returns the replica count of the least replicated shard, or undefined if the cluster DAG has a replica but cannot be
- * read.
+ * Returns the replica count of the least replicated shard of the meta pin `meta`. The shards are listed in the cluster
+ * DAG. If no peer has a replica of that DAG, returns the DAG's own count (zero replicas). Returns undefined if this
+ * peer fails to read the DAG from IPFS.
  */
 async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
   const { state, replicas, adminStates, clock } = deps

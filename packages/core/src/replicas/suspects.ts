@@ -50,8 +50,8 @@ export class Suspects {
       if (index === undefined) return
       if (change.type === 'replaced') this.#index = undefined
       else if (change.type === 'unpin') index.cids.delete(change.cid)
-      // A rewritten pin is only ever added here. If it has become healthy, `review` removes it later, because the
-      // replica reports that are in use do not cover its new peers yet.
+      // This branch only adds a rewritten pin to the index, and never removes it: the current replica reports do not
+      // cover the pin's new peers yet. If the pin has become healthy, `review` removes it later.
       else if (isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
     }
   }

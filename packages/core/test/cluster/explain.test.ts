@@ -79,7 +79,7 @@ describe('explaining a pin', () => {
     expect(await explained(1)).toMatchObject({
       inPinset: false,
       status: TrackerStatus.unpinned,
-      cause: 'its pinset differs from that of the queried peer: one of them is behind',
+      cause: 'the pinset on this peer differs from that on the peer you queried: one of the two peers is behind',
     })
   })
 
@@ -96,7 +96,7 @@ describe('explaining a pin', () => {
     await world.clock.advance(60_000)
     await world.first.cluster.pin(pinOf(a, { replicationFactorMin: 1, replicationFactorMax: 2 }))
     expect((await explained(1)).allocation).toBe(
-      'another peer was chosen (min 1, max 2); it publishes no valid freespace and cannot be chosen',
+      'another peer was chosen (min 1, max 2); this peer cannot be chosen because it publishes no valid freespace metric',
     )
   })
 
@@ -136,7 +136,7 @@ describe('explaining a pin', () => {
     world.first.ipfs.progress.get(a)?.({ blocks: undefined, bytes: undefined })
     for (const ms of [20_000, 200_000]) {
       await world.clock.advance(ms)
-      expect((await explained()).cause).toBe('an operation on it is in progress')
+      expect((await explained()).cause).toBe('the CID is being pinned or unpinned')
     }
   })
 
@@ -168,7 +168,8 @@ describe('explaining a pin', () => {
       await world.first.cluster.pin(pinOf(cid))
       await settle()
     }
-    const slot = 'for a search slot, since no member is known to hold its content'
+    const slot =
+      'for a search slot: no cluster peer is known to hold the content, so IPFS must search the network for it'
     expect((await explained()).cause).toBe(`it is queued behind 5 others ${slot}`)
     for (const cid of others.slice(10)) await world.first.cluster.unpin(cid)
     await settle()

@@ -66,7 +66,10 @@ describe('pin', () => {
 
   it.each([
     [{ ...factors(2, 1) }, 'cluster.replication_factor_min is larger than max: they are 2 and 1'],
-    [{ ...factors(2, 0) }, 'is larger than max: they are 2 and -1, which is the default: set both'],
+    [
+      { ...factors(2, 0) },
+      'is larger than max: they are 2 and -1, one of which is the cluster default: set both factors',
+    ],
     [{ ...factors(-1, 2) }, 'cluster.replication_factor_min and max must be -1 when one of them is'],
     [{ ...factors(-2, -1) }, 'cluster.replication_factor_min is wrong'],
     [{ expireAt: 1n }, 'pin.ExpireAt set before current time'],
