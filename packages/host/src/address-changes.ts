@@ -45,7 +45,7 @@ export function watchAddressChanges(host: Libp2p, logger: Logger): void {
       const lost = [...known].filter((address) => !now.has(address))
       known = now
       if (lost.length === 0) return
-      logger.info(`this machine has lost the address ${lost.join(', ')}: checking which connections still work`)
+      logger.info(`this machine no longer has the address ${lost.join(', ')}: checking which connections still work`)
       probeAll(host.getConnections())
     }, POLL_MS)
     timer.unref()

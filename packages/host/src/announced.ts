@@ -6,8 +6,8 @@ const familyOf = (name: string | undefined): 'ipv4' | 'ipv6' | undefined =>
   name === 'ip4' ? 'ipv4' : name === 'ip6' ? 'ipv6' : undefined
 
 /**
- * Filters out addresses that must not be announced. `hidden` contains addresses and networks such as
- * `/ip4/10.0.0.0/ipcidr/8`. libp2p 3 has an option for this but ignores it.
+ * Creates a filter that removes the addresses that must not be announced. `hidden` lists those addresses, or whole
+ * networks such as `/ip4/10.0.0.0/ipcidr/8`. libp2p 3 has its own option for hiding addresses, but ignores that option.
  */
 export function announceFilter(hidden: readonly MultiaddrText[]): (addresses: Multiaddr[]) => Multiaddr[] {
   const networks = new BlockList()

@@ -21,7 +21,10 @@ function count(counter: Counter, bytes: number, now: number): void {
 
 const decayed = ({ rate, at }: Counter, now: number): number => rate * Math.exp((at - now) / 1000 / RATE_SECONDS)
 
-/** Counts the bytes received and sent per libp2p protocol. `monotonic` returns milliseconds. */
+/**
+ * Counts the bytes received and sent per libp2p protocol. The constructor takes `monotonic`, a clock function that
+ * returns milliseconds.
+ */
 export class BandwidthCounter {
   readonly #monotonic: () => number
   readonly #protocols = new Map<string, { in: Counter; out: Counter }>()

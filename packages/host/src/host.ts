@@ -157,8 +157,8 @@ function learnFrom(
   { book, logger }: { book: AddressBook; logger: Logger },
 ): void {
   const peer = result.peerId.toString()
-  // Prefer the listen addresses in the identify response to the signed peer record. If the remote peer's clock was set
-  // back, libp2p keeps its outdated record.
+  // Use the listen addresses from the identify response, and the signed peer record only as a fallback. The record can
+  // be outdated: if the remote peer's clock was set back, libp2p keeps that peer's older record.
   const listed = result.listenAddrs.length > 0 ? result.listenAddrs : (result.signedPeerRecord?.addresses ?? [])
   const all = listed.map((address) => withPeerId(address.toString(), peer))
   const connectedAt = result.connection.remoteAddr.toString()

@@ -21,9 +21,10 @@ const INSTANCE_DIGITS = 16
  */
 const TIME_DIGITS = 11
 /**
- * The earliest start time that is accepted from a process's agent version. Releases before December 2026 send random
- * digits instead of a start time. Those digits usually decode to a time centuries ahead, so a process of such a release
- * counts as the newer duplicate and is told to exit. It keeps running, because it does not support that notification.
+ * The earliest plausible process start time. An earlier time decoded from an agent version is ignored.
+ * Releases before December 2026 put random digits in the agent version instead of a start time. Those digits usually
+ * decode to a time centuries ahead. If such an old release shares its identity with another process, the old release is
+ * therefore told to exit. It keeps running, because it does not support that notification.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 
@@ -68,7 +69,7 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
     const [first, second] = [other, one].map((connection) => locationOf(connection, seen.get(connection)))
     logger.error(
       `two processes run with the identity of ${one.remotePeer}: one at ${first}, one at ${second}. ` +
-        'Stop the copy and run `ipfs-cluster-service init` to give it its own identity',
+        'Stop the process that uses the copied configuration, and run `ipfs-cluster-service init` to give it its own identity',
     )
     const later = laterOf(one, other)
     if (later === undefined) return
@@ -98,8 +99,8 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
 }
 
 /**
- * Describes where a process runs. The remote port of an inbound connection is ephemeral, so the process's listen
- * addresses are added in that case.
+ * Describes where a remote process runs, by the remote address of its connection. For an inbound connection, the
+ * process's listen addresses are added, because the remote port is then ephemeral.
  */
 const locationOf = ({ direction, remoteAddr }: Connection, seen: Seen | undefined): string =>
   direction === 'outbound' || !seen?.listens.length

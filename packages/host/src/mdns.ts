@@ -123,8 +123,8 @@ export class MdnsDiscovery implements Startable {
           })
         : [],
     )
-    // Accept only IP addresses, because any machine on the network can send a response. A forged hostname would be kept
-    // forever and would replace the peer's IP addresses in the peerstore file.
+    // Accept only IP addresses from mDNS responses, because any machine on the network can send a response. A forged
+    // hostname would do lasting harm: the peerstore file keeps hostnames forever, in place of the peer's IP addresses.
     const others = found.filter((address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#deps.self))
     // Use the discovered peer's loopback addresses only if it has no others, because that peer may run on another
     // machine.

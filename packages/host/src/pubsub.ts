@@ -14,7 +14,7 @@ export class HostPubSub {
     await this.#host.services.pubsub.publish(topic, data)
   }
 
-  /** `from` is the author of the message, whose signature has been verified. */
+  /** Calls `handler` for each message on `topic`. `from` is the message's author, as verified by the signature. */
   subscribe(topic: string, handler: (data: Uint8Array, from: PeerId) => void): void {
     this.#host.services.pubsub.addEventListener('message', ({ detail }: CustomEvent<Message>) => {
       if (detail.topic === topic && detail.type === 'signed') handler(detail.data, detail.from.toString())

@@ -38,6 +38,8 @@ export function renewGossip(host: Host, logger: Logger): void {
   )
   pubsub.addEventListener('gossipsub:heartbeat', () => {
     for (const [key, peer] of affected)
-      renew(key, peer).catch((err: unknown) => logger.debug(`no gossip with ${key} yet`, { err: errorText(err) }))
+      renew(key, peer).catch((err: unknown) =>
+        logger.debug(`cannot restore gossip with ${key} yet`, { err: errorText(err) }),
+      )
   })
 }

@@ -10,8 +10,8 @@ const connectionManager = about(
   z.strictObject({
     high_water: about(
       positiveInt,
-      'Maximum number of connections. Above it, new connections are rejected and idle ones are closed.',
-      'It must be larger than the number of peers, since every peer connects to all others.',
+      'Maximum number of connections. Above this limit, new connections are rejected and idle ones are closed.',
+      'The limit must be larger than the number of peers, since every peer connects to all others.',
       'Higher values use more memory if that many connections are opened.',
     ),
     low_water: withoutEffect(positiveInt, 'a peer always keeps a connection to each member', 'high_water'),
@@ -35,31 +35,31 @@ const pubsub = about(
     seen_messages_ttl: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.seenMessagesTtlMs)),
       'How long a peer remembers the messages it has seen, so that it forwards each only once.',
-      'Longer values use more memory. If it is shorter than the propagation time, messages are forwarded again.',
+      'Longer values use more memory. If the value is shorter than the time a message takes to reach all peers, messages are forwarded more than once.',
     ),
     heartbeat_interval: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.heartbeatIntervalMs)),
-      'How often a peer maintains its gossip mesh and advertises the messages it has.',
+      'How often a peer maintains its gossip mesh and tells other peers which recent messages it can send them.',
       'Longer values delay routing around a failed peer; shorter values cause more traffic.',
     ),
     d_factor: about(
       positiveInt,
-      'Mesh size multiplier: a peer forwards messages to about 6 times this many peers.',
-      'Higher values cause more duplicates; with lower values, messages take more hops and losses are detected later.',
+      'Multiplier for the size of the gossip mesh: each peer forwards messages to about 6 × `d_factor` other peers.',
+      'Higher values cause more duplicate messages. With lower values, messages take more hops and lost messages are detected later.',
     ),
     history_gossip: about(
       positiveInt,
-      'Number of heartbeats for which a message is advertised to other peers, capped at `history_length`.',
+      'How long a peer advertises a message to other peers, counted in gossip heartbeats. It is capped at `history_length`.',
       'Higher values cause more traffic; lower values recover fewer lost messages.',
     ),
     history_length: about(
       positiveInt,
-      'Number of heartbeats for which a message is cached for peers that request it.',
+      'How long a peer caches a message for other peers that request it, counted in gossip heartbeats.',
       'Higher values use more memory; with lower values, late requests cannot be served.',
     ),
     flood_publish: about(
       z.boolean().prefault(defaultPubSubConfig.floodPublish),
-      'Whether this peer sends its own messages directly to all other peers. This lowers latency but uses more of its bandwidth.',
+      'Whether this peer sends its own messages directly to all other peers. Doing so lowers latency but uses more bandwidth on this peer.',
     ),
   }),
   'Settings for gossipsub, over which peers exchange their metrics.',
@@ -78,7 +78,7 @@ export const hostKeys = z.object({
   secret: about(
     clusterSecret.meta({ secret: true }).prefault(''),
     'Key of the private network: 64 hexadecimal digits, the same on all peers.',
-    'Any peer with the secret can connect. If it is empty, anyone can. `init` generates a new one.',
+    'Any peer with the secret can connect. If the secret is empty, anyone can connect. `init` generates a random secret.',
   ),
   listen_multiaddress: about(
     multiaddresses,
@@ -100,7 +100,7 @@ export const hostKeys = z.object({
   dial_peer_timeout: about(
     positiveDuration.prefault(formatGoDuration(defaultHostConfig.dialTimeoutMs)),
     'Timeout for dialing one address of a peer.',
-    'With longer values, a dead address delays trying the next one. If it is too short for a slow link, the peer cannot be reached.',
+    'With a longer timeout, an unreachable address delays the attempt on the next address. With too short a timeout, peers on slow links cannot be reached.',
   ),
   mdns_interval: about(
     goDuration.prefault('10s'),

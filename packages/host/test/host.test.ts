@@ -217,7 +217,7 @@ describe('connections to members', () => {
     await using a = await startPeer({ dialTimeoutMs: 300 })
     await using b = await startPeer()
     const { connected } = await hangingDial(a, b.id)
-    await expect(connected).rejects.toThrow(/timed out after 300 ms: the remote is busy, or/)
+    await expect(connected).rejects.toThrow(/timed out after 300 ms: the remote process is busy, or/)
   })
 
   it("are not attempted at an address that is also this peer's own", async () => {

@@ -78,7 +78,7 @@ export class Reader {
   unsigned(): number {
     const at = this.#at
     const value = this.integer()
-    if (value < 0) throw new MsgpackError('range', `negative ${value} for an unsigned integer`, at)
+    if (value < 0) throw new MsgpackError('range', `expected an unsigned integer, found ${value}`, at)
     return value
   }
 
@@ -90,7 +90,7 @@ export class Reader {
   uint64(): bigint {
     const at = this.#at
     const value = this.#big()
-    if (value < 0n) throw new MsgpackError('range', `negative ${value} for an unsigned integer`, at)
+    if (value < 0n) throw new MsgpackError('range', `expected an unsigned integer, found ${value}`, at)
     return value
   }
 
@@ -253,7 +253,7 @@ export class Reader {
     const value = this.float()
     if (!Number.isInteger(value)) throw new MsgpackError('range', `${value} is not an integer`, at)
     const big = BigInt(value)
-    if (big < -(2n ** 63n) || big >= 2n ** 64n) throw new MsgpackError('range', `${value} needs over 64 bits`, at)
+    if (big < -(2n ** 63n) || big >= 2n ** 64n) throw new MsgpackError('range', `${value} does not fit in 64 bits`, at)
     return big
   }
 

@@ -76,8 +76,8 @@ export class StreamReader {
   readonly #chunks: Bytes[] = []
   #failure: Error | undefined
   /**
-   * Whether the remote peer closed the stream cleanly. The stream's `remoteWriteStatus` cannot tell, because it is also
-   * `closed` after a connection loss.
+   * Whether the remote peer closed the stream cleanly. The stream's `remoteWriteStatus` does not show this, because
+   * that status is also `closed` after a connection loss.
    */
   #isEnded: boolean
   #waiting: PromiseWithResolvers<void> | undefined
@@ -168,8 +168,8 @@ export class StreamReader {
 
   /**
    * Whether the stream has ended and all data was read. Throws `StreamResetError` if the connection was lost first.
-   * js-libp2p's events are not enough: if the remote peer sends and closes immediately, they fire before any listener
-   * is attached and while data is still unread.
+   * This checks the stream's state instead of relying on js-libp2p's close events. If the remote peer sends and closes
+   * immediately, those events fire before any listener is attached and while data is still unread.
    */
   #inputEnded(): boolean {
     const { remoteWriteStatus, readBufferLength } = this.#stream

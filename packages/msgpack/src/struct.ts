@@ -45,8 +45,9 @@ export interface StructOptions {
   /** What to do with an unknown key. Go skips it nearly everywhere. Default `skip`. */
   unknownKeys?: 'skip' | 'refuse'
   /**
-   * Writes every key: zero values as nil, and non-empty maps twice, first as nil. Go decodes all log entries into the
-   * same object, which would otherwise keep values from the previous entry (docs/go/raft.md#omitted-fields).
+   * If true, the encoder writes every key, with nil for zero values. It writes a non-empty map twice: first as nil, to
+   * clear it, then with its entries. This is needed because Go decodes all log entries into the same object, which
+   * would otherwise keep values from the previous entry (docs/go/raft.md#omitted-fields).
    */
   explicit?: boolean
 }

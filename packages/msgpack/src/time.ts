@@ -79,7 +79,7 @@ export const compactTime = (): Codec<bigint | undefined> =>
 export interface ZonedTime {
   /** Nanoseconds since the unix epoch. */
   readonly unixNanos: bigint
-  /** Seconds east of Greenwich. `undefined` is what Go calls UTC. */
+  /** The time zone's offset from UTC, in seconds east. `undefined` stands for Go's `time.UTC` location. */
   readonly zoneSeconds: number | undefined
 }
 

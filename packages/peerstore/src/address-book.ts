@@ -14,7 +14,7 @@ import { formatPeerstore, parsePeerAddress, parsePeerstore } from './file-format
 
 /** Maximum addresses stored per peer. This limit and the two below keep a remote peer from exhausting our memory. */
 const ADDRESSES_PER_PEER_MAX = 32
-/** Maximum previously learned DNS addresses that are kept for a peer when it announces a new list of addresses. */
+/** When a peer announces a new list of addresses, up to this many of its previously learned DNS addresses are kept. */
 const NAMES_PER_PEER_MAX = 8
 const PEERS_MAX = 4096
 
@@ -152,8 +152,9 @@ export class AddressBook implements PeerAddresses {
   }
 
   /**
-   * Evicts one non-member to make room. The book can fill up because any host on the LAN can announce any number of
-   * peers without the secret. Returns false if no peer can be evicted.
+   * Evicts one peer that is not a cluster member, to make room in the address book. The book can fill up because any
+   * host on the LAN can announce any number of peers, even without the cluster secret. Returns false if no peer can be
+   * evicted.
    */
   #evictNonMember(): boolean {
     const members = this.#members

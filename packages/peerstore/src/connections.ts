@@ -334,4 +334,4 @@ export class PeerConnections implements Startable {
 }
 
 const OWN_ADDRESS_ERROR =
-  'this is our own address; if the remote peer is behind a port mapping, set its cluster.announce_multiaddress'
+  'this is our own address, so it cannot reach the remote peer; if that peer is behind a port mapping, set cluster.announce_multiaddress on that peer'

@@ -25,14 +25,14 @@ export async function explainDialError(err: unknown, address: MultiaddrText, tim
   if (/ENOTFOUND|EAI_AGAIN|DNSQueryFailed/.test(text + name)) return `the hostname does not resolve (${text})`
   if (/EHOSTUNREACH|ENETUNREACH/.test(text)) return 'no route to that host'
   if (name === 'UnexpectedPeerError' || /does not match expected remote identity/.test(text))
-    return 'peer ID mismatch: the identity of the peer has changed, or the address is stale'
+    return 'peer ID mismatch: the peer at that address has a different ID than expected; its identity has changed, or the address is stale'
   if (name === 'NoValidAddressesError' && address.startsWith('/dnsaddr/'))
     return 'the hostname has no dnsaddr record with a TCP address for this peer'
   if (name === 'NoValidAddressesError') return 'no dialable address (only TCP is supported)'
   const isTimeout = name === 'TimeoutError' || name === 'AbortError'
   if (await acceptsConnections(address))
     return isTimeout
-      ? `the port is open, but the handshake timed out after ${timeoutMs} ms: the remote is busy, or is not a peer with the same cluster.secret`
+      ? `the port is open, but the handshake timed out after ${timeoutMs} ms: the remote process is busy, or is not a peer with the same cluster.secret`
       : 'the port is open, but the handshake failed: check that it is a cluster peer with the same cluster.secret'
   if (isTimeout) return `timed out after ${timeoutMs} ms`
   return text

@@ -44,9 +44,9 @@ export function withPortMapping(
 }
 
 /**
- * Returns the `known` addresses of a peer that have the IP of its current connection (`connectedAt`). Returns none if
- * the peer announces that IP itself. These addresses must be kept for peers behind a router or in a cloud, which do not
- * know their public IP and only announce addresses that are unreachable from outside.
+ * Selects those `known` addresses of a remote peer whose IP is the one at which the peer is currently connected
+ * (`connectedAt`). Returns none if the peer announces that IP itself. The caller keeps the selected addresses, because
+ * a peer behind a router or in a cloud does not know its public IP and announces only private addresses.
  */
 export const observedAddresses = (
   known: readonly MultiaddrText[],

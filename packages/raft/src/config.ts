@@ -12,32 +12,48 @@ export const raftConfig = z
       .string()
       .regex(/^[0-9a-f]{32}$/)
       .optional()
-      .describe('group ID, for storage written by a release that did not persist it'),
+      .describe(
+        'ID of the Raft group; needed only if the storage was written by an older release that did not store the ID',
+      ),
     tickMs: positive('timer resolution; smaller values cost CPU, larger ones make timeouts coarse', 50),
     electionTimeoutMs: positive(
       'time without leader contact before a follower starts an election; randomized to 1-2 times this value',
       1_000,
     ),
     heartbeatIntervalMs: positive('interval between heartbeats; keep it well below the election timeout', 100),
-    leaderLeaseMs: positive('a leader steps down after this long without a quorum; at most the election timeout', 500),
+    leaderLeaseMs: positive(
+      'time without responses from a quorum before a leader steps down; must not exceed the election timeout',
+      500,
+    ),
     snapshotThreshold: positive('number of new entries that triggers a snapshot', 8_192),
     snapshotIntervalMs: positive('minimum time between snapshots, unless the in-memory log is filling up', 120_000),
     trailingEntries: z
       .int()
       .nonnegative()
       .default(10_240)
-      .describe('entries kept after compaction; followers that lag further get the snapshot'),
-    appendEntriesMax: positive('maximum entries per message; Go peers send 64 and accept any number', 1_024),
-    appendBytesMax: positive('maximum entry bytes per message; a single entry may be larger', 1 << 20),
+      .describe(
+        'number of log entries kept after compaction; a follower that needs older entries is sent a snapshot instead',
+      ),
+    appendEntriesMax: positive('maximum log entries per message; Go peers send up to 64 and accept any number', 1_024),
+    appendBytesMax: positive(
+      'maximum bytes of log entries per message; an entry larger than this is sent on its own',
+      1 << 20,
+    ),
     entryBytesMax: positive('maximum size of an entry; must fit in one transport message', 8 << 20),
     inflightMax: positive('maximum in-flight append messages per follower', 16),
     tailEntriesMax: positive(
       'maximum entries in memory; further writes fail with BUSY until the log is compacted',
       250_000,
     ),
-    tailBytesMax: positive('maximum entry bytes in memory; enforced like tailEntriesMax', 128 << 20),
+    tailBytesMax: positive(
+      'maximum bytes of log entries in memory; further writes fail with BUSY until the log is compacted',
+      128 << 20,
+    ),
     proposalsMax: positive('maximum pending proposals; further ones fail with BUSY', 16_384),
-    inboxMax: positive('maximum queued messages; further requests are dropped', 4_096),
+    inboxMax: positive(
+      'maximum received messages waiting to be processed; further requests from other nodes are dropped',
+      4_096,
+    ),
   })
   .check(({ value, issues }) => {
     const { tickMs, electionTimeoutMs, heartbeatIntervalMs, leaderLeaseMs } = value

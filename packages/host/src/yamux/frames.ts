@@ -52,7 +52,10 @@ export function parseFrame(bytes: Bytes): Frame {
   return { type, flags, stream, length, bytes }
 }
 
-/** Builds a frame. If `data` is a list, the header is prepended to it to avoid a copy. */
+/**
+ * Builds a frame. If `data` is a list of byte arrays, the header is prepended to that list, so the payload is not
+ * copied.
+ */
 export function frameOf({ type, flags, stream, length }: Header, data: Bytes = new Uint8Array()): Frame {
   const header = Buffer.allocUnsafe(HEADER_BYTES)
   // The first byte is the version, 0.

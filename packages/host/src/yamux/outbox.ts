@@ -3,8 +3,8 @@ import type { Pace } from './pace.ts'
 
 /**
  * Maximum payload per yamux frame. A frame of this size, with its header, fills exactly one noise message. Frames are
- * kept small because the receiver only processes complete frames: with a frame as large as the receive window, it could
- * send no window update until the whole frame had arrived.
+ * kept small because the receiver only processes complete frames. If one frame filled the whole receive window, the
+ * sender would stall until that frame had fully arrived and the receiver had sent a window update.
  */
 const DATA_MAX = 65_535 - 16 - HEADER_BYTES
 

@@ -17,16 +17,16 @@ export interface PaceDeps {
  */
 const QUEUE_MS = 100
 /**
- * The initial and minimum limit on bytes in flight. It is small because a peer that adds a file sends its blocks to
- * many peers concurrently over the same link. The limit doubles with each round trip that is as fast as on an idle
- * link.
+ * The initial and minimum limit on the bytes in flight on one connection. The value is small because many connections
+ * may share one link, as when a peer sends a file's blocks to many peers at once. The limit doubles after each ping
+ * that shows no congestion.
  */
 const LIMIT_MIN = 4_096
 const LIMIT_MAX = 64 * 2 ** 20
 /**
- * Minimum send rate, in bytes per millisecond. On an overloaded machine all pings are slow however little is sent, so
- * without a minimum rate, transfers would slow down until they never finish. Four transfers at this rate use half of a
- * 1 Mbit/s link.
+ * Minimum send rate, in bytes per millisecond. The sender lowers its rate whenever pings are slow. On an overloaded
+ * machine, pings stay slow however little is sent, so without this minimum the rate would keep falling and transfers
+ * would never finish. Four transfers at this rate use half of a 1 Mbit/s link.
  */
 const RATE_MIN = 16
 /**
@@ -34,7 +34,10 @@ const RATE_MIN = 16
  * only some are slow, the remote machine was just busy.
  */
 const RTT_SAMPLES = 4
-/** Bytes of short messages, such as heartbeats, that each stream may send per round trip regardless of the limit. */
+/**
+ * Each stream may send this many bytes of short messages, such as heartbeats, per round trip, even when the connection
+ * has reached its limit on bytes in flight.
+ */
 const SHORT_BYTES = 4_096
 /**
  * Minimum interval between pings while the bytes in flight are far below their limit. Without it, every batch of raft
@@ -69,8 +72,8 @@ export class Pace {
     const short = size > SHORT_BYTES ? 0 : SHORT_BYTES - (this.#sentBy.get(stream) ?? 0)
     const room = Math.max(short, this.#limit - (this.#sent - this.#arrived))
     if (room > 0) return room
-    // Send a ping from here, because only its response can make room. Pings are normally triggered by `sent`, which is
-    // not called while nothing can be sent.
+    // Nothing can be sent now, so send a ping: only a ping response confirms the bytes in flight and allows more to be
+    // sent. `sent` normally triggers the pings, but it is not called while sending is blocked.
     this.measure()
     return 0
   }
@@ -104,14 +107,14 @@ export class Pace {
     this.#sentBy.clear()
     this.#latest.push(rtt)
     if (this.#latest.length > RTT_SAMPLES) this.#latest.shift()
-    // The target round-trip time allows for two idle round trips. Retransmitting a lost packet takes a second round
-    // trip, and that must not count as congestion.
+    // Set the target to twice the round-trip time of an idle link, plus the allowed queueing delay. The factor of two
+    // lets a lost packet be retransmitted without that counting as congestion.
     const target = 2 * this.shortest + QUEUE_MS
     const growth = Math.min(2, target / Math.max(1, rtt))
     const change = growth >= 1 ? growth : Math.min(1, target / Math.min(...this.#latest))
     const floor = Math.max(LIMIT_MIN, RATE_MIN * rtt)
-    // Raise the limit only if at least half of it was in flight. With less traffic, a fast response does not show that
-    // the link can carry more.
+    // Raise the limit on bytes in flight only if at least half of the limit was in use. With less traffic, a fast ping
+    // response does not show that the link can carry more.
     if (change < 1 || inFlight >= this.#limit / 2)
       this.#limit = Math.min(LIMIT_MAX, Math.floor(Math.max(floor, this.#limit * change)))
     this.#isMeasuring = false

@@ -2,10 +2,11 @@ import type { RaftState } from './state.ts'
 import type { AppendRequest, Heartbeat } from './types.ts'
 
 /**
- * Asks the sending leader for admission if this server has no log, and returns true if it did. A server without a log
- * may follow a leader only after that leader has admitted it (docs/raft.md#readmission). The reason: before losing its
- * log, the server may have helped a newer leader get elected and commit entries that the sender lacks. The reply echoes
- * the request's term, since this server has no term of its own.
+ * If this server has no log, replies to the leader with a request for admission and returns true. A server without a
+ * log may follow a leader only after that leader has admitted it (docs/raft.md#readmission).
+ * Admission guards against a stale leader. Before losing its log, this server may have helped a newer leader get
+ * elected and commit entries that the stale leader lacks. The reply echoes the request's term, since this server has no
+ * term of its own.
  */
 export function requestsAdmission(state: RaftState, message: AppendRequest | Heartbeat): boolean {
   if (state.memory !== 'blank' || (message.type === 'append' && tryAdmit(state, message))) return false
@@ -17,9 +18,9 @@ export function requestsAdmission(state: RaftState, message: AppendRequest | Hea
 }
 
 /**
- * Returns true if the append request admits this server, which has no log. Go leaders do not implement admission, so
- * any request from a Go leader counts. This server then regains its vote once its log reaches that leader's commit
- * index.
+ * Returns true if the leader's append request admits this server, which has no log, into the group. Go leaders do not
+ * implement admission, so any request from a Go leader is treated as an admission. In that case, this server may vote
+ * again once its log reaches the Go leader's commit index.
  */
 function tryAdmit(state: RaftState, { from, term, group, commit, admits }: AppendRequest): boolean {
   if (term < state.term) return false

@@ -14,8 +14,9 @@ const DISCONNECT_TICKS_MAX = 2
 const UNKNOWN_CANDIDATE_ELECTIONS = 4
 
 /**
- * The first election after a start skips a random number of terms below this bound. A higher bound makes it rarer that
- * two elections pick the same term, but an offline server then falls more than `TERMS_MAX` terms behind sooner.
+ * In its first election after starting, a server raises its term by a random amount below this bound. With a higher
+ * bound, two elections are less likely to pick the same term. The cost is that terms grow faster, so an offline server
+ * falls more than `TERMS_MAX` terms behind sooner.
  */
 const TERM_SPREAD = 1_000
 
@@ -114,8 +115,8 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   const { role } = state
   const wanted = message.type === 'vote-response' ? 'candidate' : 'pre-candidate'
   const proposed = role.name === 'pre-candidate' ? role.campaign.term : state.term
-  // Ignore the term of a granted pre-vote, which may arrive after the campaign has ended. It only echoes the proposed
-  // term, which no server has reached yet.
+  // Do not step down for the higher term in a granted pre-vote response, even one that arrives after the campaign has
+  // ended. Such a response only echoes the term that this server proposed, which no server has reached yet.
   const isEcho = message.type === 'pre-vote-response' && message.granted
   if (!isEcho && message.term > proposed && state.membership.contains(message.from)) {
     stepDown(state, message.term, undefined, 'higher term in vote response')
@@ -204,9 +205,9 @@ function decideVote(state: RaftState, message: VoteRequest): Verdict {
   const candidate = message.from
   const isTransfer = message.leadershipTransfer && !isPreVote
   if (state.hearsFromLeader && state.leader !== candidate && !isTransfer) {
-    return { granted: false, reason: 'hears from leader' }
+    return { granted: false, reason: 'the leader is still active' }
   }
-  if (state.memory !== 'whole') return { granted: false, reason: 'may have lost state' }
+  if (state.memory !== 'whole') return { granted: false, reason: 'this server may have lost its state' }
   if (!membership.contains(candidate) && !mayBeNewMember(state, message))
     return { granted: false, reason: 'not a member' }
   if (message.term < state.term) return { granted: false, reason: 'old term' }
@@ -215,8 +216,8 @@ function decideVote(state: RaftState, message: VoteRequest): Verdict {
   if (!isPreVote && votedInTerm === candidate) return { granted: true }
   if (!isPreVote && votedInTerm !== undefined) return { granted: false, reason: 'voted already' }
   if (!state.log.isNotAheadOf(message.lastIndex, message.lastTerm)) return { granted: false, reason: 'older log' }
-  // Reject a candidate whose log ends before a known commit index, even if the local log is just as short. The disk of
-  // either server may have been rolled back to an older copy.
+  // Reject a candidate whose log ends before a commit index that a leader has reported, even if the local log is just
+  // as short. The candidate's disk, or this server's, may have been restored from an older backup.
   if (message.lastIndex < state.heardCommit) return { granted: false, reason: 'log is behind the commit index' }
   if (!isPreVote) {
     state.saveTerm(message.term, candidate)

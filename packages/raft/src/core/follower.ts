@@ -138,10 +138,10 @@ function truncate(state: RaftState, index: Index, term: Term): void {
 }
 
 /**
- * Throws if a leader sends a snapshot although this server is the sole voter according to its own log. This server's
- * disk must then have been rolled back to before the other servers joined, and the entries that it has committed since
- * exist in no other log. Installing the snapshot would discard those entries, and a snapshot cannot be compared with
- * them.
+ * Throws if a leader sends a snapshot although this server's own log lists it as the sole voter. This happens when this
+ * server's disk was restored from a backup made before the other servers joined. Any entries that it has committed
+ * alone since then exist in no other log. Installing the snapshot would discard those entries, and there is no way to
+ * check whether the snapshot contains them.
  */
 function checkSoleVoterDivergence(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state

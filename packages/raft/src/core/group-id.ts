@@ -89,9 +89,9 @@ export class GroupId {
   }
 
   /**
-   * Adopts the committed group ID reported by a leader, for a server that will never receive the log entry that carries
-   * the ID. Go leaders report no ID, so it then stays unknown whether the group has one. Returns true if the ID
-   * changed.
+   * Adopts the committed group ID that a leader reports. This is for a server that will never receive the log entry
+   * that carries the ID. A Go leader reports no ID, so this server then still does not know whether the group has one.
+   * Returns true if the ID changed.
    */
   learn(reported: string | undefined): boolean {
     this.#proposed = undefined
@@ -135,9 +135,9 @@ export class GroupId {
   }
 
   /**
-   * The data for an entry that assigns the group ID, if the leader should append one. A new group gets its ID
-   * immediately. If it is unknown whether an ID exists, the leader first waits for every member to report, in case one
-   * of them knows it.
+   * Returns the data of a log entry that assigns the group ID, or undefined if the leader should not append one now. A
+   * new group gets its ID immediately. If the leader does not know whether the group already has an ID, it first waits
+   * for a response from every member, in case one of them knows the ID.
    */
   toPropose(random: () => number, others: readonly (string | undefined)[] | undefined): Uint8Array | undefined {
     if (this.isUnassigned) return bytesOf(newGroupId(random))

@@ -193,8 +193,8 @@ export function continueTransfer(state: RaftState, { transfer, peers }: Leadersh
 }
 
 /**
- * ReadIndex (dissertation 6.4): a read is released once a quorum has acknowledged a request sent after the read
- * arrived, which proves that this server was still the leader.
+ * Confirms pending linearizable reads (ReadIndex, dissertation 6.4). A read may proceed once a quorum has acknowledged
+ * a request sent after the read arrived, which proves that this server was still the leader.
  */
 export function continueReads(state: RaftState, { reads, peers, firstIndex }: Leadership): void {
   const confirm = () => {
@@ -209,8 +209,8 @@ export function continueReads(state: RaftState, { reads, peers, firstIndex }: Le
     reads.finishRound()
   }
   confirm()
-  // Start no confirmation round until an entry of this term is committed, since the leader's commit index may be stale
-  // until then.
+  // Do not start confirming leadership for pending reads until an entry of this term is committed. Until then, the
+  // leader's commit index may be stale.
   if (reads.round !== undefined || !reads.isWaiting || state.log.commit < firstIndex) return
   reads.startRound(state.newId(), state.log.commit)
   if (!state.membership.isSoleVoter(state.id)) {

@@ -20,8 +20,9 @@ export interface Sent {
  */
 interface Readmission {
   /**
-   * The incarnation number (a random ID per process) of the peer process that reported losing its log. Undefined if the
-   * leader itself detected that entries are missing; the peer then keeps the rest of its log.
+   * If the peer reported that it lost its log, this is the random ID of the peer's process (its incarnation number). It
+   * is undefined if the leader itself noticed that the peer lacks acknowledged entries; such a peer keeps the rest of
+   * its log.
    */
   readonly life: number | undefined
   /**
@@ -55,7 +56,7 @@ export class Progress {
   ackedId = 0
   /** The commit index that the peer has acknowledged. */
   commitAcked: Index = 0
-  /** A commit index to send to this peer immediately, ahead of the other followers. */
+  /** A commit index to send to this peer immediately, without waiting until it is sent to all followers. */
   announced: Index = 0
   snapshotId = 0
   /**
@@ -118,7 +119,7 @@ export class Progress {
     return this.heard && this.counts && !this.isReturning
   }
 
-  /** The admission to attach to the next append request. It allows a peer that lost its log to follow this leader. */
+  /** The permission to attach to the next append request, which lets a peer that lost its log follow this leader. */
   get admission(): Omit<Admission, 'group'> | undefined {
     const { life, since } = this.readmission ?? {}
     return life === undefined || since === undefined ? undefined : { life, since }
@@ -148,14 +149,17 @@ export class Progress {
     this.probeFrom(lastIndex + 1)
   }
 
-  /** Completes readmission: the peer has responded to the request that admits it. */
+  /** Ends the readmission of a peer that lost its log. Called when the peer responds to the request that admits it. */
   hasReturned(): void {
     if (this.readmission === undefined) return
     this.#admittedLife = this.readmission.life
     this.readmission = undefined
   }
 
-  /** Allows the peer to be readmitted once the entry appended for its readmission, at index `since`, is committed. */
+  /**
+   * Allows a peer that lost its log to rejoin, once the entry that the leader appended for that purpose (at index
+   * `readmission.since`) is committed.
+   */
   mayReturn(commit: Index): void {
     const { readmission } = this
     if (readmission?.since === undefined || readmission.since > commit) return

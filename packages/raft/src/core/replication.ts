@@ -22,8 +22,8 @@ export function sendTimeoutNow(state: RaftState, to: NodeId): number {
 /** Sends the peer what it lacks, within its in-flight window: entries, the commit index, or a snapshot. */
 export function replicate(state: RaftState, leadership: Leadership, peer: Progress): void {
   if (peer.isWaiting) return
-  // A peer that lost its log accepts no snapshot until an append request has admitted it. So send it an append that
-  // starts at the end of the leader's log, which is never compacted.
+  // A peer that lost its log accepts no snapshot until an append request has admitted it back into the group. So send
+  // an append first. Start that append at the end of the leader's log, because earlier entries may have been compacted.
   if (!peer.counts) peer.next = state.log.lastIndex + 1
   while (peer.hasRoom(state.config.inflightMax) && needsAppend(state, leadership, peer)) {
     if (peer.next - 1 < state.log.baseIndex || isSnapshotCheaper(state, peer)) {

@@ -16,8 +16,8 @@ export function propose(state: RaftState, context: number, data: readonly Uint8A
   if (data.length === 0) return 'PROPOSAL_DROPPED'
   const payloads = data.map((bytes) => ({ data: bytes }))
   if (!hasRoom(state, payloads)) {
-    // Issue a disk write, so that a stalled disk is detected. Only a snapshot frees space in a full log, and a stalled
-    // disk would never complete that snapshot.
+    // The log is full. Rewrite the unchanged term and vote, only to test the disk: if the write hangs, the leader steps
+    // down. Only a snapshot frees space in a full log, and a stalled disk would never complete that snapshot.
     state.saveTerm(state.term, state.vote)
     return 'LOG_FULL'
   }

@@ -63,8 +63,9 @@ export type RoleState =
  */
 const LIFE_MAX = 2 ** 48
 /**
- * Maximum number of terms by which a non-member may be ahead of this server. A real group needs at least a thousand
- * restarts to advance that far, even though each restart may skip terms.
+ * Maximum number of terms by which a non-member may be ahead of this server. A higher term is treated as bogus.
+ * Although an election after a restart may skip terms, a real group would need at least a thousand restarts to advance
+ * this far.
  */
 const TERMS_MAX = 2 ** 20
 /** The election timeout is divided by this factor when the leader is probably gone. */
@@ -108,8 +109,8 @@ export class RaftState {
   heardCommit: Index = 0
   ticks = 0
   /**
-   * The sequence number of the output that writes the group ID to the hard state. Until that write is durable, the log
-   * entry carrying the ID must not be compacted.
+   * The sequence number of the core output whose disk write saves the group ID in the hard state. Until that write is
+   * durable, the log entry carrying the ID must not be compacted.
    */
   #groupIdSavedIn: number | undefined
   #keepEntries: number
@@ -171,8 +172,8 @@ export class RaftState {
     return this.memory === 'returning'
   }
   /**
-   * Like `isReturning`, but judged by the durable log only: whether this server would still be catching up after a
-   * crash. Responses that do not wait for the disk report this value.
+   * Whether this server would still be catching up after losing its log if it crashed now. This is `isReturning`, but
+   * counting only the entries already on disk. Responses that are sent without waiting for the disk report this value.
    */
   get wouldReturn(): boolean {
     return this.since !== undefined

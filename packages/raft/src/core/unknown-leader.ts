@@ -3,10 +3,10 @@ import type { AppendRequest, Entry, Heartbeat, Index, SnapshotRequest } from './
 import { EntryType } from './types.ts'
 
 /**
- * Whether a leader that is missing from the local configuration belongs to this group. That leader may have joined
- * while this server was offline, or may lead another group that still lists this server. The group ID normally decides.
- * Go leaders send no group ID, so they must instead resend an entry that this server has committed: two groups can
- * share indexes and terms, but not entry contents.
+ * Checks whether a leader that is missing from the local configuration belongs to this group. That leader may have
+ * joined while this server was offline, or may lead another group that still lists this server. Normally the group IDs
+ * are compared. A Go leader sends no group ID, so it must instead resend an entry that this server has committed. Two
+ * groups can have the same indexes and terms, but not the same entry contents.
  */
 export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbeat | SnapshotRequest): boolean {
   const isShared = state.group.isShared(message.group)
@@ -18,8 +18,9 @@ export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbe
 }
 
 /**
- * The index of the entry that a leader missing from the local configuration must resend, to prove that it belongs to
- * this group. Undefined if no such proof is needed or possible, or if the message already resends a committed entry.
+ * Chooses a committed entry for an unknown leader to resend, and returns its index. A leader is unknown if the local
+ * configuration does not list it. If the resent entry equals the local one, the leader belongs to this group.
+ * Returns undefined if this check is unnecessary or impossible, or if the message already contains a committed entry.
  */
 export function entryToCompare(state: RaftState, message: AppendRequest): Index | undefined {
   const { membership, log, group, leader } = state
@@ -34,7 +35,10 @@ export function entryToCompare(state: RaftState, message: AppendRequest): Index 
   return undefined
 }
 
-/** The last index known to be final. The first entry is the same on all initial peers, committed or not. */
+/**
+ * The last log index whose entry can no longer change. This is at least 1, because all initial peers write the same
+ * first entry, even before it is committed.
+ */
 const certainTo = ({ log }: RaftState): Index => Math.max(log.commit, 1)
 
 /** Whether an entry can distinguish two groups. The noops that start each term look the same in every group. */

@@ -94,7 +94,7 @@ async function* inspectSnapshots(fs: FileSystem, folder: string, found: Snapshot
   for (const name of await fs.list(folder)) {
     yield info(`snapshot ${name}`)
     if (!name.endsWith('.snapshot')) {
-      yield info('  incomplete: it will be deleted at the next start')
+      yield info('  this snapshot is incomplete and will be deleted when the node next starts')
       continue
     }
     try {

@@ -10,9 +10,9 @@ import type { Index, Proposed } from '../core/types.ts'
 const ANNOUNCE_AFTER_MS = 10
 
 /**
- * Maximum time that new proposals wait for the previous batch to commit. They are then written and sent together, since
- * for small entries the write and the message dominate CPU time. On a slow network, this limit allows several batches
- * in flight.
+ * Maximum time that new proposals wait for the previous batch to commit. The waiting proposals are then written and
+ * sent as one batch. Batching saves CPU, since small entries cost little compared with each disk write and message. The
+ * wait is limited so that several batches can be in flight on a slow network.
  */
 const GATHER_MS = 20
 

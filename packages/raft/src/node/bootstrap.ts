@@ -40,8 +40,9 @@ export async function recover(storage: RaftStorage, configuration: Configuration
     const recovered = entries.map((entry) => recoveredEntry(entry, configuration))
     const firstAt = recovered.findIndex((entry, i) => entry !== entries[i])
     const rewritten = firstAt < 0 ? [] : recovered.slice(firstAt)
-    // Keep only the term and vote, and drop `since`, the index that a server must reach before it votes again after
-    // losing its log. The entries up to that index may no longer exist on any surviving node.
+    // Keep only the term and vote of the hard state. Drop `since`, which stops a server that lost its log from voting
+    // until it has caught up to that index. After a forced recovery, no surviving node may have the entries up to that
+    // index.
     const { term, vote } = hardState
     const newest = await storage.newestSnapshot()
     const copy = newest && (await copySnapshot(storage, newest, configuration))

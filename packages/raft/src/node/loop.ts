@@ -123,7 +123,8 @@ export class Loop {
   add(what: Parameters<Proposals['add']>[0], options: AbortOptions): Promise<readonly ApplyResult[]> {
     const proposal = this.#proposals.add(what, options)
     this.#batcher.onQueued()
-    // While the loop is holding proposals back, do not wake it: it wakes itself once it accepts them again.
+    // Wake the loop only if it accepts proposals now. While proposals are being collected into a batch, the loop wakes
+    // itself when the batch is due.
     if (this.#acceptsProposals) this.#wake()
     return proposal
   }

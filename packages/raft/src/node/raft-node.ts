@@ -271,7 +271,7 @@ export class RaftNode implements Startable {
     const last = entries.at(-1)?.index ?? snapshot?.index ?? 0
     const applied = stateMachine.appliedIndex()
     if (applied > last) {
-      const why = `the log ends at entry ${last}, but the state machine has applied entry ${applied}: the log is truncated`
+      const why = `the log ends at entry ${last}, but the state machine has applied entry ${applied}: entries are missing from the log`
       throw new ClusterError('DATA_DAMAGED', { file: storage.location ?? 'the log', offset: 0, why })
     }
     if (!snapshot || applied >= snapshot.index) return applied

@@ -26,8 +26,9 @@ export interface SnapshotDeps {
 }
 
 /**
- * A snapshot is taken immediately when the in-memory log exceeds this fraction of its size limit. The entries kept
- * after compaction use at most half of the limit, so at least a quarter of the limit is filled between two snapshots.
+ * A snapshot is taken immediately when the in-memory log exceeds this fraction of its size limit. Compaction then
+ * shrinks the log to at most half of the limit, so the log must grow by a quarter of the limit before this triggers
+ * again.
  */
 const FULL_SHARE = 0.75
 
@@ -87,8 +88,9 @@ export class Snapshots {
   }
 
   /**
-   * Takes a fresh snapshot for a joining server if that lets it catch up faster. Applying a log entry takes about seven
-   * times as long as sending and restoring a snapshot item. Waits at most `FRESHEN_MS`.
+   * Takes a fresh snapshot if that lets a joining server catch up faster than replaying the entries since the last
+   * snapshot. Replaying one entry takes about seven times as long as transferring one item of state in a snapshot.
+   * Waits at most `FRESHEN_MS` for the snapshot.
    */
   async freshen(): Promise<void> {
     const since = this.#deps.at().index - this.#lastIndex
@@ -166,7 +168,7 @@ export class Snapshots {
   /** Commits the received snapshot's file, once the core has decided to install it. */
   async accept(meta: SnapshotMeta): Promise<void> {
     const received = this.#received
-    if (!received) throw new Error(`snapshot ${meta.index} was accepted, but not received`)
+    if (!received) throw new Error(`cannot install snapshot ${meta.index}: its data was never received`)
     this.#received = undefined
     await received.sink.commit()
     this.#lastIndex = Math.max(this.#lastIndex, meta.index)
@@ -241,7 +243,7 @@ export class Snapshots {
   async #send(wanted: SnapshotToSend): Promise<void> {
     const { storage, transport, logger } = this.#deps
     const source = await storage.newestSnapshot()
-    if (!source) throw new Error('there is no snapshot')
+    if (!source) throw new Error('this node has no snapshot to send')
     const { meta } = source
     logger.info('sending a snapshot', { to: wanted.to, index: meta.index, bytes: source.size })
     const request = { type: 'snapshot' as const, from: this.#deps.id, ...wanted, meta }
@@ -272,9 +274,9 @@ export type SnapshotRequest = Extract<Request, { type: 'snapshot' }>
 
 /**
  * Whether a snapshot's sender is neither a member nor the current leader. Such snapshots are rejected before being
- * written, since they could fill the disk or block the real leader's snapshot. No legitimate leader is locked out: one
- * that is missing from the local configuration either presents the group ID or is already being followed. A server
- * without a log starts following its leader, through admission, before it is sent a snapshot.
+ * written, since they could fill the disk or block the real leader's snapshot.
+ * A legitimate leader passes this check even if the local configuration does not list it: it sends the right group ID,
+ * or this server already follows it. A server without a log rejects all snapshots until a leader has admitted it.
  */
 export function isFromNonMember({ from, group: reported }: SnapshotRequest, status: RaftStatus): boolean {
   const { configuration, leader, group, memory } = status

@@ -77,8 +77,9 @@ export class Ticks {
   }
 
   #elapsed(wereIdle: boolean): void {
-    // If the timer has skipped ticks, wait one more tick before a timeout can fire. A process that was stalled then
-    // reads the leader's queued messages before it starts an election.
+    // If this timer covered several idle ticks, deliver no regular tick now, so that no timeout fires until the next
+    // tick. If the process was stalled, it then has time to read the leader's queued messages before it starts an
+    // election.
     if (!wereIdle) this.#deps.onTick()
     this.#resolveWaiting()
     this.#schedule()

@@ -69,8 +69,8 @@ export function decideStart(input: StartInput): StartStep {
   if (through.length > 0) return { type: 'return', through }
   const [without] = withLog('member')
   if (without !== undefined) {
-    // The server `without` has a log that does not list this server, but that log may be stale. Before refusing to
-    // start, wait for the remaining replies or for the end of the grace period.
+    // Another server (`without`) has a log that does not list this server as a member, but that log may be stale.
+    // Before refusing to start, wait for the other servers' replies or for the end of the startup grace period.
     const isCertain = unreachable.length === 0 || input.isPatienceOver
     return isCertain ? { type: 'refuse', by: without.id } : { type: 'ask', whom: unreachable }
   }
@@ -79,8 +79,8 @@ export function decideStart(input: StartInput): StartStep {
     return bootstrapped.length > 0 ? { type: 'return', through: bootstrapped } : { type: 'ask', whom: others }
   const differing = replies.find((reply) => hasOtherPeerset(reply, input))
   if (differing !== undefined) return { type: 'refuse', by: differing.id }
-  // If a quorum has already bootstrapped, wait for admission instead of bootstrapping. That quorum can elect a leader
-  // on its own, and this server may have bootstrapped with it before losing its disk.
+  // If a quorum has already bootstrapped the group, wait for its leader to admit this server instead of bootstrapping.
+  // That quorum can elect a leader on its own, and this server may have been part of the group before losing its disk.
   if (bootstrapped.length >= quorumSize(list.length)) return { type: 'return', through: bootstrapped }
   return unreachable.length === 0 || (bootstrapped.length === 0 && mayBootstrapWithout(unreachable, input))
     ? { type: 'found', list }

@@ -21,9 +21,10 @@ export interface LogStatus {
 }
 
 /**
- * Picks which of two replies from the same remote server a local process without a log should use. The later reply
- * wins, unless the remote server first had no log and has bootstrapped since. The remote server then still counts as
- * having no log: the local process was running throughout, so it cannot have lost any part of that new log.
+ * Picks which of two log statuses from the same remote server to use, while the local server has no log. Normally the
+ * later status wins.
+ * The exception is a remote server that first reported no log and has bootstrapped since: its earlier status is kept.
+ * The local process was already running when that new log was created, so it cannot have lost any entries of that log.
  */
 export const newerLogStatus = (before: LogStatus | undefined, now: LogStatus): LogStatus =>
   before?.log === 'none' && now.isNew ? before : now

@@ -99,7 +99,7 @@ export class ByteReader {
   /** Skips `length` bytes and returns their offset. */
   #skip(length: number): number {
     const { at } = this
-    if (at + length > this.end) throw new FormatError('a record is longer than its frame')
+    if (at + length > this.end) throw new FormatError('a log record extends past the end of the frame that contains it')
     this.at = at + length
     return at
   }

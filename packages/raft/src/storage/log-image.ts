@@ -63,7 +63,7 @@ export class LogImage {
     if (snapshot && !hasFile) return 'there is a snapshot, but no log'
     const covered = snapshot?.index ?? 0
     const start = (this.#base ?? 0) + 1
-    if (start > covered + 1) return `the log starts at entry ${start}, the newest snapshot ends at ${covered}`
+    if (start > covered + 1) return `the log starts at entry ${start}, but the newest snapshot ends at ${covered}`
     return undefined
   }
 
@@ -80,8 +80,9 @@ export class LogImage {
 }
 
 /**
- * The hard state after a crash interrupted the installation of `snapshot`. If the snapshot's term was not persisted,
- * then no vote in that term was persisted or granted either.
+ * Returns the hard state to use after a crash interrupted the installation of a snapshot. If the stored term is older
+ * than the snapshot's, the result has the snapshot's term and no vote. That is safe, because this server grants a vote
+ * only after storing its term.
  */
 export const hardStateWith = (hardState: HardState, { term }: SnapshotMeta): HardState =>
   hardState.term >= term ? hardState : { ...hardState, term, vote: undefined }

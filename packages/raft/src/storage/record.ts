@@ -46,11 +46,12 @@ export function writeConfiguration(to: ByteWriter, { servers }: Configuration): 
 
 export function readConfiguration(from: ByteReader): Configuration {
   const count = from.varint()
-  if (count > from.end - from.at) throw new FormatError('a configuration is longer than its record')
+  if (count > from.end - from.at) throw new FormatError('a peerset lists more servers than fit in its log record')
   const servers = []
   for (let i = 0; i < count; i++) {
     const suffrage = SUFFRAGES[from.byte()]
-    if (suffrage === undefined) throw new FormatError('a server has an unknown suffrage')
+    if (suffrage === undefined)
+      throw new FormatError('a server in the peerset is marked as neither a voter nor a non-voter')
     servers.push({ id: from.text(), suffrage })
   }
   return { servers }

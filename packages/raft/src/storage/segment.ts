@@ -52,7 +52,7 @@ export function decodeSegmentHeader(bytes: Buffer): SegmentHeader & { readonly b
   }
   const version = bytes.readUInt32LE(8)
   if (version !== 1 && version !== 2) {
-    throw new FormatError(`its format has version ${version}, this program reads 1 and 2`)
+    throw new FormatError(`its format has version ${version}, but this program reads only versions 1 and 2`)
   }
   const reader = new ByteReader(bytes, FIXED_BYTES)
   const nodeId = reader.text()
@@ -183,7 +183,8 @@ async function scan(
     if (later) throw damaged(at, `${why}, but frame ${later.number} at byte ${later.offset} is intact`)
   }
   if (header.sequence !== sequence) throw damaged(16, `its header says it is segment ${header.sequence}`)
-  // A segment is fully preallocated before it is renamed into place, so a shorter file was truncated, not torn.
+  // Report a file that is shorter than its header says as corrupt. A torn write cannot cause this, because a segment is
+  // preallocated to its full size before it is used.
   if (bytes.length < header.size) {
     throw damaged(bytes.length, `the file is truncated: it was created with ${header.size} bytes`)
   }

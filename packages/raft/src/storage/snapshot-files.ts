@@ -224,12 +224,13 @@ async function readEnds(file: OpenFile, path: string): Promise<{ meta: SnapshotM
   await file.read(trailer, trailerAt)
   if (!head.subarray(0, 8).equals(MAGIC)) throw damaged(0, 'it is not a snapshot')
   const version = head.readUInt32LE(8)
-  if (version !== VERSION) throw damaged(8, `its format has version ${version}, this program reads ${VERSION}`)
+  if (version !== VERSION)
+    throw damaged(8, `its format has version ${version}, but this program reads only version ${VERSION}`)
   if (!trailer.subarray(20).equals(END_MAGIC)) throw damaged(trailerAt, 'its trailer is missing')
   const size = Number(trailer.readBigUInt64LE(0))
   const metaBytes = trailer.readUInt32LE(12)
   if (metaBytes > META_BYTES_MAX || HEAD_BYTES + size + metaBytes !== trailerAt) {
-    throw damaged(trailerAt, 'its lengths do not add up')
+    throw damaged(trailerAt, 'the lengths in the snapshot trailer do not match the file size')
   }
   const meta = Buffer.alloc(metaBytes)
   await file.read(meta, HEAD_BYTES + size)

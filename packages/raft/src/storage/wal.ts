@@ -41,8 +41,8 @@ interface WritableSegment extends Segment, Omit<SpareSegment, 'end'> {
 }
 
 /**
- * Maximum size of a segment that must be allocated while a write is waiting, because no preallocated segment is ready.
- * Such a segment can be small, since the following one is preallocated in the background.
+ * If no preallocated segment is ready, a write has to wait while a new segment is allocated. That segment is limited to
+ * this size, to keep the wait short. The segment after it is preallocated in the background at full size.
  */
 const AWAITED_SEGMENT_BYTES_MAX = 1 << 20
 
@@ -186,8 +186,8 @@ export class Wal {
           from: scan.end,
           to: scan.tornEnd,
         })
-        // Overwrite the torn write with zeros. Otherwise its remains could follow the next frame, if that frame is
-        // shorter.
+        // Overwrite the torn write with zeros. If the next frame written at this offset is shorter, leftover bytes of
+        // the torn write would otherwise remain after it.
         await writeZeros(file, scan.end, scan.tornEnd)
       }
       if (!isLast) return

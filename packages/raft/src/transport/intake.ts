@@ -57,7 +57,9 @@ export class Intake {
 
   /** Aborts all streams of the peer that uses the most memory. */
   #abortLargest(): void {
-    const why = new Error(`request memory limit exceeded (${this.#bytes} bytes); this peer uses the most`)
+    const why = new Error(
+      `request memory limit exceeded (${this.#bytes} bytes): closing the streams of the peer that uses the most`,
+    )
     const [first, ...others] = this.#peers.values()
     const largest = others.reduce((most, peer) => (most && most.bytes >= peer.bytes ? most : peer), first)
     for (const stream of [...(largest?.streams ?? [])]) stream.abort(why)

@@ -94,8 +94,9 @@ export class Libp2pTransport implements RaftTransport {
   }
 
   /**
-   * Registers the Raft protocol early, for a host that connects to peers before its node exists. Go peers cache the
-   * protocols announced by identify (docs/go/network.md#identify). Requests are held until `start`.
+   * Registers the Raft protocol before `start`. Call this if the libp2p host connects to peers before the Raft node is
+   * created, because Go peers cache the protocols from the first identify exchange (docs/go/network.md#identify).
+   * Incoming requests wait until `start`.
    */
   async offer(): Promise<void> {
     if (this.#isOffered) return

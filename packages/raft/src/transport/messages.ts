@@ -143,7 +143,7 @@ const received = (request: Request): Received => ({ request, size: undefined })
 /** A decode-only codec. Errors from `decode` propagate unwrapped. */
 const reading = <W, T>(inner: Codec<W>, decode: (message: W) => T): Codec<T> => {
   const refuse = (): never => {
-    throw new Error('this codec only reads')
+    throw new Error('this codec can only decode, not encode')
   }
   return {
     read: (reader) => decode(inner.read(reader)),

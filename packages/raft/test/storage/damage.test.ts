@@ -151,7 +151,9 @@ describe('any other corruption is rejected with file and offset', () => {
   test('a log from a newer release', async () => {
     const made = await logOf(1)
     await edit(last(made), (bytes) => bytes.writeUInt32LE(3, 8))
-    expect(await damageOf(made.folder)).toMatchObject({ why: 'its format has version 3, this program reads 1 and 2' })
+    expect(await damageOf(made.folder)).toMatchObject({
+      why: 'its format has version 3, but this program reads only versions 1 and 2',
+    })
   })
 
   test('the log of another node', async () => {
