@@ -16,8 +16,8 @@ import { vectors } from './vectors.ts'
 const bytes = (field: { hex: string } | undefined): Uint8Array => new Uint8Array(Buffer.from(field?.hex ?? '', 'hex'))
 
 /**
- * gossipsub's validation of incoming messages. The package does not export it, since it only reads messages from
- * streams.
+ * gossipsub's function for validating incoming messages. It is imported by file path, because the package does not
+ * export it.
  */
 const { validateToRawMessage } = await import(
   new URL('utils/buildRawMessage.js', import.meta.resolve('@libp2p/gossipsub')).href
@@ -129,7 +129,7 @@ describe("Go's private network traffic", () => {
 describe('the identify response of a Go peer', () => {
   it('is decoded', async () => {
     const [vector] = vectors('identify', 'identify')
-    // The package does not export this codec, since it only reads the message from streams.
+    // Import the `Identify` codec by file path, because the package does not export it.
     const { Identify } = await import(new URL('pb/message.js', import.meta.resolve('@libp2p/identify')).href)
     const prefix = 2
     const message = Identify.decode(bytes({ hex: vector?.hex ?? '' }).subarray(prefix))

@@ -32,7 +32,7 @@ it('a steady flow of small batches does not trigger a ping for each', async () =
     await vi.advanceTimersByTimeAsync(5)
   }
   expect(ping.mock.calls.length).toBeLessThan(30)
-  // The limit is at most what the link has carried in 200 ms.
+  // The limit on bytes in flight must not exceed the amount that the link has carried in 200 ms.
   expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(200_000)
 })
 

@@ -25,7 +25,8 @@ export const defaults: Omit<RaftCoreConfig, 'id' | 'random'> = {
   inflightMax: 4,
   tailBytesMax: 1 << 20,
   tailEntriesMax: 1000,
-  // Terms increase by one per election, as in the Raft paper. Tests of random term skipping override this.
+  // Disable random term skipping, so that each election raises the term by one, as in the Raft paper. Tests of term
+  // skipping override this setting.
   termSpread: 1,
 }
 

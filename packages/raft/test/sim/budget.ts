@@ -27,10 +27,10 @@ export interface ElectionState {
 }
 
 /**
- * Picks a random set of nodes with which Raft must make progress, even if all other nodes stay down. A quorum of the
- * committed configuration is not enough. Each node uses the latest configuration in its own log, so the set needs a
- * quorum of each of those configurations. The set also needs a node that can win an election, since a non-voter with
- * entries from a failed leader may reject every eligible candidate.
+ * Picks a random set of nodes with which Raft must make progress, even if all other nodes stay down. Each node uses the
+ * latest configuration in its own log, so the set needs a quorum of each of those configurations, not just of the
+ * committed one. The set also needs a node that can win an election. That is not automatic: a non-voter whose log is
+ * longer than the voters' logs may reject every candidate.
  */
 export function chooseSurvivors(nodes: readonly ElectionState[], random: SeededRandom): ReadonlySet<NodeId> {
   const waiting = [...nodes]
@@ -67,8 +67,8 @@ export function mayForget(id: NodeId, nodes: readonly ElectionState[]): boolean 
   const isPossible = (configuration: Configuration) =>
     hasMajority(configuration, others) && hasMajority(withVotes(configuration, others), others)
   const lost = nodes.find((node) => node.id === id)
-  // Assume the worst case: entries sent by the wiped server still reach servers that cannot lead. With their longer
-  // logs, those servers would reject all other candidates.
+  // Assume the worst case: entries that server `id` sent before its disk was wiped still arrive, but only at servers
+  // that cannot become leader. Those servers then have the longest logs, and refuse to vote for any other candidate.
   const after = others.map((node) =>
     node.mayLead || lost === undefined || !isAhead(lost, node)
       ? node

@@ -7,8 +7,8 @@ import type { Copy, SimNode } from './sim-node.ts'
 
 interface Backup extends Copy {
   /**
-   * The node's number of disk losses when the backup was taken. A backup from before a later loss is never restored,
-   * since that would amount to a second loss.
+   * How many times the node had lost its disk when this backup was taken. If the node has lost its disk again since,
+   * the backup is not restored, because restoring it would be a second loss of state.
    */
   readonly diskEpoch: number
   readonly lastIndex: Index

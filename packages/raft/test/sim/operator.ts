@@ -25,7 +25,8 @@ export class Operator {
   /** Nodes that are asking to join, or are being re-added without asking. */
   readonly #joining = new Set<SimNode>()
   /**
-   * For each node, the number of the process start (`incarnation`) during which the node last saw itself as a member.
+   * For each node, the run of its process (`incarnation`, a count of starts) in which the node last saw itself listed
+   * as a member.
    */
   readonly #members = new Map<SimNode, number>()
 

@@ -4,8 +4,8 @@ import { range } from './run-seeds.ts'
 
 const SEEDS = range(1, 1_000)
 /**
- * The range of the random term skip after a restart. It is wider than the default, with which two elections could pick
- * the same term somewhere in this many simulations.
+ * The first election after a restart skips a random number of terms below this bound. The bound is higher than the
+ * default, because with the default, two elections could pick the same term in one of the many simulations.
  */
 const TERM_SPREAD = 2 ** 24
 

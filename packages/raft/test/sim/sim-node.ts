@@ -140,7 +140,8 @@ export class SimNode {
       lastIndex: status?.lastIndex ?? disk.lastIndex,
       lastTerm: log?.lastTerm ?? disk.lastTerm,
       configuration,
-      // Include the initial peerset: a majority of initial peers that lost their logs may bootstrap it again.
+      // Also count the initial peerset as a configuration that may become active again: if a majority of the initial
+      // peers lose their logs, they may bootstrap the group anew.
       earlier: [onDisk, committed, this.group.list],
       mayLead: [configuration, committed].some(({ servers }) =>
         servers.some((server) => server.id === this.id && server.suffrage === 'voter'),

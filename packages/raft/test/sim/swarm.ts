@@ -62,7 +62,8 @@ export interface Swarm {
  */
 export function drawSwarm(seed: number): Swarm {
   const random = new SeededRandom(seed)
-  // Even seeds stress disk loss and recovery; odd seeds find all other bugs faster.
+  // Simulations with an even seed stress disk loss and recovery. Those with an odd seed do not, which lets them find
+  // other bugs faster.
   const isRough = seed % 2 === 0
   const sometimes = (chance: number, max: number) => (random.chance(chance) ? random.next() * max : 0)
   const electionTicks = random.int(4, 10)
@@ -85,8 +86,8 @@ export function drawSwarm(seed: number): Swarm {
       inflightMax: random.int(1, 4),
       tailBytesMax: 10_000,
       tailEntriesMax,
-      // Every third seed disables random term skipping, which Go peers lack too. Candidates then compete in the same
-      // term more often.
+      // Every third seed disables random term skipping, to behave like Go peers, which never skip terms. Candidates
+      // then compete in the same term more often.
       ...(seed % 3 === 0 && { termSpread: 1 }),
     },
     driftMax: sometimes(0.5, 0.3),

@@ -10,8 +10,8 @@ export interface SimEvent {
   /** The event is postponed while this node is paused. Undefined if the event does not depend on any node. */
   readonly node: SimNode | undefined
   /**
-   * Which start of the node's process the event is meant for. If undefined, the event goes to whichever process is
-   * running at the time.
+   * The run of the node's process (a count of starts) that the event is meant for. If undefined, the event goes to
+   * whichever process is running at the time.
    */
   readonly incarnation: number | undefined
   readonly run: () => void
@@ -41,8 +41,8 @@ interface RequestKey {
 interface Delivery {
   readonly message: Message
   /**
-   * For a response, identifies which start of the receiver's process sent the request. Undefined if the message is a
-   * request.
+   * For a response: the run of the receiving node's process (a count of starts) that sent the original request.
+   * Undefined if the message is a request.
    */
   readonly incarnation: number | undefined
   readonly delay: number

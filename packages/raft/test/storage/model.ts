@@ -161,8 +161,8 @@ function drawInstall(random: SeededRandom, model: Model): Operation {
   // The snapshot's term may be older than the leader's, and the leader's term may or may not be new to this server.
   const leaderTerm = before.term + random.int(before.term > 0 ? 0 : 1, 3)
   const meta = snapshotMeta(index, random.int(model.snapshot?.term ?? 1, leaderTerm))
-  // Draw a plain write instead if the log already has the snapshot's last entry, since Raft would not install that
-  // snapshot.
+  // If the log already has the snapshot's last entry, Raft would not install the snapshot, so generate a plain write
+  // instead.
   if (model.entries.some((entry) => entry.index === index && entry.term === meta.term)) return drawWrite(random, model)
   const hardState = leaderTerm > before.term ? { ...before, term: leaderTerm, vote: undefined } : undefined
   const size = random.int(0, 3_000)
