@@ -13,8 +13,8 @@ export interface DrainOptions {
 export interface AdminApi {
   /**
    * Moves a peer's pins to other peers. The peer stays a member but gets no new allocations until `peerUndrain`.
-   * Completes when the other peers hold the pins; if interrupted, the next call resumes. Throws PEER_NEEDED unless
-   * `isForced`.
+   * Completes when the other peers hold the pins. If the drain is interrupted, the next call resumes it. Throws
+   * PEER_NEEDED if too few peers would remain for some pins, unless `isForced` is set.
    */
   peerDrain?(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]>
   peerUndrain?(peer: PeerId, options?: ChangeOptions): Promise<void>
@@ -25,10 +25,10 @@ export interface AdminApi {
   /** @deprecated Use `adminStates`. */
   upkeep?(): readonly PeerAdminState[]
   /**
-   * Moves pins to peers that are underloaded relative to their capacity. The first item is the plan; with `isDryRun` it
-   * is the only item. If interrupted, the next call resumes.
+   * Moves pins to peers that hold few pins relative to their capacity. The first yielded item is the plan; with
+   * `isDryRun`, nothing else is yielded. If the rebalance is interrupted, the next call resumes it.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
-  /** Stops starting new moves. Moves in progress are completed. */
+  /** Stops a running rebalance. Pin moves that have already started are completed. */
   rebalanceStop?(options?: ChangeOptions): Promise<void>
 }

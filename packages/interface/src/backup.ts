@@ -40,9 +40,9 @@ export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
 export interface BulkOptions {
   /** Only reports the planned changes. */
   readonly isDryRun?: boolean
-  /** Releases the content of removed pins immediately, skipping the grace period. */
+  /** Allows garbage collection of the content of removed pins immediately, skipping the grace period. */
   readonly purges?: boolean
-  /** Changes nothing if the plan has more removals than this, for example more than the user confirmed. */
+  /** If the plan would remove more pins than this, nothing is changed. Pass the number that the user confirmed. */
   readonly maxRemovals?: number | undefined
 }
 

@@ -4,7 +4,7 @@ import type { ERROR_DATA } from './error-data.ts'
 export type ErrorCode = keyof typeof ERROR_DATA
 export type ErrorData<C extends ErrorCode> = z.infer<(typeof ERROR_DATA)[C]>
 
-/** The message is built from the error's data, so the two cannot disagree. */
+/** For each error code, a suggested fix and a function that builds the message from the error's data. */
 type ErrorTable = {
   readonly [C in ErrorCode]: { readonly text: (data: ErrorData<C>) => string; readonly fix: string }
 }
@@ -17,7 +17,7 @@ export const ERRORS: ErrorTable = {
   // Consensus
   NOT_LEADER: {
     text: ({ leader }) => (leader ? `not the leader (leader is ${leader})` : 'not the leader, and no leader is known'),
-    fix: 'send the write to the leader; any cluster peer forwards it',
+    fix: 'send the write to the leader, or to any cluster peer, which forwards the write to the leader',
   },
   NO_LEADER: {
     text: ({ waitedMs, missing }) =>
@@ -34,7 +34,7 @@ export const ERRORS: ErrorTable = {
   },
   UNKNOWN_OUTCOME: {
     text: () => 'the leader changed while the write was in flight: it may or may not have been committed',
-    fix: 'check the pin, then retry the write: pinning is idempotent',
+    fix: 'check whether the change was applied, or retry the write: repeating a pin request is harmless',
   },
   BUSY: {
     text: ({ queue, limit }) => `the ${queue} queue is full (${limit} entries)`,
@@ -46,7 +46,7 @@ export const ERRORS: ErrorTable = {
   },
   MEMBERSHIP_CHANGE_PENDING: {
     text: () => 'another peerset change is still in progress',
-    fix: 'wait for it to finish, then retry the request',
+    fix: 'wait for the other peerset change to finish, then retry the request',
   },
   LAST_PEER: {
     text: () => 'cannot remove ourselves from a 1-peer cluster', // wire
@@ -54,7 +54,7 @@ export const ERRORS: ErrorTable = {
   },
   PEER_NEEDED: {
     text: ({ peer, pins, cid, why }) =>
-      `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would fall below the minimum replication factor. ${cid}: ${why}`,
+      `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would fall below the minimum replication factor. For example, ${cid}: ${why}`,
     fix: 'add a peer or lower the replication factor of these pins, or use `--force` to proceed anyway',
   },
   QUORUM_NEEDED: {
@@ -128,11 +128,11 @@ export const ERRORS: ErrorTable = {
   },
   SECRET_MISMATCH: {
     text: ({ ours, theirs }) => `the secrets differ: ours is ${ours}, theirs is ${theirs}`,
-    fix: 'copy cluster.secret from the service.json of one peer to all others (`doctor` prints the fingerprint of each)',
+    fix: 'copy cluster.secret from the service.json of one peer to all others (`doctor` prints a fingerprint of the secret, for comparison)',
   },
   NOT_A_MEMBER: {
     text: ({ peer }) => `${peer} is not a member of this cluster`,
-    fix: 'add it with `daemon --bootstrap`',
+    fix: 'to add the missing peer, start that peer with `daemon --bootstrap` and the address of a member',
   },
   JOIN_REFUSED: {
     text: ({ address, why }) => `${address} rejected the join request: ${why}`,
@@ -141,18 +141,18 @@ export const ERRORS: ErrorTable = {
   JOIN_INTENT: {
     text: ({ addresses }) =>
       `this peer has not finished joining the cluster at ${addresses.join(', ')}, so it will not start a new cluster`,
-    fix: 'start it with --bootstrap and the address of a reachable member; to abandon the join and keep the local state, delete the file raft.join next to the raft directory',
+    fix: 'start this peer with --bootstrap and the address of a reachable member. To abandon the join instead and keep the local state, delete the file raft.join next to the raft directory',
   },
   REMOVED: {
     text: () =>
       'this peer was removed from its cluster, or left it, so it will not start a new cluster. Its old state is kept',
-    fix: 'start it with --bootstrap and the address of a member to rejoin; to start a new, empty cluster, run `state cleanup` first',
+    fix: 'to rejoin, start this peer with --bootstrap and the address of a member. To start a new, empty cluster instead, run `state cleanup` first',
   },
   LOG_MISSING: {
     text: ({ peers, address, doAnswer }) =>
       doAnswer
-        ? `this peer has no raft log, and the cluster of ${peers.join(', ')} is running without it, so it will not start a second cluster. To join: daemon --bootstrap ${address}`
-        : `this peer has no raft log, and not all of its known peers (${peers.join(', ')}) are reachable: it may have lost the log of a cluster shared with them, so it will not start a new cluster`,
+        ? `this peer has no raft log, and the cluster of ${peers.join(', ')} is running without it, so this peer will not start a second cluster. To join: daemon --bootstrap ${address}`
+        : `this peer has no raft log, and not all of its known peers (${peers.join(', ')}) are reachable. This peer may belong to their cluster and have lost its log, so it will not start a new cluster`,
     fix: 'start the other peers, or join with --bootstrap and the address of a member; to start a new, empty cluster anyway, run `state cleanup` first',
   },
   PEERSET_MISMATCH: {
@@ -165,11 +165,11 @@ export const ERRORS: ErrorTable = {
   },
   RPC_NOT_AUTHORIZED: {
     text: ({ method }) => `client does not have permissions to call ${method}`, // wire
-    fix: 'call it from a member of the cluster',
+    fix: 'make the call from a peer that is a member of the cluster',
   },
   RPC_LOST: {
     text: ({ peer, method, why }) => `no response from ${peer} to ${method}: ${why}`,
-    fix: 'the request may or may not have taken effect: check, then retry',
+    fix: 'the request may or may not have taken effect: check whether it did, and retry if not',
   },
   RPC_FAILED: {
     text: ({ why }) => why,
@@ -197,12 +197,12 @@ export const ERRORS: ErrorTable = {
   NO_IPFS_DAEMON: {
     text: () =>
       'this peer uses the embedded IPFS node, so there is no daemon to proxy to: only pin/add, pin/rm, pin/ls, pin/update, add, repo/stat and repo/gc are supported',
-    fix: 'use one of those endpoints, or configure ipfs_connector.ipfshttp with a daemon',
+    fix: 'use one of the supported endpoints, or run an IPFS daemon and configure it in ipfs_connector.ipfshttp',
   },
   SHARDS_UNKNOWN: {
     text: ({ root, why }) =>
       `nothing was unpinned: other sharded content (${root}) may share these shards, and its Cluster DAG cannot be read: ${why}`,
-    fix: 'check that IPFS is running, then retry. If the unreadable Cluster DAG is permanently lost, first re-add or unpin the sharded content whose CID is in the error message',
+    fix: 'check that IPFS is running, then retry. The error message names other sharded content. If the Cluster DAG of that content is permanently lost, first add that content again or unpin it',
   },
   CONTENT_NOT_HERE: {
     text: ({ cid }) => `the local IPFS node does not have all blocks of ${cid}`,
@@ -216,7 +216,7 @@ export const ERRORS: ErrorTable = {
   PINNED_BY_USER: {
     text: ({ cid }) =>
       `a user has pinned ${cid} recursively in the local IPFS node, so it cannot also be pinned directly`,
-    fix: 'no action needed: the content is pinned. To replace the pin with a direct one, run `ipfs pin rm`',
+    fix: 'no action needed: the content is pinned. To get a direct pin instead, remove the recursive pin with `ipfs pin rm`',
   },
   GC_MUST_WAIT: {
     text: ({ why }) => `garbage collection was skipped because it would delete content that is not pinned yet: ${why}`,
@@ -224,7 +224,7 @@ export const ERRORS: ErrorTable = {
   },
   COPIES_PENDING: {
     text: ({ held, needed }) => `replica kept until the allocated peers hold the pin: pinned on ${held} of ${needed}`,
-    fix: 'no action needed: the replica is removed once the allocated peers have pinned it; `pin explain` shows why they have not',
+    fix: 'no action needed: this peer removes its replica once the allocated peers have pinned the content. `pin explain` shows what those peers are waiting for',
   },
 
   // Files, configuration, disk
@@ -246,11 +246,11 @@ export const ERRORS: ErrorTable = {
   },
   IDENTITY_IN_USE: {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,
-    fix: 'stop one of the two. To add a peer, run `ipfs-cluster-service init` in a new directory; copying a directory also copies the identity',
+    fix: 'stop one of the two processes. To add a peer, run `ipfs-cluster-service init` in a new directory. Do not copy the directory of another peer, because that also copies its identity',
   },
   PORT_IN_USE: {
     text: ({ address, what }) => `${what}: ${address} is already in use`,
-    fix: 'stop the program that uses it, or change the address in service.json',
+    fix: 'stop the program that uses the address, or change the address in service.json',
   },
   DATA_DAMAGED: {
     text: ({ file, offset, why }) => `${file} is corrupt at byte ${offset}: ${why}`,
@@ -276,17 +276,17 @@ export const ERRORS: ErrorTable = {
   NEWER_DATA: {
     text: ({ folder, version, format, known }) =>
       `${folder} was written by version ${version}, in format ${format}; this version reads formats up to ${known}`,
-    fix: 'run that version or a newer one. To downgrade, `state restore` the backup that was made before the upgrade (see docs/operations/upgrading.md)',
+    fix: 'run the version that wrote the directory, or a newer one. To downgrade instead, run `state restore` with the backup that was made before the upgrade (see docs/operations/upgrading.md)',
   },
   GO_DATA: {
     text: ({ folder }) =>
       `${folder} contains the raft log of a Go peer (raft.db), which only the Go implementation can read`,
-    fix: 'remove this peer with `ipfs-cluster-ctl peers rm` on another member, then start it with --bootstrap and the address of that member. If it is the only peer, run `state export` with the Go program, then `state cleanup` and `state import` with this one',
+    fix: 'remove this peer with `ipfs-cluster-ctl peers rm` on another member, then start it with --bootstrap and the address of that member. If this is the only peer, run `state export` with the Go program, then `state cleanup` and `state import` with this program',
   },
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>
       `split brain: ${peer} and ${other} have different pinsets after log entry ${index}`,
-    fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old cluster; otherwise merge the two pinsets as described in docs/operations/split-brain.md',
+    fix: 'if one of the two peers was moved to another cluster, remove that peer from its old cluster with `ipfs-cluster-ctl peers rm`. Otherwise merge the two pinsets as described in docs/operations/split-brain.md',
   },
   PINSET_DIVERGED: {
     text: ({ index, majority, file }) =>

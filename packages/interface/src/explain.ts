@@ -4,7 +4,10 @@ import type { TrackerStatus } from './status.ts'
 
 /** An operation on a CID in the IPFS daemon. Times are unix milliseconds. */
 export interface OperationExplanation {
-  /** `remote`: unpinning a pin that is now allocated to other peers. */
+  /**
+   * The kind of operation. `remote` means that this peer unpins its replica, because the pin is now allocated to other
+   * peers.
+   */
   kind: 'pin' | 'unpin' | 'remote'
   status: TrackerStatus
   attempts: number
@@ -29,7 +32,7 @@ export interface OperationExplanation {
    */
   blockRate: number | undefined
   lastProgressAt: number | undefined
-  /** No block has arrived recently: no IPFS node with the content was found. */
+  /** True if no block has arrived recently, which means that no IPFS node with the content was found. */
   stalled: boolean
   lastError: string
   lastErrorCode: ErrorCode | undefined

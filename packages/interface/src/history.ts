@@ -12,7 +12,7 @@ export interface OperationInfo {
   readonly user: string
   /** Unix milliseconds. */
   readonly time: number
-  /** Until when this peer protects the content from garbage collection, in unix milliseconds. */
+  /** The time until which this peer protects the unpinned content from garbage collection, in unix milliseconds. */
   readonly heldUntil: number | undefined
 }
 

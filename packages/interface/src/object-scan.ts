@@ -1,7 +1,7 @@
 const [NEWLINE, SPACE, QUOTE, COMMA, COLON, OPEN_ARRAY, BACKSLASH, OPEN, CLOSE] = [10, 32, 34, 44, 58, 91, 92, 123, 125]
 /**
- * Maximum nesting depth. After an error, parsing resumes on the next line of the unterminated object, so this limit
- * also bounds how many times the same byte can be scanned.
+ * Maximum nesting depth of JSON objects. The limit also bounds how often a byte can be scanned again: after an error,
+ * parsing restarts on the next line, which may be inside the object that was just scanned.
  */
 const DEPTH_MAX = 64
 
@@ -53,8 +53,8 @@ export class ObjectScan {
   }
 
   /**
-   * Handles a `{`. Returns false if the object being scanned must have been truncated: it has already spanned a line
-   * break, and this `{` is nested too deeply or appears where JSON allows no value.
+   * Handles a `{`. Returns false if this `{` shows that the object being scanned was truncated. That is the case if the
+   * scan has already passed a line break, and the `{` is nested too deeply or appears where JSON allows no value.
    */
   #opens(): boolean {
     const previous = this.#previous

@@ -131,11 +131,11 @@ export interface PingValue {
   peerName: string
   ipfsId: PeerId | undefined
   ipfsAddresses: readonly MultiaddrText[]
-  /** Cluster-wide tasks that this peer opts out of. Go peers do not send this. */
+  /** Cluster-wide tasks that the sending peer opts out of. Go peers omit this field. */
   leavesToOthers: readonly string[]
-  /** This peer's admin records (drain and maintenance). Go peers do not send this. */
+  /** The sending peer's records of which peers are drained or in maintenance. Go peers omit this field. */
   upkeep: readonly unknown[]
-  /** The peer's IPFS node holds exactly the pins allocated to it. Go peers do not send this. */
+  /** Whether the sending peer's IPFS node holds exactly the pins allocated to that peer. Go peers omit this field. */
   isInSync?: boolean
 }
 

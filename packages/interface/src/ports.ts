@@ -114,15 +114,16 @@ export interface PinCallOptions extends AbortOptions {
 
 export interface PinLocalOptions extends AbortOptions {
   /**
-   * When the pins were requested, in monotonic milliseconds. To leave existing recursive pins unchanged, the connector
-   * may consult a pin list read since that time. If omitted, it looks up each CID in IPFS, which is slower.
+   * When the pins were requested, in monotonic milliseconds. The connector must find out which CIDs are already pinned
+   * recursively, and may reuse a list of IPFS pins that it read after this time. If this option is omitted, the
+   * connector looks up each CID in IPFS, which is slower.
    */
   readonly wantedAt?: number
   /** Number of further pins that are queued for subsequent requests. */
   readonly waiting?: number
 }
 
-/** Fetches a block from other peers, yielding one replica at a time, since a replica may be corrupt too. */
+/** Fetches a block from other peers. Yields one peer's copy at a time, so that the caller can skip corrupt copies. */
 export type ReplicaSource = (cid: CidText, options: { signal: AbortSignal }) => AsyncIterable<Uint8Array>
 
 export interface ReadBackOptions extends PinCallOptions {
@@ -157,7 +158,7 @@ export interface ReadBack {
  */
 export type PinOwner = 'cluster' | 'user' | 'unnamed'
 
-/** A temporarily pinned DAG node that links to content and protects it until the real pins exist. */
+/** A temporarily pinned DAG node. It protects the blocks that it links to from GC until they have their own pins. */
 export interface HoldNode {
   readonly cid: CidText
   readonly links: readonly CidText[]
@@ -189,19 +190,19 @@ export interface IpfsConnector extends Startable {
   pin(pin: Pin, options?: PinCallOptions): Promise<void>
   /**
    * Recursively pins locally stored content in a single request. Existing recursive pins are left unchanged. Throws if
-   * any content is missing, in which case some of the other CIDs may have been pinned. Not implemented by nodes without
-   * per-request overhead.
+   * any content is missing, in which case some of the other CIDs may have been pinned. A connector omits this method if
+   * its requests are so cheap that batching gains nothing.
    */
   pinLocal?(cids: readonly CidText[], options?: PinLocalOptions): Promise<void>
   /** Idempotent: succeeds if the CID is not pinned. */
   unpin(cid: CidText, options?: UnpinOptions): Promise<void>
   pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus>
   /**
-   * Who created the pin of a CID. If a user pinned it after the cluster did, the user is the owner. Undefined if the
-   * CID is not pinned. Not implemented by nodes in which only the cluster pins.
+   * Who created the pin of a CID. If a user pinned the CID after the cluster did, the user is the owner. Undefined if
+   * the CID is not pinned. A connector omits this method if only the cluster can create pins in its IPFS node.
    */
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
-  /** Lists the IPFS pins that the cluster labelled as its own. Empty if IPFS has no pin names. Requires `ownerOf`. */
+  /** Lists the IPFS pins named as the cluster's own, or none if IPFS lacks pin names. Needs the `ownerOf` method. */
   namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Direct and recursive pins (not indirect ones). */
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
@@ -209,8 +210,8 @@ export interface IpfsConnector extends Startable {
   connectSwarms(addresses: readonly MultiaddrText[], options?: ConnectOptions): Promise<void>
   swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]>
   /**
-   * The connected peers to which IPFS sends all of its block requests. Not implemented by nodes that broadcast to all
-   * peers.
+   * The connected IPFS peers to which the local IPFS node sends all of its block requests. A connector omits this
+   * method if its node broadcasts block requests to all peers.
    */
   askedPeers?(options?: AbortOptions): Promise<readonly PeerId[]>
   configKey(path: string, options?: AbortOptions): Promise<unknown>
@@ -231,8 +232,8 @@ export interface IpfsConnector extends Startable {
   /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
   blockGet(cid: CidText, options?: { readonly isOffline?: boolean } & AbortOptions): Promise<Uint8Array>
   /**
-   * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. Not implemented by
-   * nodes that store nothing.
+   * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. A connector omits
+   * this method if its IPFS node stores no blocks.
    */
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
 }

@@ -30,7 +30,7 @@ const secondText = (seconds: number): string => {
   return `${lastDayText}${TWO_DIGITS[(inDay - inHour) / 3600]}:${TWO_DIGITS[Math.floor(inHour / 60)]}:${TWO_DIGITS[inHour % 60]}`
 }
 
-/** Caches the last timestamp: a pin's statuses on different peers usually share it. */
+/** Caches the last formatted timestamp, because a pin's statuses on different peers usually have the same timestamp. */
 let lastTime: UnixNanos | undefined
 let lastTimeText = ZERO_TIME
 

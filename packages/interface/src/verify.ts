@@ -23,8 +23,8 @@ export interface PinsetCheck {
   /** Number of faults beyond those listed in `faults`. */
   more: number
   /**
-   * Pins in which no fault was found, but some blocks could not be checked. Gives their count, and the first few with
-   * the reason. Missing if there are none, or if the peer runs a release that does not report them.
+   * The pins in which no fault was found, but some blocks could not be checked: their count, and a few examples with
+   * reasons. Missing if there are no such pins, or if the checked peer runs a release that does not report them.
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */

@@ -6,8 +6,8 @@ import type { OutgoingCall } from './outgoing-call.ts'
 import { NOT_FOUND, remoteError } from './remote-error.ts'
 
 /**
- * After a peer rejects a batch because it runs an earlier release, it only gets single calls for this long. Batching is
- * then tried again, in case the peer was upgraded.
+ * A peer that runs an earlier release rejects batches. After such a rejection, calls to that peer are sent one by one
+ * for this long. Batching is then tried again, in case the peer was upgraded.
  */
 const RETRY_BATCHES_MS = 60_000
 

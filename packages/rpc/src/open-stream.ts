@@ -20,9 +20,9 @@ interface Attempt {
 export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
   const { libp2p } = deps
   /**
-   * The connections on which a stream has been opened successfully. Until the remote side is ready, a new connection
-   * accepts only ten streams and resets the rest. So the first stream to a peer is opened alone, while other calls wait
-   * for its promise in `first`. That promise resolves with the error if opening fails.
+   * The connections on which a stream has been opened successfully. Until the remote peer is ready, a new connection
+   * accepts only ten streams and resets the rest. So only one stream is opened at first, and other calls to that peer
+   * wait for the promise stored in the `first` map. If opening fails, that promise resolves with the error.
    */
   const proven = new WeakSet<Connection>()
   const first = new Map<PeerId, Promise<unknown>>()

@@ -88,7 +88,9 @@ export class RpcServer<M extends Methods> {
       }
     } while (canReuse)
     if (isKept)
-      await withinOrAbort(clock, this.#timeouts.stallMs, stream, 'the caller has read no reply', () => writer.close())
+      await withinOrAbort(clock, this.#timeouts.stallMs, stream, 'the caller did not read the reply', () =>
+        writer.close(),
+      )
     await finish(clock, this.#timeouts.lingerMs, stream)
   }
 
@@ -280,11 +282,11 @@ class Call {
   }
 
   async #drained(): Promise<void> {
-    await this.#withTimeout('the caller has read no reply', () => this.#io.writer.drained())
+    await this.#withTimeout('the caller did not read the reply', () => this.#io.writer.drained())
   }
 
   async #close(): Promise<false> {
-    await this.#withTimeout('the caller has read no reply', () => this.#io.writer.close())
+    await this.#withTimeout('the caller did not read the reply', () => this.#io.writer.close())
     return false
   }
 

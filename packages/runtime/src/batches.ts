@@ -9,8 +9,7 @@ export interface BatchedCall<A, R> {
 
 /**
  * A function that executes a batch, and settles each call as soon as its outcome is known. If the function throws, the
- * unsettled calls are rejected with that error. The signal fires once a caller has aborted and no other caller is still
- * waiting.
+ * unsettled calls are rejected with that error. The signal fires when all callers that were still waiting have aborted.
  */
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 

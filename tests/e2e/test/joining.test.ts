@@ -275,7 +275,9 @@ describe('removed and lost members', () => {
       const before = b.log.length
       b.start()
       expect(await b.exited()).toBe(7)
-      expect(b.log.slice(before)).toMatch(/was removed from its cluster, or left it.* Fix: start it with --bootstrap/)
+      expect(b.log.slice(before)).toMatch(
+        /was removed from its cluster, or left it.* Fix: to rejoin, start this peer with --bootstrap/,
+      )
     }
     expect(await backupsOf(b)).toEqual(['raft.old.0'])
     b.start({ args: ['--bootstrap', a.address] })

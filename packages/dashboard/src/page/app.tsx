@@ -132,5 +132,8 @@ export const App = () => (
   </>
 )
 
-/** The skip link is a button because the URL fragment is used for routing. */
+/**
+ * Handles "Skip to content". That control is a button rather than a `#content` link, because the URL fragment is used
+ * for routing.
+ */
 const skip = (): void => document.querySelector<HTMLElement>('#content')?.focus()

@@ -16,7 +16,10 @@ interface PeerDialogProps {
   readonly onClose: () => void
 }
 
-/** Follows a progress stream until the dialog is closed. Closing it stops watching, but the operation continues. */
+/**
+ * Follows the progress stream of a drain or removal until the dialog is closed. The operation itself continues after
+ * the dialog is closed.
+ */
 function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal: (item: T) => boolean, done: string) {
   const [control] = useState(() => new AbortController())
   const [progress, setProgress] = useState<T | undefined>(undefined)

@@ -8,8 +8,8 @@ import { upload } from './upload.ts'
 const FAILOVER_DELAY_MS = 6_000
 
 /**
- * The worker that probes other peers. It is loaded up front, because it is only needed once the peer that serves its
- * script is unreachable.
+ * The worker that probes other peers. It is loaded at startup, because by the time it is needed, the peer that serves
+ * its script is already unreachable.
  */
 const probe = new Worker('reach.js')
 

@@ -25,7 +25,10 @@ export interface PinRow {
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
 
 const PAGE = 100
-/** Largest pinset that is sorted by age by default. Sorting more is slow on the peer, so the user has to request it. */
+/**
+ * Largest pinset that is sorted by age by default. A larger pinset is only sorted on request, because sorting it is
+ * slow on the peer.
+ */
 export const SORTED_MAX = 20_000
 /** The peer's maximum number of rows per request. */
 const ROWS_MAX = 10_000
@@ -51,7 +54,10 @@ export class PinSource {
    * The loaded rows, by page number. `reload` replaces the map itself, so that a running load can detect the reload.
    */
   #pages = new Map<number, readonly PinRow[]>()
-  /** The rows of the next page that have arrived so far. Among a million pins, each match can take seconds to find. */
+  /**
+   * The rows of the next page that have arrived so far. They are shown before the page is complete, because finding
+   * each match among a million pins can take seconds.
+   */
   #found: readonly PinRow[] = []
   #total: number | undefined
   #range: readonly [number, number] = [0, 0]
@@ -99,7 +105,10 @@ export class PinSource {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
 
-  /** Loads the first page. Later pages are loaded when their rows become visible, but an empty list has no rows yet. */
+  /**
+   * Loads the first page. Other pages are loaded when their rows become visible, but that cannot trigger the first
+   * load, because the list has no rows yet.
+   */
   start(): void {
     void this.#load()
   }

@@ -1,6 +1,7 @@
 /**
- * A worker that reports the first reachable dashboard from a list. The page's content security policy only allows
- * requests to its own peer. The worker has its own policy and receives nothing from the page except these URLs.
+ * A web worker that receives a list of dashboard URLs and reports the first reachable one. The page cannot probe them
+ * itself, because its content security policy only allows requests to its own peer. The worker has a separate policy,
+ * and receives nothing from the page except the URLs.
  */
 
 const TIMEOUT_MS = 5_000

@@ -18,7 +18,7 @@ export const texts = {
   notFound: 'Page not found.',
   connection: {
     unreachable: 'This peer is unreachable. The dashboard will reconnect automatically.',
-    failover: 'If it stays down, the dashboard will switch to another peer. Switch now:',
+    failover: 'If this peer stays down, the dashboard will switch to another peer. Switch now:',
     servedBy: (name: string) => `Served by ${name}`,
   },
   counts: {
@@ -295,7 +295,7 @@ export const texts = {
     remove: 'Remove',
     removeTitle: (name: string) => `Remove ${name}?`,
     removeText:
-      'Its pins are first replicated to other peers. The peer is removed when that is complete, even if you close this dialog. Until then, you can cancel the removal on its page.',
+      'The pins of this peer are first replicated to other peers. The peer is then removed, even if you close this dialog. Until then, you can cancel the removal on the page of the peer.',
     removeUnreachable:
       'This peer is unreachable and will be removed immediately. The other peers restore its pins from the remaining replicas.',
     force: 'Force: remove without waiting for new replicas, even if too few peers remain for its pins',
@@ -314,7 +314,7 @@ export const texts = {
     drain: 'Drain',
     drainTitle: (name: string) => `Drain ${name}?`,
     drainText:
-      'Its pins are moved to other peers. The peer stays a member, but gets no new allocations until you undrain it. Draining continues if you close this dialog.',
+      'The pins of this peer are moved to other peers. The peer stays a member, but gets no new allocations until you undrain it. Draining continues if you close this dialog.',
     forceDrain: 'Force: drain even if too few peers remain for some pins (those stay on this peer)',
     drained: (name: string) => `${name} is drained.`,
     planPending: 'Counting pins…',
@@ -348,11 +348,12 @@ export const texts = {
       'The cluster repairs these pins when it can. If this persists, start the missing peers or add a peer.',
     unavailable: (n: number) => `${count(n, 'pin is', 'pins are')} unavailable`,
     unavailableFix:
-      'No reachable peer holds the content. Unless it is still being fetched, start a peer that had it or add it again.',
+      'No reachable peer holds the content. If the content is still being fetched, wait. Otherwise start a peer that had the content, or add the content again.',
     failed: (n: number) => `${count(n, 'replica', 'replicas')} failed to pin`,
     failedFix: 'Failed pins are retried automatically. Open a pin to see its error.',
     pending: (age: string) => `A pin has been pending for ${age}`,
-    pendingFix: 'Its content may not be available on the network. Open the pin to see what it is waiting for.',
+    pendingFix:
+      'The content of the pin may not be available on the network. Open the pin to see what it is waiting for.',
     full: (name: string) => `${name} is full`,
     space: (name: string, free: string) => `${name} has only ${free} free`,
     spaceFix: 'Add a peer or disk space, or unpin content and run garbage collection. A full peer gets no new pins.',

@@ -29,7 +29,8 @@ export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly str
   schema.describe(sentences.join(' '))
 
 /**
- * Returns `schema` with the description of `key`. Used where the service redefines a configuration key of a package.
+ * Returns `schema` with the description copied from the schema `key`. The service uses this when it overrides the
+ * schema of a setting that another package defines.
  */
 export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
 

@@ -62,7 +62,8 @@ export interface AdminCalls {
 }
 
 /**
- * Requests the deprecated route `GET /peers/upkeep`, because earlier releases do not serve `GET /peers/admin-state`.
+ * Lists the peers that are drained, leaving or in maintenance. Uses the deprecated route `GET /peers/upkeep`, because
+ * earlier releases do not serve `GET /peers/admin-state`.
  */
 const adminStates = (exchange: Exchange, { signal }: CallOptions = {}): AsyncIterable<PeerAdminState> =>
   exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal })

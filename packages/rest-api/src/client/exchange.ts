@@ -151,7 +151,10 @@ export class Exchange {
     if (call.requiresNdjson && response.status === 200 && response.header('content-type') !== NDJSON) {
       // Cancel the request, by starting to iterate over the body and leaving the loop immediately.
       for await (const _ of response.body) break
-      throw new RestError(501, `${endpointText(endpoint)} does not support selecting pins, and would list all of them`)
+      throw new RestError(
+        501,
+        `${endpointText(endpoint)} does not support selecting pins: it would ignore the filters and list all pins`,
+      )
     }
     try {
       for await (const batch of jsonLines(response.body))

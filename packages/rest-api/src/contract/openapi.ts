@@ -51,10 +51,11 @@ const LINES =
   ' `Accept: application/x-ndjson` it is also sent as the last line.'
 
 const EVENTS =
-  'An endless stream of server-sent events: `event` is the type, `id` the log index, `data` a Change. An error ends it' +
-  ' with a `stream_error` event. With `Accept: application/x-ndjson`, one Change per line.'
+  'An endless stream of server-sent events. In each, `event` is the type of the change, `id` is its log index, and `data` is a Change object. An error ends the stream' +
+  ' with a `stream_error` event. With `Accept: application/x-ndjson`, the response has one Change object per line instead.'
 
-const FILE = 'One JSON object per line. On an error the connection is closed, so the last line is missing.'
+const FILE =
+  'One JSON object per line. On an error the connection is closed, so the final line, which holds the checksum, is missing.'
 
 /**
  * Describes a streamed response in its two media types, JSON and NDJSON. `alternatives` are the schemas of other bodies

@@ -9,7 +9,10 @@ const boolean = parameter('boolean')
 const list = parameter('list')
 
 export const LOCAL = boolean('local', 'limit the request to the contacted peer')
-export const FORCE = boolean('force', 'proceed even if too few peers remain; a removal does not wait for replicas')
+export const FORCE = boolean(
+  'force',
+  'proceed even if too few peers would remain for some pins. A forced removal also does not wait until other peers hold the pins',
+)
 export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
 export const WHOLE = boolean('whole', 'deprecated: use full')
 export const FOR = string('for', 'duration, such as 1h30m; the default is 2h')
@@ -17,8 +20,14 @@ export const LEVELS = string('set', 'levels to change, in the syntax of `--logle
 export const DRY_RUN = boolean('dry-run', 'report what would be done, but change nothing')
 export const RATE = integer('rate', 'maximum pins moved per second; the default is 32')
 export const REMOVE = boolean('remove', 'unpin pins that are not in the backup; by default they are kept')
-export const PURGE = boolean('purge', 'release the content of removed pins immediately, skipping the grace period')
-export const MAX_REMOVALS = integer('max-removals', 'fail with 409 and change nothing if more pins would be removed')
+export const PURGE = boolean(
+  'purge',
+  'allow garbage collection of the content of removed pins immediately, skipping the grace period',
+)
+export const MAX_REMOVALS = integer(
+  'max-removals',
+  'fail with 409 and change nothing if more than this number of pins would be removed',
+)
 export const RESTORED_MIN = integer('replication-min', 'overrides the minimum replication factor of every restored pin')
 export const RESTORED_MAX = integer('replication-max', 'overrides the maximum replication factor of every restored pin')
 export const COMMAND = string('command', 'one-word label for the operation in the history')
@@ -31,8 +40,11 @@ export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, 
  */
 export const CONSISTENT = boolean('consistent', 'wait until this peer has applied every previously acknowledged write')
 export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')
-export const STATUS_FILTER = list('filter', 'statuses to list; error and queued match every status of that kind')
-export const CIDS = list('cids', 'only these CIDs; overrides filter')
+export const STATUS_FILTER = list(
+  'filter',
+  'statuses to list. `error` matches all error statuses, and `queued` matches all queued statuses',
+)
+export const CIDS = list('cids', 'list only these CIDs; the `filter` parameter is then ignored')
 
 export const UNDER_REPLICATED = boolean('under-replicated', 'only pins with fewer confirmed replicas than required')
 export const UNAVAILABLE = boolean('unavailable', 'only pins without any confirmed replica')
@@ -46,7 +58,10 @@ export const SINCE = integer(
 /** Filter and pagination parameters for lists of pins. Metadata has the form `meta-KEY=value`. */
 export const SELECTION: readonly Parameter[] = [
   integer('limit', 'maximum number of items'),
-  string('cursor', 'CID of the last item on the previous page; with limit and cursor, the order of pins is stable'),
+  string(
+    'cursor',
+    'CID of the last item on the previous page; when `limit` or `cursor` is set, pins are listed in a stable order',
+  ),
   string('name', 'only pins with this name'),
   string('search', 'only pins with this text in their name, CID or metadata (case-insensitive)'),
   string('holder', 'only pins that are allocated to this peer'),
@@ -84,7 +99,7 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   string('hash', 'name of the multihash function'),
   integer('cid-version', 'CID version: 0 (default) or 1'),
   boolean('raw-leaves', 'store leaves as raw blocks; the default for CID version 1'),
-  boolean('local', 'send the blocks to this peer first'),
+  boolean('local', 'store the blocks only on the contacted peer, from which the other allocated peers then fetch them'),
   boolean('wrap-with-directory', 'wrap the upload in a directory'),
   boolean('progress', 'also report the number of bytes read so far'),
   boolean('stream-channels', 'stream the response line by line while adding; the default is true'),

@@ -165,13 +165,13 @@ export const ROUTES = {
   verifyCid: route('POST /verify/:hash', 'Verify and repair every block of one pin.', stream(pinsetCheck), local),
   removal: route(
     'POST /peers/:peer/remove',
-    'Remove a peer once other peers hold its pins, or immediately if it is unreachable. Streams progress; disconnecting does not cancel it.',
+    'Remove a peer once other peers hold its pins, or immediately if it is unreachable. Streams progress; disconnecting does not cancel the removal.',
     stream(peerRemoval),
     { query: [FORCE] },
   ),
   drain: route(
     'POST /peers/:peer/drain',
-    'Move all pins off a peer, which stays a member but gets no new pins. Streams progress; disconnecting does not cancel it.',
+    'Move all pins off a peer, which stays a member but gets no new pins. Streams progress; disconnecting does not cancel the drain.',
     stream(peerDrain),
     { query: [FORCE, DRY_RUN] },
   ),
@@ -190,7 +190,7 @@ export const ROUTES = {
   upkeep: route('GET /peers/upkeep', 'Deprecated: use `GET /peers/admin-state`.', stream(peerAdminState)),
   rebalance: route(
     'POST /rebalance',
-    'Move pins to peers that hold few for their capacity, such as new peers. Streams progress; disconnecting does not cancel it.',
+    'Move pins to peers that hold few pins relative to their capacity, such as new peers. Streams progress; disconnecting does not cancel the rebalance.',
     stream(rebalanceProgress),
     { query: [DRY_RUN, RATE] },
   ),
@@ -225,18 +225,18 @@ export const ROUTES = {
   logout: route('POST /logout', 'Clear the session cookie.', nothing),
   backup: route(
     'GET /backup',
-    'Download a consistent backup of the pinset. The last line has its log index and a checksum.',
+    'Download a consistent backup of the pinset. The last line holds the log index of the backup and a checksum.',
     BACKUP,
   ),
   restore: route(
     'POST /restore',
-    'Restore the pinset from a backup. Streams each difference as it is processed.',
+    'Restore the pinset from a backup. Streams one result for each pin that differs between the backup and the pinset.',
     stream(restoredPin),
     { query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
   ),
   bulk: route(
     'POST /bulk',
-    'Pin and unpin as one operation that can be undone. Nothing changes unless the whole body is valid; unpins are applied last.',
+    'Apply many pins and unpins as one operation that can be undone. Nothing changes unless the whole body is valid; unpins are applied last.',
     stream(restoredPin),
     { query: [DRY_RUN, PURGE, MAX_REMOVALS, COMMAND], body: 'changes' },
   ),
@@ -260,12 +260,16 @@ export const ROUTES = {
   ),
   purge: route(
     'POST /history/:operation/purge',
-    'End the grace period of an operation on every peer, so that garbage collection can delete its content.',
+    'Allow garbage collection of the content that an operation unpinned, by ending its grace period on every peer.',
     stream(purged),
   ),
   // The path is not `/history/purge`, because a purge with an empty operation id (`/history//purge`) would be
   // redirected there, and would purge everything.
-  purgeAll: route('POST /history/purge-all', 'End the grace period of all operations on every peer.', stream(purged)),
+  purgeAll: route(
+    'POST /history/purge-all',
+    'Allow garbage collection of all unpinned content, by ending all grace periods on every peer.',
+    stream(purged),
+  ),
   reloadConfig: route(
     'POST /config/reload',
     'Reload service.json on this peer. Reports which settings changed, and which need a restart.',

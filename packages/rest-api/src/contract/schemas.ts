@@ -5,28 +5,34 @@ import { HISTORY_SCHEMAS } from './history-schemas.ts'
 
 const ReplicaCount = z.strictObject({
   confirmed: count.meta({ description: 'reachable members whose IPFS node holds the pin' }),
-  required: count.meta({ description: 'the minimum replication factor; for -1, the number of members' }),
+  required: count.meta({
+    description: 'the minimum replication factor, or the number of members if that factor is -1',
+  }),
 })
 
 const ReplicaHealth = z.strictObject({
   under_replicated: count.meta({
-    description: 'pins with fewer confirmed replicas than required; includes unavailable',
+    description: 'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
   }),
   unavailable: count.meta({ description: 'pins without any confirmed replica' }),
 })
-const latestCounts = ReplicaHealth.optional().meta({ description: 'absent until the first count' })
+const latestCounts = ReplicaHealth.optional().meta({
+  description: 'the latest replica counts; absent until the peer has counted replicas for the first time',
+})
 
 const BlockedPins = z.strictObject({
   count,
   examples: z
     .array(z.strictObject({ cid, name: z.string(), why: z.string() }))
-    .meta({ description: 'a few of the pins' }),
+    .meta({ description: 'a few of the blocking pins, each with its reason' }),
 })
-const stuck = BlockedPins.optional().meta({ description: 'pins that cannot move, for lack of space or of a source' })
+const stuck = BlockedPins.optional().meta({
+  description: 'pins that their new peers cannot fetch, because those peers lack space or no node provides the content',
+})
 
 const Verdict = z.strictObject({
   safe: z.boolean(),
-  reasons: z.array(z.string()).meta({ description: 'one sentence per blocker' }),
+  reasons: z.array(z.string()).meta({ description: 'why the action is unsafe, with one sentence per reason' }),
   pins: BlockedPins,
 })
 
@@ -50,7 +56,8 @@ const GlobalPinInfo = z.strictObject({
   metadata: mapOf(z.string()).nullable(),
   peer_map: mapOf(PinInfoShort).nullable(),
   replicas: ReplicaCount.optional().meta({
-    description: 'absent with `local`; in lists, only for under-replicated pins',
+    description:
+      'replica count of the pin. Absent if the request sets `local`. In lists, only under-replicated pins have this field',
   }),
   size,
 })
@@ -97,13 +104,13 @@ const PeerExplanation = z.strictObject({
   error: z.string(),
   in_pinset: z.boolean().nullable().meta({
     description:
-      'whether the peer has the pin in its pinset; null, like `ipfs` and `tracker`, for an unreachable or Go peer',
+      'whether the peer has the pin in its pinset. This field, `ipfs` and `tracker` are null if the peer is unreachable or is a Go peer',
   }),
   ipfs: z.string().nullable().meta({
-    description: 'pin state in the IPFS node (recursive, direct or unpinned), or why it could not be read',
+    description: 'pin state in the IPFS node (recursive, direct or unpinned), or the error that the IPFS node returned',
   }),
   tracker: TrackerExplanation.nullable(),
-  cause: z.string().meta({ description: 'the most likely cause; empty if there is no problem' }),
+  cause: z.string().meta({ description: 'the most likely cause of the pin status; empty if there is no problem' }),
   fix: z.string(),
 })
 
@@ -117,7 +124,7 @@ const PinsetCheck = z.strictObject({
   peer: peerId,
   peername: z.string(),
   pins: count.meta({ description: 'number of pins allocated to this peer' }),
-  pending: count.meta({ description: 'how many of those are still being pinned' }),
+  pending: count.meta({ description: 'how many of the allocated pins are still being pinned' }),
   blocks: count.meta({ description: 'number of blocks read back from disk' }),
   bytes: int64,
   faults: z
@@ -200,7 +207,10 @@ const PeerOverview = z.strictObject({
   peername: z.string(),
   version: z.string(),
   error: z.string().meta({ description: 'why the peer is unreachable' }),
-  status: PeerStatus.nullable().meta({ description: 'null, like the following fields, for an unreachable or Go peer' }),
+  status: PeerStatus.nullable().meta({
+    description:
+      'status of the peer. This field, `work` and the byte counts are null if the peer is unreachable or is a Go peer',
+  }),
   ipfs_error: z.string().meta({ description: 'why the IPFS node of the peer is unreachable' }),
   work: z
     .strictObject({
@@ -229,7 +239,9 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Pin,
   Change: z.strictObject({
     index: count.meta({ description: 'log index of the change' }),
-    type: z.enum(['pin', 'unpin', 'replaced']).meta({ description: 'replaced: re-read the whole pinset' }),
+    type: z.enum(['pin', 'unpin', 'replaced']).meta({
+      description: '`replaced` means that some changes are no longer available: the client must re-read the pinset',
+    }),
     cid: cid.optional(),
     pin: Pin.optional(),
   }),
@@ -299,8 +311,14 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Verdict,
   PeerCheck: z.strictObject({
     peer: peerId,
-    stop: Verdict.meta({ description: 'without the peer, the cluster keeps its quorum and every pin has a replica' }),
-    wipe: Verdict.meta({ description: 'the other peers also hold the minimum number of replicas of all its pins' }),
+    stop: Verdict.meta({
+      description:
+        'whether the peer is safe to stop: without the peer, the cluster keeps its quorum and every pin has a replica',
+    }),
+    wipe: Verdict.meta({
+      description:
+        'whether the disk of the peer is safe to wipe: the peer is safe to stop, and other peers hold the minimum number of replicas of each of its pins',
+    }),
   }),
   Overview: z.strictObject({
     pins: count.meta({ description: 'number of pins in the pinset' }),
@@ -320,25 +338,28 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   PeerRemoval: z.strictObject({
     removed: z.boolean(),
     moved: count.meta({ description: 'pins reallocated to other peers' }),
-    pending: count.meta({ description: 'pins that the peer must still keep' }),
+    pending: count.meta({ description: 'reallocated pins that their new peers have not pinned yet' }),
     short: count.meta({
       description: 'pins left below their minimum replication factor because no other peer is available',
     }),
     why: z.string(),
     stuck,
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
-    was_member: z.boolean().optional().meta({ description: 'false if there was nothing to remove; absent otherwise' }),
+    was_member: z.boolean().optional().meta({ description: 'false if the peer was not a member; absent otherwise' }),
     last_replicas: BlockedPins.optional().meta({
-      description: 'for a forced removal or an unreachable peer: pins that no other peer holds',
+      description:
+        'pins that only the removed peer holds. Present only if the removal is forced or that peer is unreachable',
     }),
   }),
   LogLevels: z.strictObject({ levels: z.string() }),
   PeerDrain: z.strictObject({
     moved: count.meta({ description: 'pins reallocated to other peers' }),
-    pending: count.meta({ description: 'pins that the peer must still keep; in a dry run, those that would move' }),
-    short: count.meta({ description: 'pins that no other peer can take' }),
+    pending: count.meta({
+      description: 'reallocated pins that their new peers have not pinned yet; in a dry run, the pins that would move',
+    }),
+    short: count.meta({ description: 'pins that stay on the drained peer because no other peer can take them' }),
     why: z.string(),
-    everywhere: count.meta({ description: 'pins replicated on all peers, including this one' }),
+    everywhere: count.meta({ description: 'pins that do not move because they are replicated on all peers' }),
     stuck,
   }),
   PeerAdminState: z.strictObject({
@@ -366,7 +387,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   ContentEntry: z.strictObject({
     name: z.string(),
     cid,
-    size: int64.meta({ description: 'size in bytes; for a directory, cumulative and including IPFS overhead' }),
+    size: int64.meta({ description: 'size in bytes; for a directory, the size of all its content plus IPFS overhead' }),
     folder: z.boolean(),
   }),
   Error: z.strictObject({ code: count, message: z.string() }),

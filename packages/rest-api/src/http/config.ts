@@ -39,7 +39,7 @@ export const httpApiSection = z.strictObject({
     .prefault('/ip4/127.0.0.1/tcp/9094')
     .describe(
       'One or more listen addresses of the API: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
-        'Empty selects the default. To disable the API, remove its section.',
+        'An empty value selects the default address. To disable the API, remove its section.',
     ),
   ssl_cert_file: z
     .string()
@@ -53,7 +53,7 @@ export const httpApiSection = z.strictObject({
   libp2p_listen_multiaddress: addresses
     .prefault([])
     .describe(
-      'Listen addresses of a dedicated libp2p host that serves the API to clients without the cluster secret. ' +
+      'Listen addresses of a dedicated libp2p host that serves the API. Clients do not need the cluster secret to connect to this host. ' +
         'Requires `id` and `private_key`.',
     ),
   id: z.string().prefault('').describe('Peer id of the dedicated libp2p host.'),
@@ -76,7 +76,7 @@ export const httpApiSection = z.strictObject({
     .prefault('')
     .describe(
       "Access log file, in Apache's Common Log Format, relative to the configuration folder. " +
-        'If empty, requests go to the peer log at debug level.',
+        'If empty, requests are logged in the main log of the peer, at debug level.',
     ),
   headers: z
     .record(z.string(), z.array(z.string()))
@@ -95,7 +95,7 @@ export const httpApiSection = z.strictObject({
     .prefault([])
     .describe(
       'HTTP methods allowed in cross-origin requests. Empty means GET, POST and HEAD. ' +
-        'If all origins are allowed, this decides whether they can write.',
+        'If `cors_allowed_origins` allows all origins, web pages can only make writes that use one of these methods.',
     ),
   cors_allowed_headers: trimmedStrings
     .prefault([])

@@ -23,7 +23,7 @@ export const httpTimes = (idle: string) => ({
   write_timeout: goDuration
     .prefault('0s')
     .describe(
-      'Timeout from the request headers to the end of the response, including uploads and long lists. `0s`: no limit.',
+      'Maximum time from receiving the request headers to finishing the response. Also applies to uploads and long streamed responses. `0s`: no limit.',
     ),
   idle_timeout: goDuration
     .prefault(idle)
@@ -36,6 +36,6 @@ export const httpTimes = (idle: string) => ({
     .min(4096, { error: 'must be not less than 4096' })
     .prefault(4096)
     .describe(
-      'Maximum size of the URL and headers of a request. Requests over 4096 bytes above it are rejected with 431.',
+      'Maximum size of the URL and headers of a request. A request that exceeds this size by more than 4096 bytes is rejected with status 431.',
     ),
 })

@@ -35,7 +35,7 @@ const RESOLVED_ROOT = new Set(['ipfs', 'ipld'])
 
 /**
  * Returns an IPFS path as `/namespace/rest`, without a trailing slash. Under `/ipfs` and `/ipld`, `rest` must start
- * with a CID. Throws BAD_REQUEST with `prefix` and Go's message.
+ * with a CID. For an invalid path, throws BAD_REQUEST with Go's message, preceded by `prefix`.
  */
 export const parseIpfsPath = (namespace: string, rest: string, prefix = 'error parsing path: '): string => {
   const path = `/${namespace}/${rest.replace(/\/+$/, '')}`

@@ -1,7 +1,10 @@
 import type { IncomingMessage } from 'node:http'
 import type { GoResponse } from './go-response.ts'
 
-/** Maximum consecutive event-loop iterations in which accepting connections takes priority. */
+/**
+ * While new connections keep arriving, accepting them takes priority over starting requests, for at most this many
+ * consecutive event-loop iterations.
+ */
 const ACCEPT_PRIORITY_MAX = 50
 /**
  * Maximum requests that each queue starts per event-loop iteration. Writes that start together are committed to raft in

@@ -17,9 +17,9 @@ export const routeTable = (routes: readonly { readonly method: string; readonly 
 const TABLE = routeTable(Object.values<Route>(ROUTES))
 
 /**
- * Returns the status for a request that matches no route: 405 if the path exists with another method, otherwise 404. As
- * a quirk of Go's router, the 405 turns back into 404 if a later route in the table has the request's method at another
- * path (docs/go/rest.md#routing).
+ * Returns the status for a request that matches no route: 405 if the path exists with another method, otherwise 404.
+ * One quirk of Go's router is reproduced (docs/go/rest.md#routing): the status is 404 instead of 405 if a route further
+ * down the table has the request's method, but another path.
  */
 export const unmatchedStatus = (method: string, path: string, table: RouteTable = TABLE): 404 | 405 => {
   let mismatch = false

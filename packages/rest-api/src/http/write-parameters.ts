@@ -6,8 +6,9 @@ import { type Names, nameOf, namesOf, withCanonicalNames } from './parameter-nam
 import { bareNames, copyOf, droppedNames, parseQuery, type Query } from './query.ts'
 
 /**
- * Boolean parameters that must not be empty. As in Go, an empty value normally selects the default, but for these the
- * default is more destructive: `dry-run=$UNSET` would apply the change.
+ * Boolean parameters that must not be empty. As in Go, an empty value normally selects the default. For these
+ * parameters the default is the more destructive choice: with an unset shell variable, `dry-run=$VAR` would apply the
+ * change.
  */
 const NEEDS_VALUE: ReadonlySet<Parameter> = new Set([DRY_RUN, LOCAL])
 /**
@@ -38,7 +39,9 @@ export class WriteParameters {
     for (const written of droppedNames(query)) {
       const name = nameOf(written, 'true', this.#names)
       if (name !== undefined && this.#booleans.has(name))
-        throw badRequest(`parameter ${written} is next to a semicolon or a bad escape: separate parameters with &`)
+        throw badRequest(
+          `parameter ${written} cannot be parsed because of a semicolon or an invalid percent escape: separate parameters with &`,
+        )
     }
     const canonical = withCanonicalNames(query, this.#names)
     if (this.#booleans.size === 0) return canonical

@@ -59,9 +59,9 @@ async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boole
 }
 
 /**
- * Rewrites the file names in the output of an add to match Kubo's. An unnamed file, unlike an unnamed directory, is
- * named after its CID. Progress lines get the file's full path. The cluster, like Go, omits the first path segment
- * there, which would leave clients unable to tell files apart.
+ * Rewrites the file names in the output of an add to match Kubo's output. An unnamed file is named after its CID; an
+ * unnamed directory is not. Progress lines get the file's full path, because the cluster (like Go) omits the first path
+ * segment, which would leave clients unable to tell files apart.
  */
 class FileNames {
   /** The paths of the files that are still being added. */

@@ -12,7 +12,7 @@ export const ipfsProxySection = z.strictObject({
     .prefault(['/ip4/127.0.0.1/tcp/9095'])
     .describe(
       'One or more listen addresses of the proxy: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
-        'Empty selects the default. To disable the proxy, remove its section.',
+        'An empty value selects the default address. To disable the proxy, remove its section.',
     ),
   node_multiaddress: z
     .string()
@@ -26,21 +26,27 @@ export const ipfsProxySection = z.strictObject({
     .prefault('')
     .describe(
       "Access log file, in Apache's Common Log Format, relative to the configuration folder. " +
-        'If empty, requests go to the peer log at debug level.',
+        'If empty, requests are logged in the main log of the peer, at debug level.',
     ),
   ...httpTimes('1m0s'),
   extract_headers_extra: z
     .array(z.string())
     .prefault([])
-    .describe("Headers, besides the CORS ones, to copy from the daemon's responses into the cluster's own."),
+    .describe(
+      "Additional headers to copy from the IPFS daemon's responses into the responses that the proxy generates itself. CORS headers are always copied.",
+    ),
   extract_headers_path: z
     .string()
     .min(1)
     .prefault('/api/v0/version')
-    .describe('The daemon path that is requested to obtain the headers to copy.'),
+    .describe(
+      'The URL path that the proxy requests from the IPFS daemon, to obtain the headers that it copies into its own responses.',
+    ),
   extract_headers_ttl: goDuration
     .prefault('5m0s')
-    .describe('How long the copied headers are cached. Lower values query the daemon more often. `0s`: forever.'),
+    .describe(
+      'How long the proxy caches the headers that it copies from the IPFS daemon. Lower values query the daemon more often. `0s`: forever.',
+    ),
 })
 
 type Section = z.output<typeof ipfsProxySection>

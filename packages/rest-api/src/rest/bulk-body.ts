@@ -42,11 +42,11 @@ function parseLine(bytes: Uint8Array, clock: Clock): Line | undefined {
   const text = UTF8.decode(bytes)
   if (text.trim() === '') return undefined
   const json: unknown = JSON.parse(text)
-  if (!isObject(json)) throw new TypeError('it is not a JSON object')
+  if (!isObject(json)) throw new TypeError('the line is not a JSON object')
   const { type, cid, ...options } = json
   if (type === 'end') return { type, changes: json.changes }
   if (type !== 'pin' && type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)
-  if (typeof cid !== 'string') throw new TypeError('it has no cid')
+  if (typeof cid !== 'string') throw new TypeError('the line has no cid')
   if (type === 'pin') return { type, pin: pinOf(parseCidText(cid), parsePinOptions(optionsOfJson(options), clock)) }
   // Reject any other key on an unpin line. Ignoring a key such as `dry_run` would remove the pin against the user's
   // intent.

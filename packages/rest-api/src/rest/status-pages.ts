@@ -43,9 +43,9 @@ export const selectablePin = ({ cid, name, metadata, timestamp: created, allocat
 })
 
 /**
- * The statuses that most pins have on some peer. A filter that includes one of them is served by scanning the pinset
- * and querying each pin. Other statuses are rare, so a scan could take hours to find a match; each peer lists those
- * pins directly instead.
+ * The statuses that most pins have on some peer. If a status filter includes one of these statuses, the pinset is
+ * scanned and the status of each pin is queried. For any other filter, matches are rare and a scan could take hours, so
+ * each peer is asked to list its matching pins instead.
  */
 const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
