@@ -18,8 +18,8 @@ const PAGE_BYTES = 4096
  */
 export class CidSet {
   /**
-   * The hash tables, created on first use. Each check of the cluster's replicas creates several sets that mostly stay
-   * empty.
+   * The hash tables. Each is created on first use, because many `CidSet` instances stay empty, such as most of those
+   * that a replica check creates.
    */
   readonly #partitions: (Partition | undefined)[] = []
   #size = 0

@@ -51,7 +51,7 @@ const READ_WAIT_MS = 5_000
 
 export type { PeerAdapters, PeerSettings }
 
-/** An assembled peer. It already takes part in raft, and serves the requests that it can. */
+/** An assembled peer. Even before `startTasks` is called, it takes part in raft and serves the requests that it can. */
 export interface ComposedPeer extends Startable {
   readonly raft: RaftNode
   readonly state: PinState

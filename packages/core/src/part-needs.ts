@@ -14,10 +14,7 @@ const ROOTED = 'roots'
  * Who needs a "part" of sharded content, that is, a shard or a cluster DAG node. A part that nobody needs is unpinned.
  */
 export interface Needs {
-  /**
-   * Whether the shard or cluster DAG node belongs to a root in the pinset. The root's cluster DAG lists what belongs to
-   * it.
-   */
+  /** Whether the shard or cluster DAG node is needed by sharded content whose root CID is in the pinset. */
   readonly isRooted: boolean
   /** The names of the unfinished adds that need the shard or cluster DAG node. */
   readonly adds: readonly string[]
@@ -34,8 +31,8 @@ export function needsOf(part: Pin | undefined): Needs {
 }
 
 /**
- * Returns a copy of the shard or cluster DAG pin `part` whose metadata records who needs it. The metadata also names
- * the version of `stored`, the pin that it will overwrite, for the compare-and-swap check.
+ * Returns a copy of `part`, the pin of a shard or cluster DAG node, with metadata that records which roots and adds
+ * need it. The metadata also holds the version of `stored`, the pin to be overwritten, for the compare-and-swap check.
  */
 export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }: Needs): Pin => {
   const versions = [`${VERSION}${randomUUID()}`, `${FORMER}${versionOf(stored)}`]
@@ -46,8 +43,9 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
 }
 
 /**
- * Prepares `changed` to overwrite `stored`, carrying over the record of who needs the shard or cluster DAG node. The
- * write is a compare-and-swap: if `stored` was unpinned meanwhile, it is rejected and the CID stays unpinned.
+ * Prepares the pin `changed` to overwrite `stored`. For a shard or cluster DAG node, it copies the metadata that says
+ * which roots and adds need the pin. The write is then a compare-and-swap, which fails if `stored` was unpinned
+ * meanwhile.
  */
 export const inPlaceOf = (stored: Pin, changed: Pin): Pin =>
   hasNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed

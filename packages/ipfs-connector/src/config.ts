@@ -20,7 +20,7 @@ export const ipfsHttpConfig = z.strictObject({
   connect_swarms_delay: goDuration
     .prefault('30s')
     .describe(
-      "How often the IPFS node is connected to the other peers' nodes, so that it can find their content. " +
+      'How often this peer connects its IPFS node to those of the other peers, so that it can find their content. ' +
         'With a longer interval, lost connections are restored later. `0s`: never.',
     ),
   ipfs_request_timeout: goDuration
@@ -42,7 +42,7 @@ export const ipfsHttpConfig = z.strictObject({
     .nonnegative()
     .default(0)
     .describe(
-      'Number of changes in IPFS after which this peer republishes its metrics; each pin counts as two. ' +
+      'This peer republishes its metrics after this many changes in IPFS. Pinning a CID counts as two changes. ' +
         'A lower value gives the allocator fresher metrics, but queries IPFS more often. ' +
         '0: metrics are published only on their regular schedule.',
     ),
@@ -54,7 +54,7 @@ export const ipfsHttpConfig = z.strictObject({
     .string()
     .default('')
     .describe(
-      "Value of the Authorization header required by Kubo's `API.Authorizations`: `Bearer …` or `Basic …`. Empty: none.",
+      "Value of the Authorization header required by Kubo's `API.Authorizations`: `Bearer …` or `Basic …`. If empty, no header is sent.",
     ),
 })
 export type IpfsHttpConfig = z.output<typeof ipfsHttpConfig>

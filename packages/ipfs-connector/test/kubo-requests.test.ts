@@ -251,7 +251,7 @@ it.each([
 it('does not pin offline with a Kubo that would not announce the content', async () => {
   const { fake, kubo } = await open()
   fake.version = '0.36.0'
-  await expect(kubo.pinLocal([cid])).rejects.toThrow('does not announce')
+  await expect(kubo.pinLocal([cid])).rejects.toThrow('would not announce')
   expect(fake.counts.has('pin/add')).toBe(false)
   await kubo.pin(pinOf(cid))
   expect(fake.calls.find((call) => call.startsWith('pin/add'))).not.toContain('offline')

@@ -96,7 +96,7 @@ export class AddHolds implements Startable {
     // Ignore the error if the peer is stopping. The hold node then stays recorded on disk, and is unpinned after the
     // next start.
     const unlessStopped = (err: unknown) => {
-      if (!signal.aborted) logger.error('failed to wait for the release of the temporary pin of an add', { cid, err })
+      if (!signal.aborted) logger.error('cannot tell whether an add still needs its temporary pin', { cid, err })
     }
     // Wait for the request that pins the hold node. If the unpin overtook it, the node would stay pinned forever.
     await unlessAborted(requestEnded, signal).catch(unlessStopped)
@@ -109,7 +109,7 @@ export class AddHolds implements Startable {
         await ledger.delete(cid)
         break
       } catch (err) {
-        if (!signal.aborted) logger.debug('cannot release the temporary pin of an add yet; retrying', { cid, err })
+        if (!signal.aborted) logger.debug('cannot remove the temporary pin of an add yet; retrying', { cid, err })
         await pause(clock, RETRY_MS, signal).catch(unlessStopped)
       }
     }

@@ -65,8 +65,9 @@ export async function* addCar(
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
   yield* run(deps, addOptions, options, async (put, emit) => {
-    // A peer that receives the blocks watches the last CID of the stream to learn when the pin is committed, so the
-    // root must be sent last. A sharded add needs no reordering, since each shard's stream ends with the shard's root.
+    // Send the root block last. A peer that receives the blocks treats the last CID of the stream as the root, and
+    // waits for that CID to be pinned. A sharded add needs no reordering, since each shard's stream ends with the
+    // shard's root.
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
     await emit(output)
     return output.cid === undefined ? [] : [{ cid: output.cid }]

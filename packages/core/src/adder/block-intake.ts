@@ -19,7 +19,9 @@ const PIN_TIMEOUT_MS = 60_000
 
 export interface IntakeOptions {
   readonly isRestart?: boolean
-  /** Passed to the connector's `blockPut` for all blocks of adds. */
+  /**
+   * A callback for the temporary pins that protect an add's blocks from garbage collection. It is passed to `blockPut`.
+   */
   readonly onHold?: BlockPutOptions['onHold']
   /**
    * Whether this peer is leaving the cluster or has left. If so, it rejects new blocks, since it could end up with the
@@ -43,8 +45,8 @@ export class BlockIntake {
    */
   readonly #received = new Map<CidText, number>()
   /**
-   * Garbage collection waits until this time after a restart, because blocks may have arrived just before the restart
-   * and their pin may still be committed.
+   * After a restart, garbage collection is delayed until this time. An add may have stored blocks here just before the
+   * restart, and the pin for those blocks may not be committed yet.
    */
   readonly #restartGraceUntil: number
   readonly #onHold: BlockPutOptions['onHold']

@@ -16,7 +16,8 @@ const BUFFER_BYTES = 1024 * 1024
 /** Added to the size of each block, so that the buffer also limits the number of small blocks. */
 const BLOCK_OVERHEAD = 1024
 /**
- * A block is not sent again if it equals one of the last this many blocks. This helps with long runs of zeros in files.
+ * The number of recently sent blocks to remember. A block that equals one of them is not sent again, which helps with
+ * long runs of zeros in files.
  */
 const DEDUP_WINDOW = 2
 /** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
@@ -37,7 +38,8 @@ interface Destination {
   /** Aborts the transfer. */
   control: AbortController
   /**
-   * The number of blocks that the destination had consumed at the last stall check. `movedAt` is when it last changed.
+   * The number of blocks that the destination peer had consumed at the last stall check. `movedAt` is the time at which
+   * that number last changed.
    */
   taken: number
   movedAt: number

@@ -36,7 +36,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number)
   for (const entry of entries) {
     const byte = entry.hash[level]
     if (byte === undefined)
-      throw new ClusterError('BAD_REQUEST', { why: `too many names collide with ${entry.name} in one directory` })
+      throw new ClusterError('BAD_REQUEST', { why: `${entry.name} has the same hash as another name in its directory` })
     const slot = slots.get(byte) ?? []
     slot.push(entry)
     slots.set(byte, slot)

@@ -4,7 +4,10 @@ import { beginAdd, changePart, type PartChange } from '../cluster/part-changes.t
 import { planPin } from '../cluster/pin.ts'
 import { needsOf, withNeeds } from '../part-needs.ts'
 
-/** The shard and cluster DAG pins of one sharded add. While the add runs, each pin records that this add needs it. */
+/**
+ * Manages the pins that one sharded add creates for its shards and its cluster DAG. While the add runs, the metadata of
+ * each of these pins names the add, so that no other operation removes the pin.
+ */
 export class PartPins {
   readonly #deps: ClusterDeps
   readonly #add: ReturnType<typeof beginAdd>

@@ -124,8 +124,8 @@ export class Sharder {
     const write = async (to: AbortOptions): Promise<Pin> => {
       await catchUp(deps, to)
       const stored = await deps.state.get(root.cid)
-      // If the stored pin has the same cluster DAG, it is not an earlier version. This add may have written it, in an
-      // attempt whose response was lost.
+      // Remember the stored pin as an earlier version only if its cluster DAG differs. A pin with the same cluster DAG
+      // may have been written by this very add, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
       return (await planPin(deps, root, to)).pin
     }

@@ -26,7 +26,8 @@ export interface AdoptDeps {
 export interface AdoptOptions {
   readonly former: FormerState | undefined
   /**
-   * Whether the current cluster's log continues from the pinset that this peer had before it was removed or cleaned.
+   * Whether the current cluster once had exactly this peer's former pinset: the pinset that this peer had before it was
+   * removed from the cluster or reset with `state cleanup`. If so, a pin that is missing now was unpinned, not lost.
    */
   readonly isSameHistory: boolean
   readonly signal: AbortSignal
@@ -51,8 +52,8 @@ interface Candidate {
 }
 
 /**
- * Finds the pins that the cluster created in IPFS but that are missing from its ledger of such pins. Adds those that
- * are safe to unpin to the ledger.
+ * Finds the IPFS pins that the cluster created, but that are missing from this peer's ledger of cluster-made pins. Each
+ * of those pins that is safe to unpin is added to the ledger.
  */
 export async function* adopt(
   deps: AdoptDeps,
@@ -82,14 +83,15 @@ const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
   pin !== undefined && pin.type !== PinType.meta && (pin.maxDepth === 0) === (status === IpfsPinStatus.direct)
 
 /**
- * The "unconfirmed" counterpart of each ledger state. It is recorded if a pin has changed between direct and recursive
- * in the pinset, because the old IPFS pin must then not count as a replica.
+ * Maps each ledger state that means "IPFS has the pin" to the state that means "not confirmed yet". The unconfirmed
+ * state is recorded if the pinset has changed a pin from direct to recursive or back, because the old IPFS pin must
+ * then not count as a replica.
  */
 const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
 
 /**
  * Yields each IPFS pin that the cluster created, once. Such a pin either has the cluster's pin name, or is listed in
- * the ledger of cluster-made pins that this peer had before it was removed or cleaned.
+ * this peer's former ledger of cluster-made pins (from before the peer was removed or reset with `state cleanup`).
  */
 async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { state, ledger, ipfs } = deps

@@ -42,7 +42,10 @@ export class Adoption implements Startable {
   readonly #orphans = new CidSet()
   #due = Promise.withResolvers<void>()
   #hasWarned = false
-  /** Whether a scan, possibly one that failed later, has recorded pins that the tracker has not processed yet. */
+  /**
+   * Whether a scan of IPFS has added pins to the ledger of cluster-made pins that the tracker has not processed yet.
+   * This stays true even if that scan failed afterwards.
+   */
   #hasNewEntries = false
   #running: Promise<void> | undefined
 
@@ -60,7 +63,7 @@ export class Adoption implements Startable {
       }
       if (stage !== 'done') this.#running = this.#run(stage)
     } catch (err) {
-      logger.error('cannot scan IPFS for earlier cluster pins; will retry at the next start', { err })
+      logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
   }
 
@@ -90,7 +93,7 @@ export class Adoption implements Startable {
         if (stage !== 'done' && !signal.aborted) await this.#due.promise
       } catch (err) {
         if (!signal.aborted && !isFailing && !isIpfsUnreachable(err))
-          logger.warn('cannot scan IPFS for earlier cluster pins yet; retrying', { err })
+          logger.warn('cannot scan IPFS for pins that this peer created earlier; retrying', { err })
         isFailing = true
       }
       // Ignore the error: `pause` rejects only when this task is stopped, which also ends the loop.
@@ -112,15 +115,16 @@ export class Adoption implements Startable {
       await using former = stage === 'former' ? await store.openFormer() : undefined
       const doubt = former
         ? await doubtAbout(former, this.#deps, signal)
-        : 'this peer has no former pinset to compare with'
+        : 'this peer has no former pinset (from before it rejoined) to compare with'
       isSameHistory = doubt === undefined
       const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, signal }))
-      if (list !== undefined) this.#warn(list, doubt ?? 'they are not in the former pinset of this peer either')
+      if (list !== undefined)
+        this.#warn(list, doubt ?? 'they are also missing from the pinset that this peer had before it rejoined')
     }
     // This call is made only for its side effect: reading the ledger flushes its buffered entries to disk.
     await hasEntries(ledger)
-    // Stop using this peer's former pinset, unless the current cluster is empty and unrelated. Such a cluster may have
-    // been bootstrapped by mistake, and the peer may yet rejoin its old cluster.
+    // Mark the pinset that this peer had before it rejoined as outdated. Keep it only if the current cluster is empty
+    // and unrelated: such a cluster may have been bootstrapped by mistake, and the peer may yet rejoin its old cluster.
     if (isSameHistory || state.count > 0) await store.retireFormer()
     const next = this.#orphans.size > 0 ? 'named' : 'done'
     await store.setStage(next)
@@ -128,8 +132,9 @@ export class Adoption implements Startable {
   }
 
   /**
-   * Records the earlier cluster pins, and has the tracker unpin them. Yields the orphans: the pins that must be kept,
-   * since they may have been lost from the pinset rather than unpinned.
+   * Records the IPFS pins that this peer created before it rejoined, so that the tracker unpins those that are no
+   * longer needed. Yields the orphans: pins that must be kept, since they may have been lost from the pinset rather
+   * than unpinned.
    */
   async *#adopt(options: AdoptOptions): AsyncIterable<CidText> {
     const { tracker, logger } = this.#deps
@@ -144,14 +149,14 @@ export class Adoption implements Startable {
       }
     }
     if (!this.#hasNewEntries) return
-    logger.info('releasing earlier cluster pins that this peer no longer needs', counts)
+    logger.info('removing IPFS pins that this peer created earlier and no longer needs', counts)
     await tracker.verify({ signal: options.signal })
     this.#hasNewEntries = false
   }
 
   /**
-   * Whether another member uses the same IPFS daemon as this peer. If so, this peer must not unpin anything left from
-   * earlier, because the other member's replicas are the very same IPFS pins.
+   * Whether another member uses the same IPFS daemon as this peer. If so, this peer must not remove the IPFS pins that
+   * it created before it rejoined, because those same pins may be the other member's replicas.
    */
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps

@@ -13,7 +13,7 @@ export interface HistoryDeps {
   readonly clock: Clock
 }
 
-const OTHER_HISTORY = 'the history of the cluster does not include the former pinset of this peer'
+const OTHER_HISTORY = 'the current cluster never had the pinset that this peer had before it rejoined'
 
 /**
  * Checks whether the current cluster once had exactly the pinset that this peer had before it left. If so, a pin that
@@ -29,7 +29,7 @@ export async function doubtAbout(
   const { state, remote, clock } = deps
   if (clusterId !== deps.clusterId())
     return 'this peer used to belong to another cluster, or the cluster has been recovered since'
-  if (point === undefined || point.index === 0) return 'the former pinset of this peer cannot be read'
+  if (point === undefined || point.index === 0) return 'this peer cannot read the pinset that it had before it rejoined'
   if (point.index > state.appliedIndex()) return OTHER_HISTORY
   const own = state.digestAt(point.index)
   if (own !== undefined) return own === point.digest ? undefined : OTHER_HISTORY
@@ -47,5 +47,5 @@ export async function doubtAbout(
   }
   signal.throwIfAborted()
   if (failure !== undefined && !hasReply) throw failure
-  return `no member has the pinset digest for log entry ${point.index}, where this peer left`
+  return `no member still has the pinset digest for log entry ${point.index}, the last that this peer applied before it left`
 }

@@ -11,7 +11,10 @@ import type { PinLedger } from '../tracker/ledger.ts'
 export const ADOPTION_STAGES = ['former', 'named', 'done'] as const
 export type AdoptionStage = (typeof ADOPTION_STAGES)[number]
 
-/** The pinset and the ledger of cluster-made pins that a peer had before it was removed or its state was cleaned. */
+/**
+ * The pinset and the ledger of cluster-made pins that a peer had before it was removed from the cluster or reset with
+ * `state cleanup`.
+ */
 export interface FormerState extends AsyncDisposable {
   /** The ID of the cluster that the peer belonged to; undefined if Go peers bootstrapped that cluster. */
   readonly clusterId: string | undefined
@@ -31,7 +34,10 @@ export interface AdoptionStore {
    * Persists the progress of the scan. All earlier writes to the ledger of cluster-made pins are made durable first.
    */
   setStage(stage: AdoptionStage): Promise<void>
-  /** Opens the most recent former state that has recorded any pins, unless `retireFormer` has marked it as outdated. */
+  /**
+   * Opens the most recent `FormerState` (an old pinset and its ledger of cluster-made pins) whose ledger is not empty.
+   * Returns undefined if there is none, or if `retireFormer` has marked that state as outdated.
+   */
   openFormer(): Promise<FormerState | undefined>
   /** Makes `openFormer` ignore all former states that exist now. */
   retireFormer(): Promise<void>

@@ -3,11 +3,13 @@ import type { Clock, Metric, PeerId } from '@cluster/interface'
 /** The half-life with which a peer's count of recently allocated pins decays. */
 const HALF_LIFE_MS = 30 * 60_000
 /**
- * The half-life with which the count of bytes on their way to a peer decays. The count has to decay, because the bytes
- * never arrive if the peer already had the content.
+ * The half-life of the estimate of how many bytes a peer still has to fetch. The estimate has to decay, because those
+ * bytes never arrive if the peer already had the content.
  */
 const BYTES_HALF_LIFE_MS = 2 * 60_000
-/** Weights are integers, so pins are counted in thousandths. */
+/**
+ * Allocation weights (the scores by which peers are ranked) are integers, so fractional pin counts are scaled by this.
+ */
 const PRECISION = 1_000
 
 interface RecentPins {
@@ -66,8 +68,9 @@ export class InFlight {
   }
 
   /**
-   * Divides each peer's weight by one plus its count of recent pins. This spreads pins in proportion to the weights,
-   * whether they arrive in a burst or one by one.
+   * Lowers the allocation weight (the score in the metric) of peers that were recently given pins, by dividing the
+   * weight by one plus the number of those pins. New pins are thus spread in proportion to the weights, even in a
+   * burst.
    */
   discount(metrics: readonly Metric[]): readonly Metric[] {
     return metrics.map((metric) => {

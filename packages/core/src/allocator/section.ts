@@ -14,7 +14,7 @@ export const allocatorSection = about(
         })
         .prefault(DEFAULT_ALLOCATE_BY),
       'Metrics that determine the allocation, in order of priority: `tag:NAME`, `freespace`, `reposize`, `pinqueue`.',
-      'A tag spreads the replicas of a pin across its values; the other metrics rank the peers, best first.',
+      'With `tag:NAME`, replicas go to peers with different values of that tag. The other metrics rank the peers.',
       'A peer that does not publish all of these metrics gets no pins.',
     ),
   }),

@@ -5,7 +5,7 @@ export const unsnappy = (bytes: Buffer): Buffer => {
   const cursor = new Cursor(bytes)
   const length = cursor.varint()
   // Reject an impossible declared length before allocating it. In Snappy, three input bytes expand to at most 64.
-  if (length > 32 * bytes.length) throw new RangeError(`${bytes.length} bytes cannot expand to ${length}`)
+  if (length > 32 * bytes.length) throw new RangeError(`${bytes.length} bytes cannot decompress to ${length} bytes`)
   const out = Buffer.alloc(length)
   let end = 0
   while (!cursor.isAtEnd) {
@@ -26,6 +26,6 @@ export const unsnappy = (bytes: Buffer): Buffer => {
     // Copy byte by byte, since the source range may overlap with the bytes that are being written.
     for (const stop = end + count; end < stop; end++) out.writeUInt8(out.readUInt8(end - back), end)
   }
-  if (end !== length) throw new RangeError(`${end} bytes instead of ${length}`)
+  if (end !== length) throw new RangeError(`decompressed ${end} bytes instead of ${length}`)
   return out
 }

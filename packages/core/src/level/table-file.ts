@@ -18,15 +18,16 @@ export function* tableBlocks(bytes: Buffer): Generator<number, void> {
   const handles = new Cursor(bytes, footer)
   const filters = handleAt(handles)
   const index = handleAt(handles)
-  if (endOf(bytes, index) !== footer) throw new Error('the blocks do not cover the file')
+  if (endOf(bytes, index) !== footer) throw new Error('the block sizes do not add up to the size of the table file')
   let end = 0
   for (const block of listed(bytes, index)) {
-    if (block.from !== end) throw new Error(`the block at byte ${end} is listed at ${block.from}`)
+    if (block.from !== end) throw new Error(`the index lists a block at byte ${block.from} instead of ${end}`)
     end = endOf(bytes, block)
     yield block.size
   }
   if (end < filters.from) end = endOf(bytes, { from: end, size: filters.from - end - TRAILER })
-  if (end !== filters.from || endOf(bytes, filters) !== index.from) throw new Error('the blocks do not cover the file')
+  if (end !== filters.from || endOf(bytes, filters) !== index.from)
+    throw new Error('the block sizes do not add up to the size of the table file')
 }
 
 interface Handle {

@@ -68,8 +68,8 @@ export class ChangeFeed {
         const start = at - this.#dropped
         const batch = this.#changes.slice(start, start + BATCH)
         at += batch.length
-        // Drop changes up to `since`. A reader has already seen them if it switched over from a peer that is ahead of
-        // this one.
+        // Skip the changes up to log index `since`. The reader has already seen them if it was previously connected to
+        // a peer that is further ahead in the log than this peer.
         const unseen = since === undefined || !isKnown ? batch : batch.filter(({ index }) => index > since)
         if (unseen.length > 0) yield unseen
       }

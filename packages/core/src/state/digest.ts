@@ -104,7 +104,10 @@ export class Digests {
     this.#first = Math.max(this.#first, this.#last - RETAINED + 1)
   }
 
-  /** Adds the checksum of the pins that existed at startup, once it has been computed. That makes all digests known. */
+  /**
+   * Adds the checksum of the pins that existed at startup, which is computed in the background. Until this call, no
+   * pinset digest is available.
+   */
   complete({ a, b }: PinSum): void {
     this.#sum.a = (this.#sum.a + a) >>> 0
     this.#sum.b = (this.#sum.b + b) >>> 0

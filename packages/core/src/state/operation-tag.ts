@@ -8,9 +8,9 @@ const VALUE = /^[ -~]{1,255}$/
 const isRaw = (code: number): boolean => code >> 5 === 5 || [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].includes(code)
 
 /**
- * Encodes the operation ID of a command, under which the history of pinset changes lists the request. The ID is stored
- * in Go's field for tracing tags, because Go peers drop commands with unknown keys (docs/go/raft.md#commands). Reading
- * skips anything else in that field, since the field must never prevent a command from being applied.
+ * The codec for a command's operation ID, which identifies the request in the history of pinset changes. The ID is
+ * stored in Go's field for tracing tags, because Go peers drop commands with unknown keys (docs/go/raft.md#commands).
+ * The decoder skips any other content of that field, so that the field never prevents a command from being applied.
  */
 export const operationTag: Codec<string | undefined> = codec<string | undefined>({
   write: (writer, text) => {

@@ -284,7 +284,7 @@ export class PinState implements StateReader, StateMachine {
       const { key, value } = metaPut({ applied: this.#applied, count: this.#count, ...this.#digests.allSaved })
       await this.#current.level.put(key, value)
     } catch (err) {
-      this.#logger.warn('cannot save the digests of the latest log entries', { err })
+      this.#logger.warn('cannot save the recent pinset digests to disk', { err })
     }
   }
 
@@ -296,7 +296,7 @@ export class PinState implements StateReader, StateMachine {
     try {
       await old.remove(this.#stores)
     } catch (err) {
-      this.#logger.warn('cannot remove the replaced state', { err })
+      this.#logger.warn('cannot delete the old copy of the pinset from disk', { err })
     }
     this.#replaced.delete(old)
   }
@@ -348,9 +348,9 @@ export class PinState implements StateReader, StateMachine {
       await this.#journal?.flush()
       await batch.put(meta.key, meta.value).write()
     } catch (err) {
-      // Reject all further writes. Part of the batch may be in LevelDB's log, and batches after such a torn write could
-      // be lost at the next start, while a later applied index would hide that loss. After a restart, raft replays the
-      // unwritten entries.
+      // Reject all further writes. Part of the failed batch may be in LevelDB's log. LevelDB could drop the batches
+      // that follow such a torn write at the next start, and a newer applied index would hide that loss. After a
+      // restart, raft replays the unwritten entries.
       this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
       throw this.#failure
     }

@@ -70,7 +70,7 @@ class Cursor {
     this.pin = this.#list[this.#at++]
     this.key = cidToBytes(this.pin?.cid ?? '')
     if (Buffer.compare(before, this.key) < 0) return
-    const why = `${this.pin?.cid} is out of order: the pins of a backup are sorted. To load an export, use \`pin import\` or \`state import\``
+    const why = `${this.pin?.cid} is out of order: the pins of a backup are sorted by CID, so this is not a backup. To load an export, use \`pin import\` or \`state import\``
     throw new ClusterError('BAD_REQUEST', { why })
   }
 

@@ -4,7 +4,7 @@ import type { Index } from '@cluster/raft'
 import { keyAfter, META_KEY } from './pin-level.ts'
 import type { Level } from './stores.ts'
 
-/** The key of every this-many-th pin is cached. Reading this many keys takes about 30 ms. */
+/** One key is cached for every `STEP` pins. Reading `STEP` keys from the store takes about 30 ms. */
 const STEP = 10_000
 /** The cached offsets of keys expire after this many log entries, since each pin or unpin can shift them by one. */
 const DRIFT_MAX = 1_000

@@ -25,8 +25,9 @@ export interface AttemptDeps extends TrackerDeps {
 }
 
 /**
- * Brings IPFS in line with the current pinset for one CID. Never throws. `isForGc` means that the attempt bypasses the
- * queue only to pin local content before a garbage collection. A failure then does not count as a failed attempt.
+ * Pins or unpins one CID in IPFS, so that IPFS matches the current pinset. Never throws. `isForGc` means that the
+ * attempt skipped the queue to pin local content before a garbage collection. Its failure then does not count as a
+ * failed attempt.
  */
 export async function attempt(
   deps: AttemptDeps,

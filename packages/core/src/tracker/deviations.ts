@@ -81,8 +81,8 @@ async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boo
 function ofOther(operation: Operation): Deviation | undefined {
   const { kind, fault, errorCode, isMissing, isDamaged, run, hasStalledAtMember } = operation
   if (kind !== 'pin') return undefined
-  // Report this as a failed fetch rather than as damage. A damaged pin can time out only if IPFS has lost all of it and
-  // is fetching it afresh.
+  // Report a timeout of a damaged pin as a failed fetch rather than as damage. Such a timeout occurs only if IPFS has
+  // lost the whole pin and is fetching the content from scratch.
   if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (fault === 'no-space') return 'no-space'

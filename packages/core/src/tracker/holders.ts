@@ -89,7 +89,7 @@ export class Holders {
         }
       } catch (err) {
         if (signal.aborted) return
-        logger.debug('cannot query which content a member holds', { peer, err })
+        logger.debug('cannot ask another member which content it holds', { peer, err })
         for (const operation of batch)
           if (!waiting.has(operation.cid)) waiting.push(operation.cid, operation, operation.rank)
         queries.retry = clock.schedule(RETRY_MS, () => void this.#query(peer, queries))

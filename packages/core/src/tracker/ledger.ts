@@ -36,8 +36,8 @@ export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
  */
 export interface PinLedger {
   /**
-   * Whether entries were lost to disk corruption. If so, an IPFS pin without an entry counts as the cluster's only if
-   * it has the cluster's pin name, since any other pin may be a user's.
+   * Whether ledger entries were lost to disk corruption. If so, an IPFS pin that has no entry counts as cluster-made
+   * only if it has the cluster's pin name, since any other pin may have been made by a user.
    */
   readonly hasLost?: boolean
   get(cid: CidText): Promise<LedgerMark | undefined>

@@ -47,13 +47,13 @@ export interface ListingDeps {
   clock: Clock
   operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'markLost'>
   /**
-   * Whether repairs have been queued for all pins that are recorded on disk as damaged. This is false just after
-   * startup, when a damaged pin may not have an operation yet.
+   * Whether the tracker has queued a repair for every pin that is recorded on disk as having lost blocks. This is false
+   * just after startup.
    */
   knowsDamage: () => boolean
   /**
-   * Listeners to call for each completed pin. They keep a listing of IPFS's pins up to date, since a listing that is
-   * already streaming may miss the new pin.
+   * Listeners that are called each time IPFS completes a pin. A running status listing uses one to add the new pin to
+   * its copy of the IPFS pin list, which may have been read too early to include that pin.
    */
   finished: Set<(cid: CidText) => void>
 }

@@ -29,7 +29,7 @@ export function logDone({ logger, clock }: Deps, operation: Operation, run: Run)
 export function logFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
   const { kind, cid, attempts, errorCode, nextTryAt } = operation
   if (errorCode === 'COPIES_PENDING') {
-    logger.debug('keeping a pin until other peers hold it', { cid, err })
+    logger.debug('keeping a reallocated pin in IPFS until its new peers have pinned it', { cid, err })
     return
   }
   const text = kind === 'pin' ? 'IPFS: cannot pin, will retry' : 'IPFS: cannot unpin, will retry'

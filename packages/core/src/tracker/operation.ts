@@ -41,12 +41,13 @@ export interface Run {
   lastProgress: number
   lastProgressAt: number
   /**
-   * The attempt has received no block for a while. It keeps running, but no longer counts against the concurrency
-   * limit.
+   * Whether the attempt has received no block for a while. A stalled attempt keeps running, but no longer counts
+   * against the concurrency limit.
    */
   stalled: boolean
   /**
-   * An unpin request was sent to IPFS. The next attempt has to wait for it to finish, since an abort might not stop it.
+   * Whether this attempt has sent an unpin request to IPFS. The next attempt for the CID has to wait for that request
+   * to finish, since aborting the request might not stop the unpin.
    */
   isUnpinning: boolean
   /** The attempt was aborted because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
@@ -96,8 +97,8 @@ export interface Operation {
    */
   readonly rank: number
   /**
-   * The pin is scheduled after pins on their first attempt, either because it is a retry, or because the member found
-   * as its source may have only the root block.
+   * Whether the pin is scheduled only after all pins that are on their first attempt. This applies to retries, and to
+   * pins whose only known source is a member that may have just the root block.
    */
   readonly isDeferred: boolean
   /**
@@ -112,13 +113,14 @@ export interface Operation {
    */
   readonly fault: 'failed' | 'no-space' | undefined
   /**
-   * Milliseconds that earlier attempts spent without progress. `mostBlocks` is the highest block count that they
-   * reached.
+   * Milliseconds that earlier attempts spent without progress. `mostBlocks` is the highest number of blocks that any
+   * earlier attempt reached.
    */
   readonly stalledMs: number
   readonly mostBlocks: number
   /**
-   * The pin's allocations. Undefined if the operation has passed through a compact backlog, which does not store them.
+   * The peers that the pin is allocated to. Undefined if the operation has waited in a `Backlog` (the compact overflow
+   * of a long queue), which does not store allocations.
    */
   readonly allocations: readonly PeerId[] | undefined
   /** IPFS has the pin, but has lost some of its blocks. This is also recorded on disk, so it survives a restart. */

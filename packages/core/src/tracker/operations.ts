@@ -29,7 +29,8 @@ export class Operations implements OperationsReader {
   readonly #awaitingIpfs = new Set<Operation>()
   readonly #holders: Holders | undefined
   /**
-   * Pins that were found missing in IPFS, but are not queued to be pinned again. They count as failed until a recover.
+   * Pins that were found missing in IPFS, but are not queued to be pinned again. They count as failed until the
+   * `recover` operation queues them.
    */
   readonly lost = new Set<CidText>()
   readonly #onPinned: (cid: CidText) => void
@@ -47,8 +48,8 @@ export class Operations implements OperationsReader {
       this.#objects.set(operation.cid, operation)
     })
     this.#retries = new Retries(deps.clock, (operation) => {
-      // Retry only an operation that is still waiting. It may instead be running, to protect its content from a garbage
-      // collection, and is then requeued when that attempt ends.
+      // Retry the operation only if it is still waiting in the `error` phase. It may already have been started early,
+      // to pin its content before a garbage collection. In that case it is requeued when that attempt ends.
       if (operation.phase === 'error') this.retry(operation)
     })
     const { sources, clock, logger } = deps
@@ -198,8 +199,8 @@ export class Operations implements OperationsReader {
     }
     const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
     if (run.superseded) this.#dispatch(operation, { type: 'retried' })
-    // The attempt ran ahead of its scheduled retry because of a garbage collection, and failed. Keep that retry time.
-    // Otherwise every garbage collection would let an oversized pin fill the disk again.
+    // This attempt was started early, to pin local content before a garbage collection, and failed. Keep the scheduled
+    // retry time. Otherwise a pin that is too large for the disk would fill it again after every garbage collection.
     else if (isBorrowed && this.#retries.has(operation))
       change(operation, { phase: 'error', attempts: operation.attempts - 1 })
     else if (outcome.type !== 'outdated') this.#dispatch(operation, { type: 'ended', run, outcome }, run)
@@ -220,8 +221,8 @@ export class Operations implements OperationsReader {
   }
 
   /**
-   * Like `want`, for an operation in a compact backlog. Such an operation has never been attempted, so if the desired
-   * state has changed, the operation is simply replaced.
+   * Like `want`, for an operation that is packed into a `Backlog` (the overflow of a long queue). Such an operation has
+   * never been attempted, so it is simply replaced if the desired state has changed.
    */
   #wantInBacklog(copy: Operation, target: Target): void {
     if (step(copy, { type: 'wanted', target }).move === 'nothing') {

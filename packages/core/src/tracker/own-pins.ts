@@ -10,8 +10,8 @@ export class OwnPins {
   readonly #ledger: PinLedger
   readonly #ipfs: Pick<IpfsConnector, 'ownerOf'>
   /**
-   * The CIDs found damaged since startup. This set keeps a pin request that was already running from recording such a
-   * CID as intact when it completes.
+   * The CIDs that were found to have lost blocks since startup. A pin request that started before the loss was found
+   * may still succeed. This set prevents that success from marking the CID as intact.
    */
   readonly #damaged = new Set<CidText>()
 
@@ -35,8 +35,9 @@ export class OwnPins {
    * Records that IPFS has confirmed the pin. `mark` is the CID's previous state in the ledger, if the caller knows it.
    */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    // If `mark` says that the IPFS pin may lack the cluster's pin name, read the state again, since `withdrawClaims`
-    // (`adoption/claims.ts`) may have changed it meanwhile.
+    // Read the CID's ledger state again if `mark` is missing, or if `mark` says that the IPFS pin may lack the
+    // cluster's pin name. In the second case `withdrawClaims` (`adoption/claims.ts`) may have changed the state
+    // meanwhile.
     await this.#record(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
@@ -74,9 +75,9 @@ export class OwnPins {
   }
 
   /**
-   * Records that an IPFS pin of this CID belongs to the cluster even if it lacks the cluster's pin name, since the peer
-   * that this one replaced may have created it. After the ledger of cluster-made pins was lost to corruption, the name
-   * is required, because only the lost entries could tell unnamed cluster pins from users' pins.
+   * Records that an IPFS pin of this CID belongs to the cluster even without the cluster's pin name, since a Go peer
+   * that ran here before may have created the pin. If ledger entries were lost to corruption, the pin name is still
+   * required, because unnamed cluster pins can then no longer be told from users' pins.
    */
   claim(cid: CidText): Promise<void> {
     return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')

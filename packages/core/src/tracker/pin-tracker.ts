@@ -32,8 +32,8 @@ import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
 /**
- * After finding that some content is not local, this peer tells other members so for this long without checking IPFS
- * again.
+ * How long the finding that IPFS lacks some content is cached. During this time, other members that ask for that
+ * content are told that it is missing, without a new request to IPFS.
  */
 const MISSING_FOR_MS = 10_000
 
@@ -52,8 +52,9 @@ export class StatePinTracker implements PinTracker, Startable {
   #resync: AbortController | undefined
   #started = false
   /**
-   * What the pinset still has to be compared with to find all pending work: the ledger of cluster-made pins, the actual
-   * pins in IPFS, or nothing.
+   * Which comparison is still needed before the tracker knows all pending work. The pinset has to be compared with the
+   * ledger of cluster-made pins (`ledger`) or with the actual pins in IPFS (`ipfs`). Undefined if no comparison is
+   * needed.
    */
   #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
   #knowsDamage = false
@@ -297,7 +298,8 @@ export class StatePinTracker implements PinTracker, Startable {
       const found = await this.#queueAll({ verify }, { signal })
       if (found > 0) logger.info('found pins that are out of sync with the pinset', { found })
     } catch (err) {
-      if (!signal.aborted) logger.error('cannot compare the pinset with IPFS; the next recover will retry', { err })
+      if (!signal.aborted)
+        logger.error('cannot compare the pinset with IPFS; the next `recover` run will retry', { err })
     }
   }
 
@@ -310,8 +312,8 @@ export class StatePinTracker implements PinTracker, Startable {
 
   async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
     const resync = this.#resync
-    // Track the pins that complete during the comparison. It reads a view from its start, and so reports them as
-    // missing.
+    // Collect the pins that IPFS completes during the comparison. The comparison reads a snapshot taken when it starts,
+    // so it would wrongly report those pins as missing.
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     this.#finished.add(onPinned)

@@ -96,8 +96,8 @@ export class OperationQueue {
   /** The queues that new operations enter. Only these queues can overflow into a compact backlog. */
   readonly lanes: readonly Lane[]
   /**
-   * Whether the last attempt to pin local content found some of it missing. While this is set, such pins are taken
-   * alternately from both ends of their queue, instead of oldest first.
+   * Whether the last offline pin attempt failed because IPFS lacked some blocks. While this is true, the pins that wait
+   * for an offline attempt are taken alternately from both ends of their queue, instead of oldest first.
    */
   isMissingContent = false
 
@@ -224,8 +224,8 @@ export class OperationQueue {
   }
 
   /**
-   * The length to check against `maxPinQueueSize` before adding to `lane`. All priority pins count as one queue and all
-   * other pins as another, whichever lanes they are in.
+   * Returns the queue length to compare with `maxPinQueueSize` before an operation is added to `lane`. For this limit,
+   * all priority pins count as one queue, and all other pins as a second queue.
    */
   #sizeOfQueueWith(lane: Lane): number {
     if (lane === this.#unpin || lane === this.#remote) return lane.size

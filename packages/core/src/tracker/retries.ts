@@ -5,9 +5,9 @@ import type { Operation } from './operation.ts'
 /** The retry delay after the first, second, ... failure. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
 /**
- * Caps the backoff for replicas that this peer keeps only until other peers confirm theirs, so that they are unpinned
- * soon after that. The delay grows only to the `step`-th entry of `DELAYS_MS`. Once `max` operations are waiting with
- * that delay, the normal backoff applies.
+ * A shorter backoff for unpins that wait until other peers confirm their replicas, so that this peer unpins soon after
+ * the confirmation. Their delay stops growing at entry `step` of `DELAYS_MS`. If `max` operations already wait with
+ * that delay, further ones use the normal backoff.
  */
 const RETAINED = { step: 2, max: 3_000 }
 /** Maximum operations requeued per event-loop iteration. */

@@ -8,25 +8,25 @@ export const trackerSection = about(
   z.strictObject({
     max_pin_queue_size: about(
       positiveInt.meta({ hidden: true }).prefault(defaults.maxPinQueueSize),
-      'Maximum length of the pin queue, and of the unpin queue. Operations beyond it fail and are retried later.',
-      'Larger: a long queue uses more memory.',
+      'Maximum length of the pin queue, and of the unpin queue. If a queue is full, new operations fail and are retried later.',
+      'A larger value lets the queues use more memory.',
     ),
     concurrent_pins: about(
       orDefault(defaults.concurrentPins)
         .refine((n) => n > 0, { error: 'must be larger than 0' })
         .prefault(defaults.concurrentPins),
-      'Maximum concurrent pins, not counting stalled ones. The limit applies separately to content that is local, that a member holds, and that must be searched for.',
-      'Larger: higher throughput for small pins, with more load on IPFS. Smaller: slow pins block the others. 0: the default.',
+      'Maximum number of pins that run concurrently, not counting stalled ones. The limit applies separately to three kinds of content: stored locally, held by another cluster peer, and to be searched for in the IPFS network.',
+      'A larger value speeds up small pins, but puts more load on IPFS. With a smaller value, slow pins block the others. 0 selects the default.',
     ),
     priority_pin_max_age: about(
       positiveDuration.prefault(formatGoDuration(defaults.priorityPinMaxAgeMs)),
       'Pins younger than this have priority in the queue.',
-      'Longer: new pins compete with a backlog of old ones. Shorter: old pins wait while new ones keep arriving.',
+      'With a higher value, new pins wait behind more old ones. With a lower value, old pins wait while new ones keep arriving.',
     ),
     priority_pin_max_retries: about(
       positiveInt.prefault(defaults.priorityPinMaxRetries),
       'Pins that have failed more often than this lose their priority in the queue.',
-      'Larger: pins whose content cannot be found delay the others for longer.',
+      'With a larger value, pins whose content cannot be found delay the other pins for longer.',
     ),
   }),
   'The pin tracker, which pins and unpins content in IPFS to match the allocations of this peer.',

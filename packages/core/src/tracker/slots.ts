@@ -29,9 +29,9 @@ export class Slots {
   }
 
   /**
-   * Aborts one stalled pin attempt if the limit on stalled attempts is all that keeps the next pin from starting. The
-   * attempts that have stalled longest are spared: otherwise, with a long queue, no pin would reach `pin_timeout` for
-   * hours.
+   * Aborts one stalled pin attempt if the next pin cannot start only because too many attempts are stalled. The
+   * attempts that have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. With a long
+   * queue, that would otherwise take hours.
    */
   preemptStalled(): void {
     if (!this.#isCrowded || this.#active().length >= this.#count) return

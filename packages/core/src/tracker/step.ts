@@ -86,8 +86,8 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   const { run, phase, route, fault } = operation
   const isSame = operation.kind === kind && operation.shape === shape
   const unchanged: Step = { changes: { createdAt, allocations }, move: 'nothing' }
-  // A pin that failed for lack of space keeps its backoff if only its other allocations changed, since that frees no
-  // space on this peer.
+  // If a pin failed for lack of disk space and only its list of allocated peers has changed, keep waiting for the
+  // scheduled retry. Such a change frees no space on this peer.
   if (isSame && phase === 'error' && fault === 'no-space' && operation.allocations?.join() !== allocations?.join())
     return unchanged
   // When the pin is restarted, forget that its content was missing, since an add may have stored the content meanwhile.
@@ -123,8 +123,8 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
 }
 
 /**
- * Chooses the queue in which a restarted pin begins. A pin whose content was missing goes to `check`, since the content
- * may have arrived meanwhile, either locally or on a member.
+ * Chooses the queue in which a restarted pin begins. A pin whose content was missing goes to the `check` queue, where
+ * IPFS is asked for the root block again, since this peer or another member may have received the content meanwhile.
  */
 const restartRoute = ({ kind, shape, isDamaged, route }: Readonly<Operation>): Route => {
   if (kind !== 'pin' || shape === MOVED_SHAPE) return 'local'
@@ -173,8 +173,9 @@ const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOff
       return { changes: { attempts, ...DAMAGED, fault: fault ?? 'failed' }, move: 'reroute' }
     case 'aborted': {
       if (run.isOffline) return { changes: { attempts }, move: 'queue' }
-      // A stalled run counts as an attempt, and puts the pin behind first attempts (`isDeferred`). The exception is a
-      // pin that was just written again, which is recognizable by its route `check`.
+      // A stalled run counts as an attempt, and the pin is then scheduled after pins on their first attempt
+      // (`isDeferred`). A pin that a user has just pinned again (its route is then `check`) is not moved back in this
+      // way.
       const counted = hasStalled ? { isDeferred: isDeferred || route !== 'check' } : { attempts }
       return { changes: { ...counted, hasStalledAtMember, route: restartRoute(operation) }, move: 'queue' }
     }

@@ -40,10 +40,10 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
 }
 
 /**
- * Called when the ledger of cluster-made pins is empty. IPFS may nevertheless have all pins already, if this peer
- * replaced another or the pinset was imported. This records every pin that is allocated here as the cluster's, so that
- * a pin which leaves the pinset during the following comparison is unpinned too. Returns false if nothing is allocated
- * to this peer.
+ * Records every pin that is allocated to this peer as cluster-made. Returns false if there is no such pin. This is
+ * called when the ledger of cluster-made pins is empty, although IPFS may have the pins already (this peer replaced
+ * another, or the pinset was imported). Without the entries, a pin that leaves the pinset during the following
+ * comparison would never be unpinned.
  */
 async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false

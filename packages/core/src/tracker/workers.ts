@@ -267,8 +267,8 @@ export class Workers {
       this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
-    // Only real batches use `ipfs.pinLocal`, since with that call Kubo downloads any missing blocks under a root that
-    // it has. A single pin uses a normal request.
+    // Use `ipfs.pinLocal` only for batches of several pins, and a normal request for a single pin. The drawback of
+    // `pinLocal` is that Kubo downloads any missing blocks if it has the root block.
     const outcomes =
       runs.length > 1
         ? await this.#share(runs, request)

@@ -338,7 +338,7 @@ it('an interrupted pass is resumed at the next start, and later starts list no p
   await peer.leaveAfter(BEFORE)
   const saveOrphans = () => Promise.reject(new ClusterError('DISK_FAILED', { file: 'orphans.txt', why: 'full' }))
   await peer.start([...BEFORE, a], { store: { saveOrphans } })
-  await peer.until(() => peer.said().includes('cannot scan IPFS for earlier cluster pins'))
+  await peer.until(() => peer.said().includes('cannot scan IPFS for pins that this peer created earlier'))
   expect(peer.held()).toEqual([a, b, c])
 
   await peer.start([])

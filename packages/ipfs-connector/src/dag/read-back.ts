@@ -42,7 +42,7 @@ export async function readBack(
     } catch (err) {
       // The block cannot be decoded, but it matches its hash, so it is not corrupt. Kubo's decoders accept more than
       // ours.
-      result.notChecked ??= `links were not followed: ${errorText(err)}`
+      result.notChecked ??= `the links of a block were not followed: ${errorText(err)}`
     }
     return []
   }
@@ -63,7 +63,7 @@ export async function readBack(
     }
     if (!hasKnownHash(cid)) {
       const { code, size } = cid.multihash
-      result.notChecked ??= `block ${cid} was not compared with its hash: function 0x${code.toString(16)} with ${size} bytes is not supported`
+      result.notChecked ??= `block ${cid} was not compared with its hash: hash function 0x${code.toString(16)} with ${size} bytes of output is not supported`
     }
     repair?.progressed()
     result.blocks++

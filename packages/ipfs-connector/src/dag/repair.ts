@@ -130,7 +130,7 @@ export class Repair implements Disposable {
   #noCopyAdvice(fault: BlockFault): string {
     return fault.isMissing
       ? 'Bring back a peer that has one, or add the content again'
-      : `Bring back a peer that has one. If you can add the content again, or IPFS can fetch it, first ${this.#manualFix(fault)}`
+      : `Bring back a peer that has one. Alternatively, add the content again or let IPFS fetch it; for that, first ${this.#manualFix(fault)}`
   }
 
   #manualFix({ cid }: BlockFault): string {

@@ -50,7 +50,7 @@ export class GarbageCollector {
    */
   async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
     this.#collecting = true
-    // A snapshot of the keys. Blocks stored later are kept.
+    // Take a snapshot of the block keys, so that blocks stored after this point are never removed.
     const keys = this.#repo.keys()
     try {
       const first = await keys.next()

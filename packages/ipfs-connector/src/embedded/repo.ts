@@ -53,7 +53,7 @@ export class Repo {
   #restoring: Promise<void> | undefined
   /** Set when a LevelDB table is unreadable, which would make compaction fail. */
   #needsRepair = false
-  /** The fsync covering all stored blocks. Writes that complete before it starts can share it. */
+  /** The fsync that makes all stored blocks durable. Writes that complete before this fsync starts can share it. */
   #sync: { hasStarted: boolean; done: Promise<void> } | undefined
   #lastSync: Promise<void> = Promise.resolve()
   #waiting: Write[] = []
@@ -174,7 +174,7 @@ export class Repo {
     this.#epoch = epoch
   }
 
-  /** Changes whenever corruption is found. Read it before pinning and pass it to `putPin`, which records it. */
+  /** A number that changes whenever corruption is found. Read it before pinning, and pass it to `putPin`. */
   get epoch(): number {
     return this.#epoch
   }
@@ -358,7 +358,7 @@ export class Repo {
   /** Reopens LevelDB, which rejects all writes once it has failed to write a table. */
   async #reopen(): Promise<void> {
     const failures = this.#failures
-    // Without enough space, reopening would fail, and then even reads would stop working.
+    // Check the free disk space first. If reopening failed for lack of space, even reads would stop working.
     await assertFreeSpace(this.#db.location)
     await this.#db.close()
     if (this.#needsRepair) await ClassicLevel.repair(this.#db.location)

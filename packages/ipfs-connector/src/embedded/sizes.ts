@@ -15,8 +15,9 @@ interface Changes {
 }
 
 /**
- * Finds the blocks in `writes` that are already stored. Maps each block being removed to its size, and each block being
- * rewritten to 0, since its size is not needed. Corrupt blocks count as missing.
+ * Looks up which of the blocks in `writes` are already stored. In the result, a block that is to be removed maps to its
+ * size. A block that is to be written again maps to 0, since its size is not needed. Corrupt blocks count as not
+ * stored.
  */
 export async function sizesOf(
   blocks: Blocks,

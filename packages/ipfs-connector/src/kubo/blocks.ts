@@ -31,8 +31,9 @@ const YIELD_BYTES = 256 * 1024
 const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
 const HOLD_TIMEOUT_MS = 10_000
 /**
- * Import size above which the blocks are protected from garbage collection with two extra requests, instead of having
- * Kubo re-read them all. Re-reading this many bytes takes about as long as those requests.
+ * Imported blocks are pinned temporarily to protect them from garbage collection. Up to this import size, the pin is
+ * part of the import request, and Kubo re-reads all blocks. Above it, two extra requests that avoid the re-reading are
+ * faster.
  */
 const REREAD_BYTES = 16 * 1024 * 1024
 /** Timeout for pinning with `block/put`. The call only takes longer when Kubo is about to collect garbage. */

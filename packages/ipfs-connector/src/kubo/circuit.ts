@@ -40,8 +40,8 @@ export class Circuit {
   }
 
   /**
-   * Call after every response, including errors. The daemon may have sent the response just before it died, so this
-   * does not close the circuit; it only lets the next request probe without delay.
+   * Call this after every response from the daemon, including error responses. It lets the next request probe the
+   * daemon without delay. It does not end the outage, because the daemon may have responded just before it died.
    */
   answered(): void {
     if (this.#outage !== undefined) this.#outage.probedAt = Number.NEGATIVE_INFINITY

@@ -165,7 +165,9 @@ export class KuboConnector implements IpfsConnector {
     if (missing.length === 0) return
     // Older Kubo versions take up to a day to announce content that was pinned offline.
     if (!(await this.#release.capabilities(options)).announcesOffline)
-      throw new ClusterError('IPFS_FAILED', { why: 'this Kubo version does not announce content pinned offline' })
+      throw new ClusterError('IPFS_FAILED', {
+        why: 'cannot pin offline: this Kubo version would not announce the content',
+      })
     const direct = await this.#names.usersDirect(await this.#direct.mayHave(missing, options), options)
     const plain = missing.filter((cid) => !direct.has(cid))
     const pinOptions = { ...options, depth: -1, isOffline: true }
@@ -237,8 +239,9 @@ export class KuboConnector implements IpfsConnector {
   }
 
   /**
-   * Since 0.36, Kubo sends wants to only some of its connected peers, unless they are on the same private network:
-   * those that have sent it content before, and those in its peering list. The peering list is lost when Kubo stops.
+   * Returns the connected peers that Kubo is sure to ask for blocks. Since 0.36, Kubo sends wants only to peers on the
+   * same private network, peers that have sent it content before, and peers in its peering list. The peering list is
+   * lost when Kubo stops.
    */
   async askedPeers(options: AbortOptions = {}): Promise<readonly PeerId[]> {
     const connected = await this.swarmPeers(options)

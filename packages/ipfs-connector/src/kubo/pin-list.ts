@@ -28,7 +28,10 @@ export class PinList {
   readonly #deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>
   readonly #kind: 'recursive' | 'direct'
   #list: List | undefined
-  /** Estimated list length: the size of the last list plus the pins that the cluster has added since. */
+  /**
+   * The estimated number of pins in Kubo: the length of the pin list when it was last read, plus the pins that the
+   * cluster has added since.
+   */
   #length = 0
 
   constructor(deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>, kind: 'recursive' | 'direct') {

@@ -93,8 +93,8 @@ export async function pinnedAmong(
     count = await countPinned(rest)
     for (const cid of rest.slice(0, count)) found.add(cid)
   }
-  // After an unpinned CID at the start of a request, the remaining CIDs are usually unpinned too. Each then needs its
-  // own request, so pipeline those requests.
+  // If the first CID of a request was not pinned, the remaining CIDs are usually not pinned either. Each of them then
+  // needs its own request, so pipeline those requests.
   if (rest.length >= MIN_BURST) {
     const unpinned = notPinnedIn(await unlessAborted(rpc.burst(rest.map((cid) => pathOf([cid]))), signal))
     rest = rest.filter((cid) => !unpinned.has(cid))

@@ -6,7 +6,7 @@ import { isNotPinned, NAME, ownerNamed, replacedDirectName } from './names.ts'
 import { pinLsCid } from './pin-ls.ts'
 import type { Release, ReleaseDeps } from './release.ts'
 
-/** Up to this length, listing all pins is faster than looking up each CID. */
+/** If Kubo has at most this many pins, listing all of them is faster than looking up each CID. */
 const SHORT_LIST = 1_000
 /**
  * Maximum number of names kept in memory for pins that do not have the cluster's name. If Kubo has more such pins, all

@@ -92,7 +92,8 @@ export class Bitswap {
     const peer = connection.remotePeer
     const { source, responder, deps } = this.#partners.get(String(peer)) ?? this.#connected(peer)
     const onMessage = (message: Message) => {
-      // A late message from a disconnected node must not make that node the source of a block.
+      // Ignore a message that arrives after its connection has closed, so that no block is requested from a
+      // disconnected node.
       if (connection.status !== 'open') return
       this.#fetcher.receive(source, message)
       responder.receive(message)

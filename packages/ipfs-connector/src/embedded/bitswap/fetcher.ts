@@ -7,7 +7,10 @@ import type { Source, Wanted } from './source.ts'
 /** Backoff for resending a want. Messages can be lost, and overloaded nodes drop wants. */
 const MIN_RETRY_MS = 1_000
 const MAX_RETRY_MS = 30_000
-/** How long incoming bytes from a node count as evidence that a requested block is on its way. */
+/**
+ * A requested block is assumed to be in transit for at most this long, provided that bytes keep arriving from the
+ * remote node.
+ */
 const TRANSFER_TIMEOUT_MS = 30_000
 
 interface PendingFetch extends Wanted {
@@ -15,7 +18,8 @@ interface PendingFetch extends Wanted {
   readonly holders: Set<Source>
   readonly found: (data: Uint8Array) => void
   /**
-   * The node that was sent the want-block request. If it does not have the block yet, it sends the block once it does.
+   * The remote node that was sent the want-block request. If that node lacks the block, it sends the block as soon as
+   * it gets it.
    */
   chosen?: Source | undefined
   timer?: ReturnType<Clock['schedule']>
@@ -102,8 +106,8 @@ export class Fetcher {
   #repeatAfter(ms: number, pending: PendingFetch): void {
     pending.timer = this.#clock.schedule(ms, () => {
       for (const source of this.#sources) resend(source, pending)
-      // Switch sources only after resending. Switching queues a cancel for the previous source, and a want resent after
-      // that would overwrite the queued cancel.
+      // Resend the wants first, and only then switch to another remote node. Switching queues a cancel for the previous
+      // node, and a want that is resent afterwards would overwrite that cancel.
       choose(betterHolder(pending), pending)
       this.#repeatAfter(Math.min(2 * ms, MAX_RETRY_MS), pending)
     })
@@ -131,8 +135,8 @@ function resend(source: Source, pending: PendingFetch): void {
 }
 
 /**
- * Returns another node to request the block from, if the wait for the chosen node has exceeded twice that other node's
- * estimated latency.
+ * Returns a faster remote node to request the block from, or undefined to keep waiting for the `chosen` node. The other
+ * node is returned once the wait has lasted more than twice its estimated latency.
  */
 function betterHolder({ key, chosen, holders }: PendingFetch): Source | undefined {
   if (chosen === undefined || (chosen.next === key && isInTransit(chosen, key))) return undefined

@@ -6,7 +6,10 @@ import type { Send } from './streams.ts'
 
 /** Maximum wants kept per remote node. The oldest are evicted, since Helia nodes never cancel their wants. */
 export const WANTS_MAX = 4_096
-/** Blocks read per batch. This bounds the memory used per node, however slowly the node reads. */
+/**
+ * The number of requested blocks that are read from disk and sent at a time. This bounds the memory that is used for
+ * one remote node, even if that node receives the blocks very slowly.
+ */
 const READ_BATCH = 16
 /** Maximum block bytes batched into one message. Kept small, since no block is usable until its message is complete. */
 const BATCH_BYTES = 64 * 1024
@@ -16,7 +19,7 @@ const MAX_BLOCK_BYTES = MESSAGE_BYTES - 8 * 1024
 export interface ResponderOptions {
   repo: Pick<Repo, 'has' | 'get'>
   send: Send
-  /** Called when the node is sent a block or told that we have one. */
+  /** Called when the remote node is sent a block, or is told that the local node has a block. */
   onServe: () => void
   onError: (err: unknown) => void
 }

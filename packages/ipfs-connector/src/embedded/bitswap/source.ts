@@ -7,7 +7,7 @@ import type { Send } from './streams.ts'
 
 /** Maximum wants per message. Helia keeps at most this many wants for each remote node. */
 const WANTS_PER_MESSAGE = 1_024
-/** A node no longer counts as sending after this long without block data. */
+/** A remote node no longer counts as sending blocks once no block data has arrived from it for this long. */
 const IDLE_MS = 1_000
 
 export interface Wanted {
@@ -18,15 +18,15 @@ export interface Wanted {
 /** A remote node as a source of blocks: tracks the wants sent to it and how fast it delivers. */
 export class Source {
   /**
-   * Whether the node's latest response said that it had the requested block. If so, it probably has the next one too.
+   * Whether the remote node had the block that was last requested from it. If so, it probably has the next block too.
    */
   isPromising = true
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
   /**
-   * The wants that were sent to the node. Cancels are queued only for these, which keeps the send queue bounded even if
-   * the node stops reading.
+   * The wants that were sent to the remote node. Cancels are queued only for these wants, which keeps the send queue
+   * bounded even if the remote node stops reading.
    */
   readonly #sent = new Set<BlockKey>()
   /** When each outstanding block was requested, oldest first. */
@@ -40,12 +40,15 @@ export class Source {
     this.#clock = clock
   }
 
-  /** Estimated latency of one more block. It is 0 for a new node, so that every node gets tried. */
+  /**
+   * The estimated time that the remote node needs to deliver one more block. The estimate is 0 for a newly connected
+   * node, so that every node gets tried.
+   */
   get delayMs(): number {
     return Math.max(this.#lastLatencyMs, this.next === undefined ? 0 : this.waitedMs(this.next))
   }
 
-  /** The oldest outstanding block, which the node will send first. */
+  /** The oldest requested block that has not arrived yet. The remote node is expected to send this block first. */
   get next(): BlockKey | undefined {
     return this.#expected.keys().next().value
   }
