@@ -84,7 +84,7 @@ export function allocationsArgument(text: string): readonly PeerId[] {
   if (invalid.length > 0)
     throw new ClientError(
       'decoding allocations',
-      `some peer IDs could not be decoded: ${invalid.join()}: \`peers ls\` lists them`,
+      `some peer IDs could not be decoded: ${invalid.join()}. \`peers ls\` lists the valid IDs`,
     )
   return peers
 }

@@ -52,7 +52,10 @@ export const statusFlags = {
   'wait-timeout': waitTimeout,
 }
 
-/** `add` waits for as many peers as the pin needs, so it has no `--wait-limit`. Its `-w` wraps files in a directory. */
+/**
+ * The flags with which `add` waits for its pin. There is no `--wait-limit`, because `add` always waits for as many
+ * peers as the pin needs. `--wait` has no short name here, because `-w` means `--wrap-with-directory`.
+ */
 export const addWaitFlags = {
   wait: Flags.boolean({ description: statusFlags.wait.description ?? '' }),
   'wait-timeout': waitTimeout,

@@ -55,7 +55,7 @@ export const PROGRAM: Program = {
 
 /** Advice for commands that older releases had, and that many scripts and guides still use. */
 const REMOVED_COMMANDS: Readonly<Record<string, string>> = {
-  sync: 'Use "recover": it queries IPFS again and retries failed operations.',
+  sync: 'Use "recover" instead: it queries IPFS again and retries failed operations.',
   'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',
 }
 

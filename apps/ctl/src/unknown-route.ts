@@ -1,8 +1,8 @@
 import { RestError } from '@cluster/rest-api/client'
 
 /**
- * Whether an error means that the peer does not have the requested route, as with Go peers and earlier releases. Errors
- * from existing routes are distinguished by having an error `code`.
+ * Whether an error means that the contacted peer does not implement the requested API route, as with Go peers and
+ * earlier releases. A route that does exist sets `code` in its errors, which tells the two cases apart.
  */
 export const isUnknownRoute = (err: unknown): err is RestError =>
   err instanceof RestError && [404, 405].includes(err.status) && err.code === undefined

@@ -64,7 +64,7 @@ it('validates peer IDs', () => {
   expect(allocationsArgument(` ${PEER} ,,${V0}`)).toEqual([PEER, V0])
   expect(allocationsArgument('')).toEqual([])
   expect(() => peerArgument('x')).toThrow('failed to parse peer ID: invalid cid: cid too short')
-  expect(() => allocationsArgument(`${PEER},x`)).toThrow('some peer IDs could not be decoded: x: ')
+  expect(() => allocationsArgument(`${PEER},x`)).toThrow('some peer IDs could not be decoded: x. ')
 })
 
 it('metadata are split at the first =', () => {

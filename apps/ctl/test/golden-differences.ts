@@ -32,11 +32,13 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   ],
   [
     'ctl-pin-add-bad-allocations',
-    withHint('error decoding allocations: some peer IDs could not be decoded: bad: `peers ls` lists them\n'),
+    withHint('error decoding allocations: some peer IDs could not be decoded: bad. `peers ls` lists the valid IDs\n'),
   ],
   [
     'ctl-sync-gone',
-    withHint('No help topic for \'sync\'\nUse "recover": it queries IPFS again and retries failed operations.\n'),
+    withHint(
+      'No help topic for \'sync\'\nUse "recover" instead: it queries IPFS again and retries failed operations.\n',
+    ),
   ],
   [
     'ctl-unknown-subcommand',

@@ -93,7 +93,9 @@ describe('restore', () => {
 
   it('counts expired and under-replicated pins', async () => {
     const { run, file } = await peer([step('keep', { what: 'expired' }), step('change', { isUnderReplicated: true })])
-    expect((await run('restore', file)).stdout).toMatch(/expired: 1 pin\..*\nFewer peers .*: 1 pin\. .*--rmin/)
+    expect((await run('restore', file)).stdout).toMatch(
+      /expired: 1 pin\..*\nUnder-replicated .*too few peers: 1 pin\. .*--rmin/,
+    )
     expect(JSON.parse((await run('--enc=json', 'restore', file)).stdout)).toEqual({
       ...{ add: 0, change: 1, remove: 0, keep: 0, failed: 0 },
       ...{ expired: 1, under_replicated: 1, operation: 'op1' },

@@ -72,7 +72,7 @@ it('the deprecated peers upkeep shows a leaving peer', async () => {
   const { api, host } = await startCluster()
   Object.assign(api, { upkeep: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }] })
   expect((await runProgram(['-l', host, 'peers', 'upkeep'])).stdout).toBe(
-    `${OTHER} | leaving: it is removed when other peers hold its pins\n`,
+    `${OTHER} | leaving: will be removed from the cluster once other peers hold its pins\n`,
   )
 })
 

@@ -89,7 +89,7 @@ it('peers rm warns about last replicas before the removal, and reports what it i
   expect(await runProgram(['-l', host, 'peers', 'rm', '--force', OTHER])).toMatchObject({
     code: 0,
     stderr:
-      'WARNING: 1 pin may lose its last replica: no other peer has confirmed one\n' +
+      'WARNING: 1 pin may lose its last replica: no other peer has confirmed that it holds a replica\n' +
       `    - ${CID} | big: only this peer holds it\nwaiting for: a quorum\n`,
   })
 })

@@ -47,7 +47,9 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
       // The file may be unwritable because another user's process holds the lock. Only advise removing the file if no
       // holder is found.
       const why =
-        holderOf(path) === undefined ? `${problem}: remove it if no other process uses the directory` : 'locked'
+        holderOf(path) === undefined
+          ? `${problem}: remove the lock file if no other process uses the directory`
+          : 'locked'
       throw new Error(why)
     }
     const before = inodeOf(path)
@@ -68,7 +70,7 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
 
 /** Replaces a SQLite error message that would be misleading for a lock file. */
 const explainSqliteError = (text: string): string =>
-  /unable to open/.test(text) ? 'this user cannot create or open it' : text
+  /unable to open/.test(text) ? 'this user cannot create or open the lock file' : text
 
 /** Returns why an existing file cannot be used as the lock, or undefined if it is usable or does not exist. */
 export function lockFileProblem(path: string): string | undefined {

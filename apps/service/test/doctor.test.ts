@@ -180,7 +180,9 @@ describe('doctor', () => {
     writeFileSync(join(folder, 'cluster.lock'), 'content')
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
-    expect(about('lock')[0]).toMatch(/^FAIL .*cluster\.lock: it is not empty, so it is not a lock file.*Fix: remove it/)
+    expect(about('lock')[0]).toMatch(
+      /^FAIL .*cluster\.lock: it is not empty, so it is not a lock file.*Fix: remove the file/,
+    )
   })
 
   it('distinguishes reachable peers, peers with another secret and unreachable peers, and checks the quorum', async () => {

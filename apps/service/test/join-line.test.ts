@@ -17,7 +17,7 @@ it('the join hint uses an address that other machines can reach', () => {
   expect(lineFor({ listen_multiaddress: '/ip6/::/tcp/9096' }, {})).toContain(end('/ip6/3fff::1'))
   const announced = { announce_multiaddress: '/dns4/a.example/tcp/9096' }
   expect(lineFor(announced, { isContainer: true })).toContain(
-    `start it with: ipfs-cluster-service ${end('/dns4/a.example')}`,
+    `start that peer with: ipfs-cluster-service ${end('/dns4/a.example')}`,
   )
   expect(lineFor({}, { isContainer: true })).toContain('if the port is published')
 })

@@ -85,7 +85,7 @@ describe('the directory lock', () => {
     // lock.
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
     expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
-      /cluster\.lock: it is not writable by this user: remove it/,
+      /cluster\.lock: it is not writable by this user: remove the lock file/,
     )
     const lock = process.getuid?.() === 0 ? await lockFolder(folder) : undefined
     if (lock === undefined) return

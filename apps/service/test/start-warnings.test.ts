@@ -23,7 +23,7 @@ describe('init_peerset', () => {
   })
 
   it('of four peers gains nothing over three', () => {
-    expect(withPeerset(A, B, C, D)).toEqual(['4 voters tolerate 1 failures, no more than 3 voters do'])
+    expect(withPeerset(A, B, C, D)).toEqual(['4 voters tolerate 1 failures, the same number as 3 voters'])
   })
 
   it('causes a warning if it omits this peer or has a duplicate', () => {

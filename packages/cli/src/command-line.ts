@@ -6,7 +6,10 @@ export type Invocation =
   /** A request to show help. `asked` is false if the user did not ask for help, but just gave no command. */
   | { type: 'help'; topic: string | undefined; asked: boolean }
   | { type: 'version' }
-  /** `words` holds the global flags before the command, then all arguments after it. The command parses them. */
+  /**
+   * A command to run. `words` holds the global flags that came before the command name, followed by everything after
+   * the command name. The command parses `words` itself.
+   */
   | { type: 'command'; id: string; words: readonly string[] }
 
 /** The information needed to find the command in a command line. */

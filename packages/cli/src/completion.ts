@@ -34,7 +34,10 @@ const namesOf = (flags: Flags) =>
       })),
     )
 
-/** The flags at a position. A command's own flags shadow global flags with the same name. */
+/**
+ * Returns the flags to offer after a command (`flags`), and the names of all flags that take a value there
+ * (`withValue`). If one of the command's `own` flags has the same name as a global flag, the command's flag wins.
+ */
 const flagsOf = (own: Flags, globals: Flags): Pick<Position, 'flags' | 'withValue'> => {
   const flags = namesOf(own)
   const others = namesOf(globals).filter(({ name }) => flags.every((flag) => flag.name !== name))
@@ -46,7 +49,10 @@ const everywhere = ({ globals }: ProgramHelp): readonly Word[] => [
   { name: '--help', text: 'show help' },
 ]
 
-/** All positions: first the program, then command groups, then commands. */
+/**
+ * Lists every place in a command line at which completions are offered: after the program name, after each command
+ * group, and after each command.
+ */
 const positionsOf = ({ commands, topics, globals }: ProgramHelp): readonly Position[] => {
   const shown = Object.entries(commands).filter(([, { hidden }]) => !hidden)
   const below = (path: string): Word[] => {

@@ -48,7 +48,9 @@ content.`
     quiet: Flags.boolean({ char: 'q', description: 'Write only hashes to output (one per line)' }),
     quieter: Flags.boolean({ char: 'Q', description: 'Write only final hash to output' }),
     'no-stream': Flags.boolean({ description: 'Buffer output locally. Produces a valid JSON array with --enc=json.' }),
-    local: Flags.boolean({ description: 'Send blocks only to the contacted peer; others fetch them when they pin' }),
+    local: Flags.boolean({
+      description: 'Send blocks only to the contacted peer; the allocated peers fetch them from there',
+    }),
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     ...addWaitFlags,

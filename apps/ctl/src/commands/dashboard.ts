@@ -15,7 +15,7 @@ dashboard URL of the contacted peer.`
     if (url === undefined)
       throw new ClientError(
         'dashboard',
-        'this peer does not serve a dashboard: see api.restapi.dashboard in its service.json',
+        'the contacted peer does not serve a dashboard: enable api.restapi.dashboard in its service.json',
       )
     this.log(url)
   }

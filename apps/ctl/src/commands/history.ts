@@ -16,7 +16,7 @@ Without a CID, this command lists the operations that unpinned pins or overwrote
 options, newest first. With a CID or --operation it lists the affected pins, and with
 --enc=json also their previous options. "ipfs-cluster-ctl undo OPERATION" restores them.
 
-The content of a bulk removal is protected from garbage collection for a grace period.
+Content that is unpinned in bulk is protected from garbage collection for a grace period.
 --purge ends the grace period now, for one operation or for all. On a terminal it asks
 for confirmation. Its exit code is 0 only if every peer has confirmed the purge.`
   static override argsUsage = '[CID]'
@@ -24,18 +24,23 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
   static override flags = {
     operation: Flags.string({ description: 'List only the pins of this operation' }),
     limit: Flags.integer({ default: 100, description: 'Maximum number of operations to list' }),
-    purge: Flags.boolean({ description: 'End the grace period, so garbage collection can delete the content' }),
+    purge: Flags.boolean({
+      description: 'End the grace period now, so that garbage collection can delete the unpinned content',
+    }),
     yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
   }
 
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(History)
     const { operation } = flags
-    // Reject an empty --operation, and an argument given with --purge. If either were ignored, --purge would apply to
-    // all operations instead of one.
+    // Reject an empty --operation, and reject an argument that is given with --purge. If these mistakes were ignored,
+    // --purge would apply to all operations instead of one.
     if (operation === '') throw new ClientError('', '--operation is empty')
     if (flags.purge && argv.length > 0)
-      throw new ClientError('', '--purge takes no argument: name an operation with --operation, or none for all')
+      throw new ClientError(
+        '',
+        '--purge takes no argument: select an operation with --operation, or omit that flag to purge all operations',
+      )
     if (argv.length > 1) throw new ClientError('', 'need at most one CID')
     const doing = 'parsing cid (for an operation, use --operation)'
     const cid = args.cid === undefined ? undefined : cidArgument(args.cid, doing)
@@ -71,15 +76,15 @@ async function listPins({ client, out }: Session, filter: HistoryFilter): Promis
 async function purge({ client, out }: Session, operation: string | undefined, isConfirmed: boolean): Promise<void> {
   const confirm = isConfirmed ? undefined : terminalConfirm()
   const question =
-    `Release the held content of ${operation === undefined ? 'ALL operations' : `operation ${operation}`}? ` +
-    'Garbage collection will then delete it, and "undo" cannot recover it.'
+    `End the grace period for the content unpinned by ${operation === undefined ? 'ALL operations' : `operation ${operation}`}? ` +
+    'Garbage collection will then delete that content, and "undo" cannot recover it.'
   if (confirm !== undefined && !(await confirm(question))) throw new ClientError('', 'cancelled: nothing was changed')
   const peers = await client.purge({ operation })
   for (const peer of peers) await out.item(peer, ROUTES.purge.answer.codec, purgedText)
   const failed = peers.filter(({ error }) => error !== '').length
   if (peers.length > 0 && failed === 0) return
   process.stderr.write(
-    `${failed === 0 ? 'The peers' : countOf(failed, 'peer')} did not confirm, and may hold the content until its grace period ends. Run the command again later.\n`,
+    `${failed === 0 ? 'The peers' : countOf(failed, 'peer')} did not confirm the purge, and may keep the unpinned content until its grace period ends. Run the command again later.\n`,
   )
   throw new SilentExit(EXIT.client)
 }

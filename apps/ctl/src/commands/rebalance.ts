@@ -10,9 +10,9 @@ import { BaseCommand } from './base-command.ts'
 export class Rebalance extends BaseCommand {
   static override summary = 'move pins to underloaded peers, such as new ones'
   static override description = `
-Each peer gets a share of the pins in proportion to its storage capacity. A peer drops its
-replica only once other peers hold the pin. Pins with replication factor -1 are not
-counted. Use --dry-run first to review the plan.
+Each peer gets a share of the pins in proportion to its storage capacity. When a pin moves,
+the old replica is dropped only once the new one exists. Pins with replication factor -1
+are not counted. Use --dry-run first to review the plan.
 
 ${WATCH_HELP}`
   static override flags = {

@@ -24,8 +24,8 @@ pins whose options differ are reverted.
 
 Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
 command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores
-removed and changed pins; their content is held for a grace period, unless --purge is
-given.
+removed and changed pins. Their content is protected from garbage collection for a
+grace period, unless --purge is given.
 
 Try --dry-run first, which lists the changes without applying them. The command is
 idempotent: if it is interrupted, run it again to resume.
@@ -38,7 +38,9 @@ override the replication factors.`
   static override flags = {
     'dry-run': Flags.boolean({ description: 'List the changes without applying them' }),
     remove: Flags.boolean({ description: 'Unpin the pins that are not in the backup' }),
-    purge: Flags.boolean({ description: 'Release the content of removed pins now, without the grace period' }),
+    purge: Flags.boolean({
+      description: 'Allow garbage collection of the content of removed pins now, without a grace period',
+    }),
     yes: Flags.boolean({ char: 'y', description: 'Remove pins without asking' }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
@@ -114,8 +116,9 @@ interface Request {
 }
 
 /**
- * Shows the plan and, if it has removals, asks for confirmation. Returns the number of confirmed removals, or undefined
- * if the peer cannot enforce that limit. Throws ClientError if the user declines.
+ * Shows what the restore would change. If it would unpin anything, asks the user for confirmation, and throws
+ * ClientError if the user declines. Returns the confirmed number of removals, which the contacted peer enforces as an
+ * upper limit. Returns undefined if that peer cannot enforce a limit.
  */
 async function confirmRemovals(
   { client, input, trailer, options }: Request,
@@ -134,7 +137,8 @@ async function confirmRemovals(
     lines.push(restoreSummary(trailer, tally.counts, true), ...adviceLines(tally.counts))
     if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
     else if (tally.lacksUndo) lines.push('The leader keeps no history: this cannot be undone.')
-    else if (options.purges) lines.push('With --purge, garbage collection may delete their content immediately.')
+    else if (options.purges)
+      lines.push('With --purge, garbage collection may delete the content of the removed pins immediately.')
     if (tally.unheld > 0) lines.push(unheldWarning(tally.unheld))
     process.stderr.write(`${lines.join('\n')}\n`)
     if (!(await confirm(`Remove ${countOf(removals, 'pin')}?`)))

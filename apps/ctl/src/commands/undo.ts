@@ -11,9 +11,9 @@ export class Undo extends BaseCommand {
 This command restores the pins of one operation from "ipfs-cluster-ctl history", with
 all their options and shards. It removes nothing: pins that the operation added are kept.
 
-The content of a bulk removal is retained during its grace period. After that, or after
-a single "pin rm", garbage collection may have deleted it, and IPFS must fetch it from
-elsewhere. "status" shows whether the content is pinned again.`
+Content that was unpinned in bulk is protected from garbage collection for a grace period.
+After that period, or after a single "pin rm", the content may have been deleted, and IPFS
+must then fetch it from other nodes. "status" shows whether the content is pinned again.`
   static override argsUsage = '<operation>'
   static override args = { operation: Args.string() }
   static override flags = {

@@ -30,7 +30,7 @@ function workText({ ledger, ipfsAway, paused, operation }: TrackerExplanation, n
   if (ipfsAway !== undefined)
     parts.push(`IPFS unreachable since ${relativeTime(ipfsAway.sinceMs, nowMs)} (${ipfsAway.error})`)
   if (paused) parts.push('paused by a garbage collection')
-  if (operation === undefined && ledger === 'held') parts.push('pinned here by the cluster')
+  if (operation === undefined && ledger === 'held') parts.push('pinned on this peer by the cluster')
   return parts.join(', ')
 }
 

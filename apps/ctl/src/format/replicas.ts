@@ -38,7 +38,7 @@ export function lastReplicasText(pins: BlockedPins | undefined): string {
   if (pins === undefined) return ''
   if (pins.count === 0) return 'no pin loses its last replica'
   const loss = `${countOf(pins.count, 'pin')} may lose ${pins.count === 1 ? 'its' : 'their'} last replica`
-  return [`WARNING: ${loss}: no other peer has confirmed one`, ...exampleLines(pins)].join('\n')
+  return [`WARNING: ${loss}: no other peer has confirmed that it holds a replica`, ...exampleLines(pins)].join('\n')
 }
 
 const verdictLines = (question: string, { isSafe, reasons, pins }: Verdict): readonly string[] => [

@@ -36,18 +36,21 @@ export function undoSummary({ add, change, keep, failed }: StepCounts, isDryRun:
 }
 
 export const adviceLines = ({ expired, under_replicated: underReplicated }: StepCounts): readonly string[] => [
-  ...ifAny(expired, `Skipped as expired: ${countOf(expired, 'pin')}. --dry-run lists them; "pin add" pins one again.`),
+  ...ifAny(
+    expired,
+    `Skipped as expired: ${countOf(expired, 'pin')}. --dry-run lists them. To restore an expired pin, use "pin add".`,
+  ),
   ...ifAny(
     underReplicated,
-    `Fewer peers than the minimum replication factor: ${countOf(underReplicated, 'pin')}. Add peers, or lower the factors with "restore --rmin N --rmax N".`,
+    `Under-replicated because the cluster has too few peers: ${countOf(underReplicated, 'pin')}. Add peers, or lower the replication factors with "restore --rmin N --rmax N".`,
   ),
 ]
 
 export const NOT_RECORDED =
-  'warning: this peer or the leader keeps no history, so there is no undo and no grace period for what is unpinned'
+  'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'
 
 export const unheldWarning = (pins: number): string =>
-  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on peers running Go or an earlier release, which release it immediately`
+  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on peers running Go or an earlier release, where it can be garbage-collected immediately`
 
 export const undoHint = (operation: string): string =>
   `To restore the removed and changed pins: ipfs-cluster-ctl undo ${escapeForTerminal(operation)}`

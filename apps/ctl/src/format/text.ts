@@ -105,7 +105,7 @@ export function bandwidthText(protocols: ReadonlyMap<string, Bandwidth>): string
 export const adminStateText = ({ peer, isDrained, isLeaving, maintenanceUntil }: PeerAdminState): string =>
   [
     peer,
-    ...(isLeaving ? ['leaving: it is removed when other peers hold its pins'] : []),
+    ...(isLeaving ? ['leaving: will be removed from the cluster once other peers hold its pins'] : []),
     ...(isDrained && !isLeaving ? ['drained: it gets no new pins'] : []),
     ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${localTime(nanosOf(maintenanceUntil))}`]),
   ].join(' | ')

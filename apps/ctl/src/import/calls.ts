@@ -5,7 +5,7 @@ import type { Progress } from './progress.ts'
 /** Maximum concurrent pin requests. The leader commits concurrent pins in a single write. */
 const CONCURRENCY = 64
 
-/** Errors that would also fail all subsequent pins. */
+/** The codes of API errors that are not specific to one pin, so that every later pin request would fail too. */
 const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
   ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP'],
 ])

@@ -12,8 +12,8 @@ const later = (a: UnixNanos | undefined, b: UnixNanos | undefined): UnixNanos | 
 const isEmpty = (metadata: Pin['metadata']): boolean => Object.keys(metadata).length === 0
 
 /**
- * The options for importing a pin. Its previous allocations are preferred, since their IPFS nodes may still have the
- * content.
+ * Returns the options with which a pin from the source is created in the target cluster. The peers that the pin was
+ * allocated to become its preferred peers, since their IPFS nodes may still have the content.
  */
 export const optionsOf = (pin: Pin): PinOptions => ({
   name: pin.name,

@@ -7,8 +7,8 @@ import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } fr
 const TARGET_LOOKUPS = 64
 const SOURCE_LOOKUPS = 8
 /**
- * Maximum number of listed pins that are looked up in the source, to check that its lookups work. One is not enough,
- * because that pin may have been unpinned since the listing.
+ * Maximum number of CIDs from the source's listing that are also looked up individually, to check that lookups in the
+ * source work. Trying a single CID is not enough, because it may have been unpinned since the listing.
  */
 const SPOT_CHECKS = 8
 
@@ -120,12 +120,12 @@ async function contradiction(
     const answers = await Promise.all(batch.map(({ cid }) => has(cid)))
     const omitted = batch[answers.indexOf(true)]
     if (omitted !== undefined)
-      return `a lookup finds ${omitted.cid}, which is missing from the listing of ${listed.size} pins`
+      return `the source reports ${omitted.cid} as pinned, but omitted it from its listing of ${listed.size} pins`
   }
   // Check that lookups find at least one listed pin: a source that has just restarted may report every pin as missing.
   const sample = [...listed.keys().take(SPOT_CHECKS)]
   for (const cid of sample) if (await has(cid)) return undefined
-  return `a lookup does not find ${sample[0]}, which is in the listing`
+  return `the source lists ${sample[0]}, but reports it as not pinned when asked for that CID`
 }
 
 export function* changesOf({ pins, removals }: MirrorPlan): Generator<BulkChange> {

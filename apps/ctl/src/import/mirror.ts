@@ -93,7 +93,7 @@ export class Mirror {
     if (!this.#hasWarned && (removals.length > 0 || pins.values().some(({ isNew }) => !isNew))) {
       this.#hasWarned = true
       this.#deps.log(
-        'warning: this peer keeps no history, so there is no undo and no grace period for what is unpinned',
+        'warning: the contacted peer keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately',
       )
     }
     return false

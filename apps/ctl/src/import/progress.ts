@@ -5,7 +5,7 @@ import { optionsOf } from './merge.ts'
 /** The location (`at`) reported for a failure that concerns the whole source rather than one item. */
 export const THE_SOURCE = 'the source'
 
-/** The number of pins with each outcome. All except `unpinned` add up to `read`. */
+/** The number of pins with each outcome of an import. `read` is the sum of all other counts except `unpinned`. */
 export interface Tally {
   read: number
   pinned: number

@@ -73,7 +73,8 @@ export class RemoteSource {
 
   async #send(method: string, path: string, signal: AbortSignal): Promise<TransportResponse> {
     const endpoint = parseHost(this.#address)
-    if (endpoint.libp2p !== undefined) throw this.fail('use the address of its HTTP API, without /p2p')
+    if (endpoint.libp2p !== undefined)
+      throw this.fail('libp2p addresses are not supported for a source: use the address of its HTTP API, without /p2p')
     const response = await this.#transport({ endpoint, method, path, headers: this.#headers, signal })
     if (response.status < 300) return response
     const location = response.header('location')

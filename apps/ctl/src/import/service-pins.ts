@@ -38,7 +38,7 @@ export async function serviceHas(service: RemoteSource, cid: CidText): Promise<b
   const pins = results.map((result) => readPin(fieldsOf(result).pin, ''))
   if (pins.some((pin) => 'value' in pin && pin.value.cid === cid)) return true
   if (pins.length === 0) return false
-  throw service.fail(`a lookup of ${cid} returns other pins, so the service cannot confirm a removal`)
+  throw service.fail(`a lookup of ${cid} returns other pins, so it is unknown whether the service still pins that CID`)
 }
 
 /**

@@ -43,7 +43,7 @@ export class TruncationCheck {
     // whose last cell is not a CID must end with a line break.
     const lastCell = /[^\s,;"]*(?="?[ \t]*$)/.exec(tail)?.[0] ?? ''
     if (this.#start === '{' || /[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
-    return 'the last line has no line break and may be truncated: add one if the file is complete'
+    return 'the last line has no line break and may be truncated: if the file is complete, add a line break at its end'
   }
 
   #observe(chunk: Uint8Array): Uint8Array {

@@ -22,7 +22,8 @@ export const secretOf = ({ CLUSTER_SECRET }: NodeJS.ProcessEnv): string | undefi
   CLUSTER_SECRET?.replace(/^["'\s]+|["'\s]+$/g, '')
 
 /**
- * Errors that a wrong secret cannot cause: they occur before the handshake, or the peer ID does not match the address.
+ * Matches connection errors that a wrong cluster secret cannot cause: errors that occur before the handshake, and a
+ * remote peer ID that differs from the ID in the dialed address.
  */
 const UNRELATED_TO_SECRET = /ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|DNS|valid addresses|identity/
 

@@ -126,6 +126,6 @@ async function pinFile({ cluster, settings, clock }: BackupDeps, file: string, s
     yield source
   }
   for await (const { cid } of cluster.add(sources(), options, { signal })) root = cid ?? root
-  if (root === undefined) throw new ClusterError('INTERNAL', { why: `${file} was added without a CID` })
+  if (root === undefined) throw new ClusterError('INTERNAL', { why: `adding ${file} to IPFS returned no CID` })
   return root
 }

@@ -20,7 +20,8 @@ consensus.raft.init_peerset with their peer ids.
 When peers must know each other's ids in advance, for example in containers,
 derive their identities from a shared seed and a per-peer index. With
 --bootstrap-expect N, the peers with indexes 0 to N-1 form a cluster on their
-first start, and --peers may list their addresses in that order without ids.
+first start. --peers may then omit the peer ids, if it lists the addresses in
+index order.
 The cluster secret is also derived from the seed unless CLUSTER_SECRET is set.
 Keep the seed secret: it yields the private key of every peer.
 
@@ -53,7 +54,7 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
     'identity-seed': Flags.string({
       env: 'CLUSTER_IDENTITYSEED',
       description:
-        'seed of at least 32 characters to derive the identity from; as a flag, it shows in the process list',
+        'seed (at least 32 characters) from which the identity is derived. Prefer the environment variable: other users can see flags in the process list',
     }),
     'identity-index': Flags.string({
       env: 'CLUSTER_IDENTITYINDEX',

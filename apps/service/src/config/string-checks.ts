@@ -38,5 +38,5 @@ export const shellWarnings = (file: Json): readonly ConfigWarning[] =>
     .filter(({ value }) => SHELL_SYNTAX.test(value))
     .map(({ path, value }) => ({
       text: `${path.join('.')} is ${JSON.stringify(value)}, which is used literally, without shell expansion`,
-      fix: 'write out the expanded value',
+      fix: 'write the full value, without ~ or $VARIABLE',
     }))

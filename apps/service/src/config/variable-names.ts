@@ -28,8 +28,9 @@ const CORRECTIONS: ReadonlyMap<string, string> = new Map(
 )
 
 /**
- * An unknown variable that ends with the name of a known key only counts as a misspelling if the key has at least this
- * many letters. Shorter keys could match by coincidence.
+ * Minimum length of a key name for typo detection. An unknown environment variable that ends with the name of a
+ * service.json key is reported as a misspelling only if that name is at least this long. Shorter names could match by
+ * coincidence.
  */
 const KEY_LENGTH_MIN = 8
 

@@ -3,8 +3,8 @@ import { executionAsyncResource } from 'node:async_hooks'
 const kept: object[] = []
 
 /**
- * Keeps `process.nextTick` fast by holding on to one of the objects that Node allocates for each call (several per
- * request). If V8 collects garbage while no such object is alive, as in an idle process, it drops their hidden class.
- * Every later `nextTick` call then takes eight times as long (Node 24).
+ * Works around a V8 slowdown of `process.nextTick`, which runs several times per request. Node allocates an object for
+ * each call. If garbage is collected while none of these objects is alive, as in an idle process, V8 drops their hidden
+ * class, and every later call takes eight times as long (Node 24). This function keeps one of them alive.
  */
 export const keepTicksFast = (): void => process.nextTick(() => kept.push(executionAsyncResource()))

@@ -78,7 +78,7 @@ export function peersetWarnings(peerset: readonly PeerId[], id: PeerId): readonl
     const text = '2 voters tolerate 0 failures: nothing can be pinned while either is down'
     warnings.push({ text, fix: 'use 3 peers' })
   } else if (voters % 2 === 0) {
-    const text = `${voters} voters tolerate ${voters / 2 - 1} failures, no more than ${voters - 1} voters do`
+    const text = `${voters} voters tolerate ${voters / 2 - 1} failures, the same number as ${voters - 1} voters`
     warnings.push({ text, fix: 'use an odd number of peers' })
   }
   return warnings

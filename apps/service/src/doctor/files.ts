@@ -46,7 +46,7 @@ export function checkLock(folder: string, holder: number | undefined): Finding {
   const problem = lockFileProblem(path)
   return problem === undefined
     ? pass('lock', 'no other process uses the directory')
-    : fail('lock', `${path}: ${problem}`, 'remove it if no other ipfs-cluster-service uses the directory')
+    : fail('lock', `${path}: ${problem}`, 'remove the file if no other ipfs-cluster-service uses the directory')
 }
 
 export interface Checked<T> {
@@ -183,7 +183,7 @@ export async function checkPeerstore(
       warn(
         'peerstore',
         `no known address for ${missing.join(', ')}`,
-        `add a line /ip4/…/tcp/9096/p2p/ID to ${path}; otherwise mDNS or the DHT has to find them`,
+        `add a line /ip4/…/tcp/9096/p2p/ID to ${path}; otherwise those peers can only be found through mDNS or the DHT`,
       ),
     )
   }

@@ -133,7 +133,7 @@ export const addressFindings = (dials: readonly DialResult[]): readonly Finding[
 const LONG_OUTAGE_MS = 10 * 60_000
 
 const OUTSIDER_FIX =
-  'if it is joining, wait. If it is being removed, start all other members: the removal needs a quorum of them'
+  'if this peer is still joining, wait. If it is being removed, start all other members: the removal needs a quorum of them'
 
 export interface LocalPeerInfo {
   readonly id: PeerId

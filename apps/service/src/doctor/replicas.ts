@@ -5,7 +5,7 @@ import { type Finding, pass, warn } from './finding.ts'
 const FIXES = {
   'under-replicated':
     'start the peers that are down, or add one. The cluster repairs these pins as long as one replica remains',
-  unavailable: 'start a peer that holds them, or add the content again',
+  unavailable: 'start a peer that holds the unavailable pins, or add the content again',
 }
 
 /**

@@ -151,7 +151,7 @@ async function rejectLostIdentity({ folder, force, env }: Session): Promise<void
     new ClusterError('CONFIG_INVALID', {
       file: join(folder, IDENTITY_FILE),
       problems: [
-        'the file is missing, but raft/ holds the state of that peer: restore the file (is the volume mounted?), run `state cleanup` first, or add --force',
+        'the file is missing, but raft/ holds the state of a peer that needs this identity. Either restore the file (is the volume mounted?), run `state cleanup` first, or add --force',
       ],
     }),
   )

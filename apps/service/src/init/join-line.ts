@@ -22,7 +22,7 @@ export function joinLine(
       ? " (from other machines, use the address of the container's host, if the port is published)"
       : ''
   return (
-    `to let another peer join this one, copy cluster.secret from ${configFile} to it and start it with${mapped}: ` +
+    `to let another peer join this one, copy cluster.secret from ${configFile} to the other peer and start that peer with${mapped}: ` +
     `ipfs-cluster-service daemon --bootstrap ${address}/p2p/${id}`
   )
 }

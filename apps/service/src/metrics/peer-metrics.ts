@@ -74,12 +74,16 @@ export class PeerMetrics {
     counter('blocks_put_errors', 'Total number of block/put errors', ({ failedPuts }) => failedPuts)
     counter('blocks_added', 'Total number of blocks added', ({ blocks }) => blocks)
     counter('blocks_added_size', 'Total size of blocks added in bytes', ({ bytes }) => bytes)
-    this.#gauge('informer_disk', 'The metric value weight issued by disk informer', () => {
-      const own = ['freespace', 'reposize']
-        .flatMap((name) => cluster.metrics(name))
-        .find(({ peer }) => peer === raft.id)
-      return Number(own?.weight ?? 0)
-    })
+    this.#gauge(
+      'informer_disk',
+      'Free IPFS storage of this peer in bytes, as used to rank peers for new pins. With metric_type reposize: the repository size, negated',
+      () => {
+        const own = ['freespace', 'reposize']
+          .flatMap((name) => cluster.metrics(name))
+          .find(({ peer }) => peer === raft.id)
+        return Number(own?.weight ?? 0)
+      },
+    )
   }
 
   #raft({ raft, cluster }: ComposedPeer): void {

@@ -56,7 +56,7 @@ export function registerPinGauges(registry: Registry, { state, cluster }: PinGau
   }
   const having = (status: TrackerStatus) => async () => (await pending()).byStatus.get(status) ?? 0
   gauge('pins_pin_queued', 'Current number of pins queued for pinning', having(TrackerStatus.pinQueued))
-  gauge('pins_pinning', 'Current number of pins currently pinning', having(TrackerStatus.pinning))
+  gauge('pins_pinning', 'Number of pins that IPFS is currently pinning', having(TrackerStatus.pinning))
   gauge('pins_pin_error', 'Current number of pins in pin_error state', having(TrackerStatus.pinError))
   gauge('pins_oldest_wait_seconds', 'Age of the oldest pin that IPFS has not pinned yet', async () => {
     const { oldest } = await pending()

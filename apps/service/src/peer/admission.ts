@@ -59,9 +59,9 @@ export class Admission {
     const { clusterId, cluster } = this.target
     if (!cluster.has(from) && (group === undefined || group !== clusterId)) return false
     if (group !== undefined || this.#acceptsLegacyLeaders) return true
-    // The sender is a Go or older leader, which cannot tell that this peer has lost its log, so reject its message.
-    // During a join that is enough, because the leader retries. At any other time, also trigger `rejoinIfNeeded`, which
-    // makes this peer leave and rejoin.
+    // Reject the message: its sender is a Go or older leader, which cannot tell that this peer has lost its log. If
+    // this peer is in the middle of a join, nothing more is needed, because the leader retries. Otherwise, wake up
+    // `rejoinIfNeeded`, which makes this peer leave the cluster and join it again.
     if (!this.#isJoining) this.#legacyLeader.resolve(from)
     return false
   }

@@ -184,9 +184,10 @@ export async function wasRemoved(
 }
 
 /**
- * Waits until this peer's own log lists it as a member. Meanwhile it polls the member through which this peer joined,
- * and throws JOIN_REFUSED if that member no longer lists this peer. That happens if this peer is removed before it
- * receives the log, in which case no leader would notify it. Nothing is thrown while `isJoining` returns true.
+ * Waits until this peer's own log lists it as a member. Meanwhile, polls the remote member through which this peer
+ * joined, and throws JOIN_REFUSED if that member's peerset no longer includes this peer. The poll is needed because no
+ * leader notifies a peer that is removed before it has received the log. Nothing is thrown while `isJoining` returns
+ * true.
  */
 export async function expectMembership(
   { self, remote, clock }: JoinDeps,
@@ -208,7 +209,7 @@ export async function expectMembership(
     // Give up only after two consecutive replies omit this peer, because a single reply may come from a follower with a
     // stale log.
     if (absences > 1 && !isMember())
-      throw new ClusterError('JOIN_REFUSED', { address, why: 'it no longer lists this peer' })
+      throw new ClusterError('JOIN_REFUSED', { address, why: 'that member no longer lists this peer in its peerset' })
   }
 }
 

@@ -95,7 +95,7 @@ export function adviceOf(self: PeerId, statuses: ReadonlyMap<PeerId, LogStatus>)
 
 const separationText = ([peer, { group }]: [PeerId, LogStatus], known: string | undefined): string =>
   `${peer} now belongs to cluster ${group}, but the local log belongs to cluster ${known}, which has lost its quorum. If the ` +
-  'other peers stay in the new cluster, move this peer over: save its pins with `state export`, run `state cleanup`, and start it with --bootstrap ' +
+  'other peers stay in the new cluster, make this peer join them: save its pins with `state export`, run `state cleanup`, and start it with --bootstrap ' +
   `and the address of ${peer}. Otherwise, run \`state recover\` to continue with the local data`
 
 function decisionText({ withLog, silent, lost }: LogAvailability): string {

@@ -30,12 +30,11 @@ export interface MissedRemoval extends OwnView {
 }
 
 /**
- * Checks whether this peer was removed while it was offline. No leader would notify it, so it would wait forever. If a
- * member's peerset omits this peer, this logs a warning that explains how to rejoin. If a majority then confirms the
- * removal, it returns the error to exit with.
- *
- * A peer with `--bootstrap` gets here if no member was reachable when it started. Its error says that the next start
- * will rejoin the cluster.
+ * Checks whether this peer was removed while it was offline. No leader would notify it, so it would wait forever. If
+ * one member's peerset omits this peer, logs a warning that explains how to rejoin. If a majority then confirms the
+ * removal, returns the error to exit with.
+ * This check also runs for a peer that was started with `--bootstrap` but could not reach any member at first. In that
+ * case, the returned error says that the next start will rejoin the cluster.
  */
 export async function missedRemoval(
   deps: RemovalDeps,

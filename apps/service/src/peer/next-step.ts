@@ -15,8 +15,8 @@ export interface StartInput {
   /** `init_peerset` as configured. */
   readonly initPeerset: readonly string[]
   /**
-   * The result of contacting the `--bootstrap` addresses with a short timeout. Only requested if this peer may already
-   * be a member of that cluster.
+   * The result of contacting the `--bootstrap` addresses with a short timeout. This quick attempt is only made if this
+   * peer may already be a member of the cluster at those addresses.
    */
   readonly briefReply?: Reply
   /** The result of contacting the `--bootstrap` addresses with the full timeout. */
@@ -45,7 +45,7 @@ export interface JoinOrder {
   readonly addresses: readonly MultiaddrText[]
   /** True if this start has no `--bootstrap` flag, and instead continues a join that an earlier start saved on disk. */
   readonly isResumed: boolean
-  /** An earlier start has already attempted this join. */
+  /** True if an earlier start of this peer has already tried to join a cluster and did not finish. */
   readonly isRepeated: boolean
   /** The addresses through which this peer joined its current cluster. */
   readonly joinedThrough: readonly MultiaddrText[]
@@ -110,10 +110,10 @@ function withoutJoin({ self, disk, initPeerset, withoutLog }: StartInput): Start
 }
 
 /**
- * Whether to retry an earlier bootstrap that never elected a leader. `members` are the peers of that bootstrap, and it
- * is retried if `init_peerset` still lists the same peers. It is also retried if `init_peerset` is now empty: the list
- * may have come from an environment variable that was only set for the first start, and the peer must not form a
- * cluster of its own because of that.
+ * Whether to retry an earlier cluster bootstrap that never elected a leader. `members` are the peers of that attempt.
+ * Returns true if `init_peerset` still lists the same peers.
+ * Also returns true if `init_peerset` is now empty. The list may have come from an environment variable that was only
+ * set for the first start, and losing it must not make this peer form a cluster of its own.
  */
 function matchesInitPeerset(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
   if (initPeerset.length === 0) return members.includes(self)

@@ -243,8 +243,8 @@ const bootstrapText = (voters: readonly PeerId[]): string =>
   `initializing raft cluster with the following voters: ${voters.join(' ')}`
 
 const lossText = ({ address }: Target): string =>
-  `${address} lists this peer as a member, but its log is missing: it will rejoin as soon as a quorum of peers ` +
-  'with the log is up. Until then it does not count towards the quorum'
+  `${address} lists this peer as a member, but its log is missing. This peer will rejoin once enough peers that still have the raft log ` +
+  'are up to form a quorum. Until then, this peer does not count towards the quorum'
 
 /**
  * Warns about peers that `init_peerset` lists but that are not in the peerset of the raft log. The log takes
@@ -256,7 +256,7 @@ function warnAboutNonMembers({ raft }: ComposedPeer, { self, initPeerset, folder
   if (nonMembers.length === 0) return
   logger.warn(
     `the data in ${folder.path} belongs to a cluster without ${nonMembers.join(', ')}, which init_peerset lists. ` +
-      'To join their cluster start this peer with --bootstrap and the address of one of them. If this peer was ' +
+      'To join their cluster, start this peer with --bootstrap and the address of one of them. If this peer was ' +
       'restored from a backup, start them with --bootstrap and the address of this peer instead',
   )
 }

@@ -42,7 +42,8 @@ export function contentOf({ entries, snapshot, hardState }: StoredLog): LogConte
   const members = latest?.servers.map(({ id }) => id) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
-  // A peer that a cluster has readmitted without a log (`hardState.since` is set) also has a term but no entries. It
-  // must keep that term, so `hasTermOnly`, which gets the log discarded, stays false.
+  // `hasTermOnly` causes the log to be discarded, so it stays false if `hardState.since` is set. That field marks a
+  // peer that its cluster has readmitted after it lost its log. Such a peer also has a term but no entries, and it must
+  // keep the term.
   return { log, members, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
 }

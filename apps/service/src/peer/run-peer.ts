@@ -50,8 +50,8 @@ export interface RunningPeer {
 }
 
 /**
- * Timeout for leaving the cluster on shutdown. Leaving delays the shutdown, so it does not use the configurable timeout
- * with which other writes wait for a leader.
+ * Timeout for leaving the cluster on shutdown. Other writes wait for a leader for a configurable time. Leaving uses
+ * this short, fixed timeout instead, because the shutdown has to wait for it.
  */
 const LEAVE_TIMEOUT_MS = 10_000
 
@@ -294,7 +294,7 @@ class Running implements RunningPeer {
     if (left || (this.#wasRemoved && !this.#isMember)) {
       await folder.rememberRemoval()
       const kept = await folder.replace(options.config.consensus.raft.backups_rotate)
-      logger.info(`the state of this peer is no longer part of the cluster; it is kept in ${kept}`)
+      logger.info(`this peer is no longer part of the cluster; its old state is kept in ${kept}`)
     }
     if (cause !== undefined) throw cause
     if (stopped !== undefined) throw stopped
@@ -318,7 +318,9 @@ class Running implements RunningPeer {
           : errorText(err)
       logger.error(`this peer has not left the cluster: ${why}`)
       if (isClusterError(err, 'QUORUM_NEEDED'))
-        logger.warn('this peer stays a member and keeps its data. The others have no quorum until it is started again')
+        logger.warn(
+          'this peer stays a member and keeps its data. The other peers have no quorum until this peer is started again',
+        )
       return false
     }
   }

@@ -140,7 +140,9 @@ async function rememberLoss(deps: OpenDeps, { record }: Plan, through: readonly 
   // that has the log.
   await folder.writeStartNote({ ...record, members: ids, isAnew: false })
   logStatuses.setOwn(() => ({ log: 'lost', group, members, isNew: false }))
-  logger.warn(`${peer} lists this peer as a member, but its log is missing: waiting for the leader to send it again`)
+  logger.warn(
+    `${peer} lists this peer as a member, but its log is missing: waiting for the leader to send the raft log to this peer again`,
+  )
   const address = network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
   return { peer, address, info: { clusterPeers: ids }, clusterId: group, cluster: new Set(ids) }
 }

@@ -113,9 +113,9 @@ const given = ({ replicationFactorMin: min, replicationFactorMax: max, allocatio
 const FIRST_INDEX = 2
 
 /**
- * Returns the metadata of the snapshot that holds the imported pins. For a single peer, the snapshot's index follows
- * `replaced`, the last index of the old state. A `GET /events` client that resumes from an old index is then told to
- * reread the whole pinset.
+ * Returns the metadata of the snapshot that holds the imported pins. If there is only one voter, the snapshot gets a
+ * log index above `replaced`, the last index of the old state. That way, a `GET /events` client that resumes from an
+ * index of the old state is told to reread the whole pinset.
  */
 const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta => ({
   index: voters.length === 1 ? Math.max(FIRST_INDEX, replaced + 1) : FIRST_INDEX,

@@ -45,8 +45,8 @@ export class RestoreNotes {
     const now = nanosOf(this.#nowMs)
     for (const { type, expireAt, replicationFactorMin: min } of pins) {
       const hasExpired = expireAt !== undefined && expireAt < now
-      // Sharded content counts once as expired, through its meta pin, because its shards expire with that pin. The meta
-      // pin has no replicas of its own, so it never needs more peers.
+      // Count expired sharded content only once, by its meta pin (the pin of its root CID), because the shards expire
+      // together with that pin. A meta pin has no replicas of its own, so it is never counted as needing more peers.
       if (hasExpired && (type === PinType.data || type === PinType.meta)) this.#expired++
       if (hasExpired || type === PinType.meta || min <= 1) continue
       this.#needingOthers++

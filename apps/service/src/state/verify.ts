@@ -21,7 +21,7 @@ const APPLY_BATCH_SIZE = 500
 /** Maximum number of CIDs listed in one line of the output. */
 const LISTED_MAX = 5
 
-const REBUILT_ON_START = 'none needed, the next start rebuilds it from the log'
+const REBUILT_ON_START = 'none needed, the next start rebuilds the pinset from the log'
 
 /**
  * Verifies a stopped peer. Reads all its data, and compares its stored pinset with its raft log and with the pins in
@@ -48,7 +48,7 @@ export async function* verifyState(peer: LoadedPeer, configFolder: string, logge
         onLoss(why)
       })
     state = await PinState.open({ stores: { ...stores, open }, clock: systemClock, logger })
-    if (losses.length > 0) yield warn('pinset', `it was corrupt: ${losses.join('; ')}`, REBUILT_ON_START)
+    if (losses.length > 0) yield warn('pinset', `the stored pinset was corrupt: ${losses.join('; ')}`, REBUILT_ON_START)
     else yield await compareWithLog(folder, { storage, entries, snapshot, state, logger })
     const divergence = await quarantineFiles(folder.path).read()
     if (divergence !== undefined) yield failed('pinset', divergedError(divergence))
@@ -78,7 +78,7 @@ async function compareWithLog(
   if (snapshot !== undefined && snapshot.index > applied)
     return pass(
       'pinset',
-      `it is at log index ${applied}; the next start will restore the snapshot at index ${snapshot.index}`,
+      `the stored pinset is at log index ${applied}; the next start will restore the snapshot at index ${snapshot.index}`,
     )
   const path = `${folder.path}.verify`
   await rm(path, { recursive: true, force: true })
@@ -134,7 +134,7 @@ async function ipfsFinding(
   } catch (err) {
     return warn(
       'IPFS',
-      `cannot compare its pins: ${errorText(err)}`,
+      `cannot compare the pinset with the pins in IPFS: ${errorText(err)}`,
       'start the IPFS daemon and run this command again',
     )
   } finally {

@@ -21,7 +21,9 @@ ${WATCH_HELP}`
   static override args = { peer: Args.string() }
   static override flags = {
     undo: Flags.boolean({ description: 'allow new allocations to the peer again; also cancels a pending "peers rm"' }),
-    force: Flags.boolean({ description: 'drain even if too few peers remain; the affected pins stay on the peer' }),
+    force: Flags.boolean({
+      description: 'drain even if too few other peers remain; pins that cannot move stay on the drained peer',
+    }),
     'dry-run': Flags.boolean({ description: 'only print how many pins would move' }),
   }
 
@@ -41,7 +43,8 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerDrain> = {
-  line: ({ moved, pending }) => `${countOf(moved, 'pin')} reallocated, ${pending} still needed on this peer`,
+  line: ({ moved, pending }) =>
+    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
   notices: ({ stuck }) => [stuckText(stuck)],
   isFinal: ({ pending }) => pending === 0,
 }

@@ -39,11 +39,14 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerRemoval> = {
-  line: ({ moved, pending }) => `${countOf(moved, 'pin')} reallocated, ${pending} still needed on this peer`,
+  line: ({ moved, pending }) =>
+    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
   notices: ({ lastReplicas, stuck, waitingFor }) => [
     lastReplicasText(lastReplicas),
     stuckText(stuck),
-    stuck?.count ? 'to discard the replicas of stuck pins on this peer, run the command again with --force' : '',
+    stuck?.count
+      ? 'to remove the peer anyway and lose its replicas of the pins that cannot move, run the command again with --force'
+      : '',
     waitingFor ? `waiting for: ${waitingFor}` : '',
   ],
   isFinal: ({ isRemoved }) => isRemoved,

@@ -29,8 +29,9 @@ replication_factor_max and metadata.KEY. With --from, the source is an address:
 
 Other pins in the cluster are kept. An existing pin is never weakened: it keeps
 its name and metadata if it has any, and gets the later expiry, the higher
-replication factors, and recursive mode if either side has it. With --mirror, it
-is made equal to the source instead, and pins that the source lacks are unpinned.
+replication factors, and recursive mode if either pin has it. With --mirror, an
+existing pin is instead overwritten with the options from the source, and pins
+that the source lacks are unpinned.
 
 --mirror reads the entire source before changing anything, and confirms each
 removal with the source. It removes nothing if the source is empty, is partly
@@ -55,7 +56,9 @@ is safe to interrupt: run it again to resume.`
     'dry-run': Flags.boolean({ description: 'Print the changes without applying them' }),
     mirror: Flags.boolean({ description: 'Make the pinset equal to the source, overwriting and unpinning as needed' }),
     yes: Flags.boolean({ char: 'y', description: 'With --mirror: unpin without asking' }),
-    purge: Flags.boolean({ description: 'With --mirror: release the unpinned content now, without the grace period' }),
+    purge: Flags.boolean({
+      description: 'With --mirror: allow garbage collection of the unpinned content now, without a grace period',
+    }),
     follow: Flags.boolean({ description: 'Keep importing changes from the source until interrupted' }),
   }
 
@@ -63,11 +66,14 @@ is safe to interrupt: run it again to resume.`
     const { args, flags } = await this.parse(PinImport)
     const { from, follow, 'dry-run': dryRun } = flags
     if (!args.source)
-      throw new ClientError('', from === 'file' ? 'need a file, or - for the standard input' : 'need an address')
+      throw new ClientError(
+        '',
+        from === 'file' ? 'need a file, or - for the standard input' : 'need an address to import the pins from',
+      )
     if (follow && (dryRun || from === 'file'))
       throw new ClientError('', `--follow cannot be used with ${dryRun ? '--dry-run' : 'a file'}`)
     if (flags.purge && !flags.mirror)
-      throw new ClientError('', '--purge needs --mirror: without it nothing is unpinned')
+      throw new ClientError('', '--purge needs --mirror, because an import without --mirror unpins nothing')
     const { Importer, Mirror, openSource, Progress, withLocalAllocations, Report } = await import(
       '../../import/index.ts'
     )

@@ -8,9 +8,9 @@ Replaces the pinset of this stopped peer with the pins from a file or from
 standard input. Nothing changes until all input has been read. The old state
 is kept as raft.old.N.
 
-Afterwards this peer is a single-peer cluster: clean up the other peers and let
-them join it. If init_peerset is set, import the same file on each listed peer
-instead.`
+Afterwards this peer is a single-peer cluster. Run "state cleanup" on the other
+peers and start them with --bootstrap to join it. If init_peerset is set, import
+the same file on each listed peer instead.`
 
   static override args = {
     file: Args.string({ description: 'the file to import' }),

@@ -9,8 +9,8 @@ with this peer and those given with --peers. All data on this peer is kept.
 
 Stop all surviving peers, run this command on each with the same lists, then
 start them. Peers with empty disks rejoin automatically if --readmit lists
-them. A peer with old data is not readmitted: clean up its state, then let it
-join with --bootstrap. Pins that only the lost peers had are lost.`
+them. A peer with old data is not readmitted: run "state cleanup" on it, then
+start it with --bootstrap. Pins that only the lost peers had are lost.`
 
   static override flags = {
     peers: Flags.string({ description: 'comma-separated ids of the other surviving peers' }),
@@ -29,7 +29,8 @@ join with --bootstrap. Pins that only the lost peers had are lost.`
     const readmitted = parsePeerIds(flags.readmit ?? '', '--readmit')
     await withStoppedPeer(session, this.say, async (peer) => {
       const prompt = new Prompt(process.stdin, process.stdout)
-      const question = 'All unlisted peers will be forgotten. Pins that only they had will be lost. Continue? [y/n]:'
+      const question =
+        'Peers not listed in --peers or --readmit will be removed from the cluster. Pins that only they had will be lost. Continue? [y/n]:'
       const isConfirmed = session.force || (await prompt.confirm(question))
       await prompt.close()
       if (!isConfirmed) return

@@ -28,7 +28,8 @@ no downtime.`
     }),
     'replication-max': Flags.integer({
       aliases: ['rmax'],
-      description: 'replace the maximum replication factor of every pin, except those with -1; lowers a higher minimum',
+      description:
+        'replace the maximum replication factor of every pin, except those with -1. A minimum above this value is lowered to it',
     }),
   }
 
