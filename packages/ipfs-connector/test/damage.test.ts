@@ -141,7 +141,8 @@ it('never silently returns a wrong pin or block, whichever bit is flipped', asyn
     })
     await repo.close()
     if (damages.length > 0) noticed++
-    // A lost pin record is acceptable, because the pin tracker recreates missing pins at startup. A wrong one is not.
+    // A lost pin record is acceptable, because the pin tracker recreates missing pins at startup. A record with wrong
+    // contents is not acceptable.
     for (const { cid, depth, isSuspect } of pins) if (!isSuspect) expect(all, flip).toContain(`${cid} ${depth}`)
   }
   expect(noticed).toBeGreaterThan(10)

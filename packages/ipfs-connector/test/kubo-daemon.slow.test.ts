@@ -47,7 +47,7 @@ if (missing !== undefined) {
       const { daemon, kubo } = await open()
       const { bavail, bsize } = await statfs(daemon.folder)
       const difference = Number(await kubo.freeBytes()) - bavail * bsize
-      // Other processes write to the disk at the same time.
+      // Allow some tolerance, since other processes write to the disk at the same time.
       expect(Math.abs(difference)).toBeLessThan(2 ** 30)
     })
 

@@ -127,7 +127,8 @@ describe('shards shared by an old and a new version', () => {
     let reads = 0
     let lines: Promise<AddedOutput[]> | undefined
     ipfs.blockGet = async (cid, options) => {
-      // The first read is of the old version's cluster DAG. Let the new add finish during the second read.
+      // Two reads of cluster DAGs follow. The first read is for the content's earlier upload. Let the new add finish
+      // during the second read.
       if (++reads === 2) lines = next.finish()
       await lines
       return read(cid, options)

@@ -83,7 +83,8 @@ export class BulkOperator {
       for (const cid of removable) if (after.has(cid)) world.violate('bulk', `${kind} succeeded, but ${cid} stays`)
     }
 
-    // Collect the removals and changes to undo. Those reported by an interrupted command must be undoable too.
+    // Collect the pins that the command reported as removed or changed, in order to undo them later. This includes the
+    // reports of an interrupted command, which must be undoable too.
     const undoable = steps.filter(({ change, error }) => error === '' && (change === 'remove' || change === 'change'))
     const operation = undoable[0]?.operation
     if (undoable.length === 0) return

@@ -7,8 +7,8 @@ import { MINUTE, SECOND, type World } from './world.ts'
 const LIMIT_MS = 90 * MINUTE
 const STILL_MS = 4 * MINUTE
 /**
- * A pin counts as fitting on a disk if this fraction of the disk stays free. That is more than the allocator keeps
- * free.
+ * The simulation assumes that a pin's content fits on a disk if this fraction of the disk stays free afterwards. The
+ * fraction is larger than the allocator's own safety margin.
  */
 const MARGIN = 0.15
 

@@ -13,8 +13,8 @@ import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 /**
- * How long nothing must have changed before an audit. It is the maximum age of a peer's cached replica counts and
- * alerts.
+ * How long the simulation must have been unchanged before the peers' health reports are checked. Peers cache their
+ * replica counts and alerts for at most this long.
  */
 const QUIET_MS = 75 * SECOND
 const WAIT_MAX_MS = 6 * MINUTE

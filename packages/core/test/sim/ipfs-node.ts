@@ -5,8 +5,8 @@ export interface IpfsSpec {
   readonly capacity: number
   readonly msPerBlock: number
   /**
-   * Whether the peer can see the disk's free space. If not, the peer knows only a storage limit that exceeds the disk's
-   * size.
+   * Whether IPFS reports the disk's free space to the cluster peer. If not, the peer knows only the configured storage
+   * limit, which is larger than the disk.
    */
   readonly isDiskVisible: boolean
   readonly pinsHoldUpGc: boolean

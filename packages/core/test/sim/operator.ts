@@ -109,8 +109,8 @@ export class Operator {
   }
 
   async verify(): Promise<void> {
-    // Never interrupt a verify. It could have read damage without recording it, which the invariant checker could not
-    // know.
+    // Never interrupt a `verify` command. An interrupted one may have read a corrupt block without recording it, and
+    // the invariant checker could not tell whether the peer knows about the damage.
     const work: Work<unknown> = (api, options) => follow(api.verify?.({ ...options, isWhole: true }))
     await this.#attempt('verify', '', work)
   }
@@ -169,7 +169,8 @@ export class Operator {
     const { random } = this.#world
     const forMs = random.pick([0, 2, 5, 15]) * MINUTE
     const work: Work<void> = async (api, options) => {
-      // Note a change when the maintenance ends, since the required number of replicas changes then.
+      // Record the end of the maintenance as a change in the simulation, since the required number of replicas changes
+      // at that time.
       this.#world.clock.schedule(forMs, () => this.#world.note(undefined))
       await api.peerMaintenance?.(host.id, forMs, options)
     }

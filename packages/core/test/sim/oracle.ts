@@ -9,9 +9,9 @@ import type { World } from './world.ts'
  */
 const RACE_MS = 15_000
 /**
- * A peer removal that does not wait for replicas cannot warn about a pin written between its last check of the replicas
- * and its commit. On a slow link that window is three round trips: the check of the replicas, the leader's quorum
- * check, and the commit.
+ * The tolerance for pins that are written while a peer is being removed. A removal that does not wait for replicas
+ * cannot warn about a pin written after its last replica check. On a slow link, that gap lasts three round trips: the
+ * replica check, the leader's quorum check, and the commit.
  */
 const REMOVAL_RACE_MS = 1_500
 
@@ -24,8 +24,8 @@ export interface Content {
    */
   pinnedAt: number | undefined
   /**
-   * Each minimum replication factor that the pin may have had, with the time by which a later write had certainly
-   * replaced it. Factor -1 counts as 1.
+   * Maps each minimum replication factor that the pin may have had to the time at which it was certainly no longer in
+   * effect, because a later write had replaced it. Factor -1 counts as 1.
    */
   readonly minimums: { readonly min: number; until: number }[]
   /** An add was acknowledged, but no IPFS node has pinned the blocks yet. */
@@ -47,8 +47,8 @@ interface Announcement {
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
   /**
-   * The peers that were removed with Go's call, which cannot warn about data loss. For each, a function returns whether
-   * its removal was allowed to lose data.
+   * The peers that were removed with the Go-compatible API call, whose response cannot warn about data loss. Each peer
+   * maps to a function that returns whether its removal was allowed to lose data.
    */
   readonly silentRemovals = new Map<Host, () => boolean>()
   readonly #world: World

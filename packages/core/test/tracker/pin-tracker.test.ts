@@ -421,7 +421,8 @@ describe('failures', () => {
     const crashes = () => ipfs.journal.filter((call) => call === `pin ${a}`).length
     ipfs.failingPins.set(a, new ClusterError('IPFS_UNREACHABLE', { address: '', why: 'other side closed' }))
     state.pin(pinOf(a))
-    // A supervisor restarts IPFS immediately, so every first probe succeeds.
+    // Simulate a supervisor that restarts IPFS immediately after each crash, so the tracker's first probe of IPFS
+    // always succeeds.
     await clock.advance(30_000)
     expect(crashes()).toBe(3)
     expect((await tracker.explain(a)).operation?.nextTryAt).toBeGreaterThan(clock.now())
