@@ -2,11 +2,13 @@ import { readFileSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { eventually } from '@cluster/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
+import { cidOf } from '../src/pins.ts'
 
 if (CHROMIUM === undefined)
   console.log('skipping the dashboard tests: no chromium on the PATH (apt-get install chromium)')
@@ -355,8 +357,15 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await api(`/pins/${cid}?name=mine&replication=-1`, 'POST')
     const body = new FormData()
     body.append('file', new Blob(['only here']), 'only.txt')
-    const add = `${peerAt(0).restUrl}/add?name=only&replication=1&user-allocations=${peerAt(0).id}`
-    await (await fetch(add, { method: 'POST', headers: AUTH, body })).text()
+    const options = `name=only&replication=1&user-allocations=${peerAt(0).id}`
+    const onPeer0 = { allocations: [peerAt(0).id] }
+    // peer0 has just restarted. The allocator skips it until it has published its metrics.
+    await eventually(
+      async () => expect(await (await api(`/plan/${cidOf('only')}?${options}`)).json()).toMatchObject(onPeer0),
+      { timeoutMs: 40_000 },
+    )
+    const added = await fetch(`${peerAt(0).restUrl}/add?${options}`, { method: 'POST', headers: AUTH, body })
+    expect(await added.json()).toMatchObject(onPeer0)
     await open('pins')
     await badgeOf('mine', 'ok', '3 replicas')
     await badgeOf('only', 'ok', '1 replica')
