@@ -214,3 +214,16 @@ describe('the lockfile', () => {
     expect(missing).toEqual([])
   })
 })
+
+it.each([
+  ['repair', /\bmend(s|ing)?\b/i],
+  ['metrics or measurements', /\bfigures\b/i],
+  ['fake or mock', /\bstand-ins?\b/i],
+  ['CPU', /\bprocessor\b/i],
+  ['lost quorum', /\bimpasse\b/i],
+  ['maximum', /\/\*\* So many /],
+  ['Deps', /\b(interface|type) \w*Parts\b(?!,)/],
+])('the text says "%s" instead of %s', (_, word) => {
+  const texts = tracked.filter((file) => /\.(tsx?|md)$/.test(file) && file !== 'tools/tidy.test.ts')
+  expect(texts.filter((file) => word.test(read(file)))).toEqual([])
+})
