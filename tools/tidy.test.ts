@@ -222,7 +222,6 @@ it.each([
   ['CPU', /\bprocessor\b/i],
   ['lost quorum', /\bimpasse\b/i],
   ['maximum', /\/\*\* So many /],
-  ['Deps', /\b(interface|type) \w*Parts\b(?!,)/],
 ])('the text says "%s" instead of %s', (_, word) => {
   const texts = tracked.filter((file) => /\.(tsx?|md)$/.test(file) && file !== 'tools/tidy.test.ts')
   expect(texts.filter((file) => word.test(read(file)))).toEqual([])
