@@ -114,7 +114,7 @@ it('repairs an unreadable table, so that its contents can be stored again', asyn
 it('never silently returns a wrong pin or block, whichever bit is flipped', async () => {
   const folder = await closedRepo()
   const cids = blocks.map(({ key }) => cidOfKey(key).toString())
-  // Each open flushes the previous session's log to a table.
+  // Each time LevelDB opens, it flushes the write-ahead log of the previous run to a table.
   for (const some of [cids.slice(0, 50), cids.slice(50)]) {
     const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
     for (const cid of some) await repo.putPin(cid, 0)

@@ -308,7 +308,7 @@ describe('garbage collection', () => {
 
     const after = await startNode(folder)
     await expect(gc(after)).rejects.toThrow(`the pin of ${root.cid} lacks block ${middle.cid}`)
-    // The pin is not reported until it is complete again.
+    // The node reports the CID as unpinned until it has all the blocks again.
     await eventually(async () => expect(await after.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.unpinned))
     await after.blockPut(stream([middle]))
     await after.pin(pinOf(root.cid))

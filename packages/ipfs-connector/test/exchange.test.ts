@@ -48,7 +48,8 @@ it('returns a received block immediately, even if another node has stopped readi
   await Promise.all([first, second].map(({ cid }) => node.blockGet(cid)))
 
   proxy.holdUp()
-  // The 5 s limit shows that the read does not wait for the stalled node, since a send to it takes minutes to time out.
+  // Sending to the stalled node takes minutes to time out. If `blockGet` finishes within 5 s, it therefore did not wait
+  // for that node.
   expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(5_000) })).toHaveLength(wanted.data.length)
 })
 

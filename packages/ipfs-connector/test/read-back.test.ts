@@ -192,7 +192,10 @@ describe('the embedded node', () => {
 
 describe('links', () => {
   const cids = fc.string().map((text) => CID.parse(rawBlock(text).cid))
-  /** Generates values along with their links. Maps may contain the keys that identify a CID. */
+  /**
+   * Generates random values, each paired with the CIDs that it links to. A generated map may have the same keys as a
+   * CID object.
+   */
   const { value: values } = fc.letrec<{ value: [unknown, CID[]] }>((tie) => ({
     value: fc.oneof(
       { maxDepth: 3 },

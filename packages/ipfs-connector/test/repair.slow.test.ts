@@ -13,8 +13,8 @@ const missing = await kuboMissing()
 /** Fails the test if a call gets stuck waiting for one of Kubo's locks. */
 const withTimeout = () => ({ signal: AbortSignal.timeout(20_000) })
 /**
- * A repair must flush Kubo's block key cache, which takes only milliseconds at this size. The end-to-end `verify` test
- * covers Kubo's default size.
+ * A repair must flush Kubo's block key cache. With a cache this small, the flush takes only milliseconds. The
+ * end-to-end `verify` test covers Kubo's default cache size.
  */
 const SMALL_CACHE = { BlockKeyCacheSize: 1_024 }
 
@@ -222,7 +222,8 @@ if (missing !== undefined) {
     const { blocks, leaves } = tree('many', 100)
     const root = await pinned(...blocks)
     for (const { cid } of leaves) await daemon.damage(cid)
-    // This pin holds Kubo's pin lock, so anything that needs the GC lock blocks, and so does every later pin.
+    // Start pinning content that no node has, so that the request keeps holding Kubo's pin lock. Any operation that
+    // needs the GC lock then has to wait, and every later pin request waits behind that operation.
     const unavailable = node({ nobody: rawBlock('nobody has this') })
     await kubo.blockPut(stream([unavailable]))
     const ended = new AbortController()

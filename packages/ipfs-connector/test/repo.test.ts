@@ -64,7 +64,7 @@ it.runIf(process.platform === 'linux')(
   async () => {
     const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
     onTestFinished(() => repo.close())
-    // Exceed LevelDB's memtable, so the next write flushes it to a table.
+    // Write more data than fits in LevelDB's memtable, so that the next write flushes the memtable to a table.
     const before = Array.from({ length: 5 }, (_, i) => blockOf(`${i}`.repeat(1_000_000)))
     for (const block of before) await repo.put([block])
     let stored = 0

@@ -24,8 +24,8 @@ export interface Codec<T> {
 export type CodecOf<C> = C extends Codec<infer T> ? T : never
 
 /**
- * Maximum size in bytes of a writer that is kept for reuse, so that encoding one large value does not retain its memory
- * indefinitely.
+ * A writer is kept for reuse only up to this size in bytes. Otherwise the memory needed to encode one large value would
+ * never be freed.
  */
 const POOLED_BYTES_MAX = 1 << 20
 let idle: Writer | undefined = new Writer(4096)
@@ -64,7 +64,7 @@ export const codec = <T>(
 /**
  * Builds a codec that converts the values of `inner` to and from another type. For nil and for a missing key, `decode`
  * receives the zero value of `inner`. Anything that `decode` throws becomes a MsgpackError with code `invalid`. If
- * `isZero` is omitted, each check for the zero value costs a call to `encode`.
+ * `isZero` is omitted, the codec has to call `encode` whenever it tests whether a value is zero.
  */
 export const mapped = <W, T>(
   inner: Codec<W>,

@@ -70,7 +70,8 @@ export class Decoder {
     const shape = this.#shape
     while (this.#pending > 0) {
       const room = maxBytes - (this.#scanned - this.#start)
-      // Each value still to scan takes at least one byte, so too many pending values already exceed the size limit.
+      // Fail early if more values remain to be scanned than bytes remain within the size limit. Each value takes at
+      // least one byte.
       if (this.#pending > room) throw tooLarge(maxBytes)
       if (!readShape(this.#buffer, this.#scanned, this.#end, shape)) return false
       const size = shape.head + shape.body

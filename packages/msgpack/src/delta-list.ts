@@ -80,8 +80,8 @@ const readDifference = (slots: readonly Slot[], reader: Reader, previous: Item):
   const item: Record<string, unknown> = { ...previous }
   for (const { name, bit, codec } of slots) {
     if ((bits & bit) === 0) continue
-    // Reject an item with fewer values than its bitmask lists. Otherwise the start of the next item would be read as
-    // the missing field.
+    // Reject an item if its bitmask announces more fields than the item contains. Otherwise the start of the next item
+    // would be read as the missing field.
     if (left === 0) throw new MsgpackError('invalid', 'a field listed in the bitmask is missing', at)
     item[name] = codec.read(reader)
     left--

@@ -1,4 +1,4 @@
-/** Deprecated aliases of released names. */
+/** Former names of renamed exports, kept as deprecated aliases because earlier releases published them. */
 
 export {
   /** @deprecated Use `deltaList`. */

@@ -18,8 +18,8 @@ export const STREAM_LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_0
 export type OpenStream = (peer: string, protocol: string, options: { signal: AbortSignal }) => Promise<Stream>
 
 /**
- * Maximum unread bytes that libp2p buffers before it resets the stream. The yamux window is at most 16 MiB, so a paused
- * reader never reaches this limit.
+ * libp2p resets the stream if it has to buffer more than this many unread bytes. A paused stream never reaches this
+ * limit, because yamux flow control lets the sender run at most 16 MiB ahead.
  */
 const READ_BUFFER = 17 * 1024 * 1024
 /** High-water mark: the stream is paused once this many bytes are unread. */
@@ -36,7 +36,7 @@ const BURST_BYTES = 64 * 1_024
 /** Frames are batched until the end of the tick, or until the batch exceeds this size. */
 const BATCH_BYTES = 60_000
 
-/** Lifts the libp2p limits that reset an idle or slow stream. The caller sets its own deadlines. */
+/** Disables the libp2p limits that would reset an idle or slow stream. The caller must set its own deadlines. */
 export const prepareStream = (stream: Stream): Stream => {
   stream.inactivityTimeout = Number.POSITIVE_INFINITY
   stream.maxReadBufferLength = READ_BUFFER
@@ -67,7 +67,7 @@ export interface StreamReaderOptions {
 
 /**
  * Reads values and raw bytes from a stream, for one caller at a time. It buffers a few hundred KiB of unread input and
- * then applies backpressure. To cancel a pending read, on a deadline or signal, abort the stream.
+ * then applies backpressure. A pending read can be cancelled only by aborting the stream.
  */
 export class StreamReader {
   readonly #stream: Stream
@@ -114,8 +114,8 @@ export class StreamReader {
   }
 
   /**
-   * Reads the next value, of at most `maxBytes`. Throws StreamResetError, or MsgpackError, with the code `truncated` if
-   * the stream ends before or inside the value.
+   * Reads the next value, which may have at most `maxBytes` bytes. Throws StreamResetError or MsgpackError. If the
+   * stream ends before the value is complete, the MsgpackError has the code `truncated`.
    */
   async read<T>(codec: Codec<T>, maxBytes?: number): Promise<T> {
     if (++this.#burst > BURST) {
@@ -168,8 +168,8 @@ export class StreamReader {
 
   /**
    * Whether the stream has ended and all data was read. Throws `StreamResetError` if the connection was lost first.
-   * This checks the stream's state instead of relying on js-libp2p's close events. If the remote peer sends and closes
-   * immediately, those events fire before any listener is attached and while data is still unread.
+   * This method inspects the stream's state, because js-libp2p's close events are unreliable. If the remote peer closes
+   * the stream right after sending, those events fire too early: no listener is attached yet, and data is still unread.
    */
   #inputEnded(): boolean {
     const { remoteWriteStatus, readBufferLength } = this.#stream
@@ -228,8 +228,9 @@ export class FrameWriter {
   }
 
   /**
-   * Sends what `fill` writes as one frame. If `send` returns false, await `drained` before the next frame: either the
-   * stream is full or it is time to yield to the event loop. Throws if the stream is closed.
+   * Calls `fill` to write one frame, and sends the frame. Returns false if the stream's buffer is full or it is time to
+   * yield to the event loop. In that case, await `drained` before sending the next frame. Throws if the stream is
+   * closed.
    */
   send(fill: (writer: Writer) => void): boolean {
     return this.sendBytes(written(fill))

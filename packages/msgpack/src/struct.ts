@@ -45,9 +45,10 @@ export interface StructOptions {
   /** What to do with an unknown key. Go skips it nearly everywhere. Default `skip`. */
   unknownKeys?: 'skip' | 'refuse'
   /**
-   * If true, the encoder writes every key, with nil for zero values. It writes a non-empty map twice: first as nil, to
-   * clear it, then with its entries. This is needed because Go decodes all log entries into the same object, which
-   * would otherwise keep values from the previous entry (docs/go/raft.md#omitted-fields).
+   * If true, the encoder writes every key, with nil for zero values. A field that holds a non-empty map is written
+   * twice: first as nil, to clear the map, and then with its entries. This is needed because a Go peer decodes all Raft
+   * log entries into the same object. That object would otherwise keep values from the previous log entry
+   * (docs/go/raft.md#omitted-fields).
    */
   explicit?: boolean
 }
@@ -89,7 +90,8 @@ export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
   return codec<T>({
     write,
     read: (reader) => {
-      // Copying a template gives all objects the same hidden class, which V8 accesses faster and clones in one step.
+      // Copy a template, so that all decoded objects have the same V8 hidden class. V8 can then clone the template in
+      // one step and access the properties faster.
       const value = { ...template }
       if (reader.isArray()) readArray(slots, reader, value)
       else readMap(slots, reader, value, unknownKeys === 'refuse')

@@ -19,7 +19,7 @@ const split = (nanos: bigint): { seconds: bigint; nanos: number } => {
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 
-// Manual byte arithmetic: creating a DataView for a few bytes would dominate the run time.
+// The helpers below use plain byte arithmetic, because creating a DataView for a few bytes would dominate the run time.
 
 const uint32At = (bytes: Uint8Array, at: number): number =>
   (((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0
@@ -57,7 +57,7 @@ const fromCompact = (bytes: Uint8Array, at: number): bigint => {
   }
   const view = viewOf(bytes)
   if (bytes.length === 12) return view.getBigInt64(4) * SECOND + BigInt(view.getUint32(0))
-  throw new MsgpackError('invalid', `invalid time length of ${bytes.length} bytes`, at)
+  throw new MsgpackError('invalid', `an encoded timestamp has an invalid length of ${bytes.length} bytes`, at)
 }
 
 const readTimeBytes = (reader: Reader): Uint8Array => reader.extension(-1) ?? reader.view()

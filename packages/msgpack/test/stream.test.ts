@@ -147,7 +147,7 @@ describe('reading a stream', () => {
       await writer.close()
     })()
     let before = -1
-    // The sender is blocked once nothing more is sent between two polls.
+    // Wait until backpressure has stopped the sender, that is, until it sends nothing between two polls.
     await eventually(() => {
       const halted = writer.isFull && sent === before
       before = sent

@@ -4,7 +4,10 @@ import { expect, test } from 'vitest'
 
 const SECOND = 1_000_000_000n
 
-/** A naive reference encoder for docs/go/rpc.md#times: seconds, or 30 bits of nanoseconds and 34 of seconds. */
+/**
+ * A naive reference encoder for the time format in docs/go/rpc.md#times. It writes either the seconds alone, or the
+ * nanoseconds in 30 bits and the seconds in 34 bits.
+ */
 const reference = (seconds: bigint, nanos: bigint): string => {
   const short = nanos === 0n && seconds < 1n << 32n
   const value = short ? seconds : (nanos << 34n) | seconds

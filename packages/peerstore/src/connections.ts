@@ -61,7 +61,10 @@ interface ReconnectState {
   hasWarned: boolean
 }
 
-/** A `/dnsaddr` resolves to several addresses that are dialed in sequence, so it gets this many dial timeouts. */
+/**
+ * The dial timeout for a `/dnsaddr` address is multiplied by this factor, because such an address resolves to several
+ * addresses that are dialed in sequence.
+ */
 const DNSADDR_TIMEOUT_FACTOR = 5
 
 /** Number of short-lived connections that triggers a warning. A single one may just be a restart of the peer. */
@@ -71,8 +74,9 @@ const WARN_AFTER_SHORT_LIVED = 3
 const WARN_AFTER_MS = 10_000
 
 /**
- * Keeps a connection to every member, and opens streams to any peer. A stream reuses an existing connection; otherwise
- * the known addresses are dialed, then those found in the DHT. The errors of the last failed dial are recorded.
+ * Keeps a connection to every member, and opens streams to any peer. A new stream uses an existing connection if there
+ * is one. Otherwise this class dials the peer's known addresses, and then any addresses found in the DHT. The errors of
+ * the last failed dial are recorded.
  */
 export class PeerConnections implements Startable {
   readonly #deps: ConnectionsDeps
@@ -148,7 +152,8 @@ export class PeerConnections implements Startable {
   async connect(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
     const existing = this.#connection(peer)
     if (existing !== undefined) return existing
-    // Do not dial if the caller has already aborted: a failure would be an unhandled rejection and crash the process.
+    // Do not dial if the caller has already aborted. Nobody would await that dial, so its failure would crash the
+    // process with an unhandled rejection.
     options.signal?.throwIfAborted()
     let dialing = this.#dialing.get(peer)
     if (dialing === undefined) {

@@ -13,8 +13,9 @@ export const dialCause = (err: unknown): unknown =>
   err instanceof AggregateError && err.errors.length > 0 ? err.errors[0] : err
 
 /**
- * Turns a libp2p dial error into an actionable message. TypeScript peers report a secret mismatch to each other. With a
- * Go peer it can only be inferred: the port accepts connections, but the encryption handshake fails.
+ * Turns a libp2p dial error into an actionable message. Two TypeScript peers tell each other when their cluster secrets
+ * differ. A Go peer does not, so the mismatch can only be inferred: its port accepts the connection, but the encryption
+ * handshake fails.
  */
 export async function explainDialError(err: unknown, address: MultiaddrText, timeoutMs: number): Promise<string> {
   const first = dialCause(err)

@@ -13,7 +13,8 @@ export interface ForeignProtocolsDeps {
 }
 
 /**
- * Diagnoses reachable peers that lack a protocol: they run another consensus mode or version, or are not cluster peers.
+ * Explains why a reachable peer does not support a protocol. Such a peer runs another consensus mode or another
+ * version, or is not a cluster peer at all.
  */
 export class ForeignProtocols {
   readonly #deps: ForeignProtocolsDeps

@@ -7,8 +7,8 @@ export const withPeerId = (address: MultiaddrText, peer: PeerId): MultiaddrText 
   address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`
 
 /**
- * Drops the loopback addresses of a remote peer unless we are connected to it over loopback, since they only work on
- * the same machine. Go's identify does the same.
+ * Drops the loopback addresses of a remote peer, since they only work on that peer's machine. They are kept if the
+ * connection to the peer itself uses loopback. The identify protocol of go-libp2p does the same.
  */
 export const usableFrom = (
   addresses: readonly MultiaddrText[],
@@ -44,9 +44,9 @@ export function withPortMapping(
 }
 
 /**
- * Selects those `known` addresses of a remote peer whose IP is the one at which the peer is currently connected
- * (`connectedAt`). Returns none if the peer announces that IP itself. The caller keeps the selected addresses, because
- * a peer behind a router or in a cloud does not know its public IP and announces only private addresses.
+ * Returns the `known` addresses of a remote peer that have the same IP as the current connection to it (`connectedAt`).
+ * Returns none if the peer announces that IP itself. The caller keeps the returned addresses, because a peer behind a
+ * router or in a cloud does not know its public IP and announces only private addresses.
  */
 export const observedAddresses = (
   known: readonly MultiaddrText[],

@@ -8,8 +8,8 @@ it('an announced address always ends in the id of the announcing peer', () => {
   const plain = '/ip4/10.0.0.1/tcp/9096'
   expect(withPeerId(plain, P1)).toBe(`${plain}/p2p/${P1}`)
   expect(withPeerId(`${plain}/p2p/${P1}`, P1)).toBe(`${plain}/p2p/${P1}`)
-  // The id is also appended to addresses that contain another peer's id: a relay address, and an attempt to impersonate
-  // that peer.
+  // The id is appended even if the address already contains another peer's id. The first case below is a relay address,
+  // and the second is an attempt to impersonate the other peer.
   expect(withPeerId(`${plain}/p2p/${P2}/p2p-circuit`, P1)).toBe(`${plain}/p2p/${P2}/p2p-circuit/p2p/${P1}`)
   expect(withPeerId(`${plain}/p2p/${P2}`, P1)).toBe(`${plain}/p2p/${P2}/p2p/${P1}`)
 })

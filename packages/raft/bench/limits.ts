@@ -3,7 +3,10 @@ import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 
-/** Baseline: single-threaded 512 B appends with fdatasync per second, in `folder`. */
+/**
+ * Measures the disk baseline: how many times per second one thread can append 512 bytes to a file in `folder` and call
+ * fdatasync.
+ */
 export function syncsPerSecond(folder: string, seconds = 1): number {
   const path = join(folder, 'limit')
   const fd = openSync(path, 'w')

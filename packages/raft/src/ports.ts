@@ -47,10 +47,10 @@ export interface RaftStorage {
   open(): Promise<Omit<RaftInitialState, 'applied'>>
   /**
    * Writes atomically, and resolves once the write is durable. Throws DISK_FAILED, after which only `close` may be
-   * called. Compaction and snapshot calls may run concurrently.
+   * called. The compaction and snapshot methods may be called while a write is in progress.
    *
-   * `open` must return every field of the hard state: a server that loses one may vote when it must not. The suite in
-   * `@cluster/raft/testing` checks this.
+   * Every field of the hard state must be stored and later returned by `open`. If a field is lost, the server may vote
+   * when it must not. The suite in `@cluster/raft/testing` checks this.
    */
   write(write: StorageWrite): Promise<void>
   /** Deletes log segments whose entries are all below `index`. A durable snapshot must cover them. */
@@ -77,7 +77,7 @@ export interface StateMachine {
   apply(entries: readonly Entry[]): Promise<readonly ApplyResult[]>
   /** Advances the applied index past entries that are not commands. */
   skipTo(index: Index): void
-  /** A point-in-time view of the state. `apply` continues while it is being read. */
+  /** Returns a point-in-time view of the state. The node keeps calling `apply` while it reads that view. */
   snapshot(): Promise<{ read(): AsyncIterable<Uint8Array>; close(): Promise<void> }>
   /** Replaces the entire state. On failure, the old state must be kept. */
   restore(meta: SnapshotMeta, data: AsyncIterable<Uint8Array>): Promise<void>

@@ -2,7 +2,10 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClassicLevel, type DatabaseOptions } from 'classic-level'
 
-/** The line LevelDB writes to its LOG file when it drops unreadable recent writes. Each open starts a new LOG. */
+/**
+ * Matches the line that LevelDB adds to its LOG file when it drops recent writes that it cannot read. LevelDB starts a
+ * new LOG file each time it opens.
+ */
 const DROPPED = /: dropping \d+ bytes; .*/
 
 /** `isIntact` is true if no corruption was found. */
@@ -25,7 +28,7 @@ export async function openAndRepair<V>(
     onDamage(missing)
     await ClassicLevel.repair(folder)
   }
-  // The constructor starts opening the database, so the repair above must come first.
+  // Creating a `ClassicLevel` already starts to open the database, so any repair must be done before this line.
   const db = new ClassicLevel<string, V>(folder, options)
   try {
     await db.open()

@@ -101,7 +101,10 @@ export class Exchange {
     await this.#libp2p.dial(target, { signal })
   }
 
-  /** Delivers newly stored blocks to everything waiting for them. Does not block on nodes that have stopped reading. */
+  /**
+   * Delivers newly stored blocks to the local callers and remote nodes that are waiting for them. A remote node that
+   * has stopped reading does not delay this call.
+   */
   announce(blocks: readonly StoredBlock[]): void {
     for (const block of blocks) this.#bitswap.announce(block)
   }

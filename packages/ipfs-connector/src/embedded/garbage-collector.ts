@@ -34,7 +34,8 @@ export class GarbageCollector {
     return {
       hold: async (key) => {
         keys.add(key)
-        // The block may be in the batch being removed. Wait for that write, so a later existence check is reliable.
+        // The collector may be deleting this block right now. Wait for the deletion to finish, so that the caller can
+        // then reliably check whether the block exists.
         await this.#removing
       },
       [Symbol.dispose]: () => {
@@ -79,7 +80,10 @@ export class GarbageCollector {
     return this.#ended.some((keys) => keys.has(key))
   }
 
-  /** Marks all pinned blocks by walking every pin. Reference counting would make pinning slower. */
+  /**
+   * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
+   * but would make pinning slower.
+   */
   async #pinned(signal: AbortSignal): Promise<{ has: (key: BlockKey) => boolean }> {
     const some = new Set<BlockKey>()
     const recursive = new Map<number, Set<BlockKey>>()
@@ -136,6 +140,9 @@ export class GarbageCollector {
 
 /** An in-progress operation whose blocks must not be collected. */
 export interface Work extends Disposable {
-  /** Protects the block from collection. Once this resolves, a block that is found to exist will stay. */
+  /**
+   * Protects the block from garbage collection. If the block still exists after this call resolves, it stays until the
+   * operation ends.
+   */
   hold(key: BlockKey): Promise<void>
 }

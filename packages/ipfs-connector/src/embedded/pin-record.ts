@@ -16,8 +16,8 @@ export interface StoredPin {
 const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
 
 /**
- * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever corruption is found. The
- * caller must have read it before reading the first block of the pin.
+ * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever corruption is found. Pass
+ * the epoch that was current before the first block of the pin was read.
  */
 export const encodePin = (cid: string, depth: number, epoch: number): string =>
   JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch)])

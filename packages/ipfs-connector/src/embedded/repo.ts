@@ -53,7 +53,7 @@ export class Repo {
   #restoring: Promise<void> | undefined
   /** Set when a LevelDB table is unreadable, which would make compaction fail. */
   #needsRepair = false
-  /** The fsync that makes all stored blocks durable. Writes that complete before this fsync starts can share it. */
+  /** The latest fsync of the stored blocks. As long as it has not started, further writes can share it. */
   #sync: { hasStarted: boolean; done: Promise<void> } | undefined
   #lastSync: Promise<void> = Promise.resolve()
   #waiting: Write[] = []
@@ -95,7 +95,7 @@ export class Repo {
   async close(): Promise<void> {
     this.#closed = true
     await this.#writing
-    // Wait for any running recovery. Ignore its error, which is reported to the call that started it.
+    // Wait until any recovery from a failed write has ended. A recovery error goes to the call that started it.
     await this.#restoring?.catch(() => {})
     await this.#db.close()
   }
@@ -257,7 +257,7 @@ export class Repo {
     for (const write of writes) {
       const added = write.puts.filter(({ key }) => !known.has(key))
       const bytes = added.reduce((sum, { key, data }) => sum + (this.#corrupt.has(key) ? 0 : data.length), 0)
-      // Always accept writes that add no bytes: the repository can exceed the limit if the limit was lowered.
+      // Accept a write that adds no bytes even if the repository is over its limit, as after the limit was lowered.
       if (bytes > 0 && size + bytes > this.#maxSize) {
         const why = `the embedded IPFS repository is full: ${size} of ${this.#maxSize} bytes (storage_max) are in use`
         write.done.reject(new ClusterError('IPFS_FAILED', { why }))
@@ -344,8 +344,8 @@ export class Repo {
   }
 
   /**
-   * Replaces the write-ahead log after a failed write. The log may contain a partial record, and the next open would
-   * drop everything after it. `compactRange` flushes the log to a table and starts a new log.
+   * Replaces the write-ahead log after a failed write. The log may contain a partial record, and LevelDB would drop all
+   * later records the next time it opens. `compactRange` flushes the log to a table and starts a new log.
    */
   async #rotateLog(): Promise<void> {
     const failures = this.#failures
@@ -355,7 +355,7 @@ export class Repo {
     this.#failuresAtRepair = failures
   }
 
-  /** Reopens LevelDB, which rejects all writes once it has failed to write a table. */
+  /** Reopens LevelDB. After failing to write a table, LevelDB rejects every write until it is reopened. */
   async #reopen(): Promise<void> {
     const failures = this.#failures
     // Check the free disk space first. If reopening failed for lack of space, even reads would stop working.
@@ -380,8 +380,8 @@ export class Repo {
   async #onDisk(write: Promise<void>): Promise<void> {
     try {
       await write
-      // If another write failed meanwhile, this write may follow a partial record in the write-ahead log, and would be
-      // dropped on the next open. Flush the log to a table to prevent that.
+      // If another write failed meanwhile, the write-ahead log may contain a partial record before this write. LevelDB
+      // would then drop this write the next time it opens. Flush the log to a table to prevent that.
       if (this.#failures !== this.#failuresAtRepair) await this.#rotateLog()
     } catch (cause) {
       this.#failures++

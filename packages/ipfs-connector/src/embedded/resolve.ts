@@ -19,7 +19,7 @@ export const resolvePath = async (path: string, get: (cid: CID) => Promise<Uint8
   try {
     let [found, beyond]: [CID | undefined, readonly string[]] = [undefined, []]
     for await (const { cid, remainder } of walkPath(rest.join('/'), blocks)) [found, beyond] = [cid, remainder]
-    // The exporter ignores path segments after a file, so check for them here.
+    // The UnixFS exporter ignores any path segments that follow a file name, so reject such segments here.
     if (found === undefined || beyond.length > 0) throw new Error(`no link named "${beyond[0]}" under ${found}`)
     return CID.decode(found.bytes).toString()
   } catch (cause) {

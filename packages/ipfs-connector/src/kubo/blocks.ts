@@ -24,19 +24,19 @@ const COPIED_BYTES = PACK_BYTES / 4
 /** Maximum bytes buffered for the connection. */
 const HIGH_WATER = 256 * 1024
 /**
- * Yield to the event loop after this many bytes. A socket accepts 3 MB without backpressure, which can stall the event
- * loop for 15 ms in a virtual machine.
+ * Yield to the event loop after sending this many bytes. Otherwise up to 3 MB would be written to the socket without a
+ * pause, which can stall the event loop for 15 ms in a virtual machine.
  */
 const YIELD_BYTES = 256 * 1024
 const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
 const HOLD_TIMEOUT_MS = 10_000
 /**
- * Imported blocks are pinned temporarily to protect them from garbage collection. Up to this import size, the pin is
- * part of the import request, and Kubo re-reads all blocks. Above it, two extra requests that avoid the re-reading are
- * faster.
+ * Imported blocks are pinned temporarily to protect them from garbage collection. For an import smaller than this, the
+ * import request itself creates the pin, which makes Kubo re-read all the blocks. For a larger import, it is faster to
+ * send two extra requests that avoid the re-reading.
  */
 const REREAD_BYTES = 16 * 1024 * 1024
-/** Timeout for pinning with `block/put`. The call only takes longer when Kubo is about to collect garbage. */
+/** Timeout for pinning with `block/put`. The call exceeds this time only when Kubo is about to collect garbage. */
 const PIN_TIMEOUT_MS = 1_000
 const imported = z.object({ Stats: z.object({ BlockCount: z.number() }).optional() })
 const put = z.object({ Key: z.string() })
@@ -51,13 +51,14 @@ interface Counts {
 }
 
 /**
- * Streams blocks to Kubo. They are sent as a CAR without roots, which Kubo stores in batches; `block/put` takes twice
- * as long for small blocks.
+ * Streams blocks to Kubo as a CAR without roots, which Kubo stores in batches. Sending them with `block/put` would take
+ * twice as long for small blocks.
  *
- * Kubo may collect garbage right after the import. To protect the blocks, a node that links to them is pinned before
- * the import ends. Making that node the root of a second CAR in the same request always works, but Kubo then re-reads
- * all the blocks. Large imports therefore try `block/put` first, which pins without reading. That call blocks if a
- * garbage collection is already waiting for the import to end.
+ * Kubo may collect garbage right after the import. To protect the blocks, this function pins a temporary DAG node that
+ * links to them before the import ends. A small import sends that node as the root of a second CAR in the same request.
+ * This always works, but Kubo then re-reads all the blocks. A large import therefore first tries to pin the node with
+ * `block/put`, which reads no blocks. However, `block/put` hangs if a garbage collection is already waiting for the
+ * import to end.
  */
 export async function blockPut(
   rpc: KuboRpc,
@@ -101,8 +102,9 @@ export async function blockPut(
 }
 
 /**
- * Protects a stored block, but not its descendants, from garbage collection. It pins a temporary node that links to the
- * block with a raw-codec CID. Kubo finds the block by its hash alone, and does not follow links in raw blocks.
+ * Protects a stored block, but not its descendants, from garbage collection. To do so, this function pins a temporary
+ * DAG node whose link to the block is a CID with the raw codec. Kubo finds the block by its hash alone, and does not
+ * follow links in raw blocks.
  */
 export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }: BlockPutOptions): Promise<void> {
   if (onHold === undefined) return
@@ -131,7 +133,10 @@ export const fileBody = (data: Uint8Array): { type: string; stream: Readable } =
   stream: Readable.from([Buffer.concat([Buffer.from(PART_HEADER), data, FOOT])]),
 })
 
-/** Pins nodes without reading their descendants. Returns false if Kubo is slow to respond or uses different CIDs. */
+/**
+ * Pins the temporary DAG nodes without making Kubo read their descendants. Returns false if Kubo is slow to respond, or
+ * stores a node under an unexpected CID.
+ */
 async function pinWithoutReading(rpc: KuboRpc, holders: readonly Holder[], signal: AbortSignal): Promise<boolean> {
   using deadline = new Deadline(rpc.clock, PIN_TIMEOUT_MS, { signal })
   const pin = async ({ cid, data }: Holder): Promise<boolean> => {
@@ -178,7 +183,8 @@ async function* bodyOf(
     yield* others
     yield* hold
   } catch (err) {
-    // Fail the request with the source's error rather than with the resulting connection error.
+    // Reading the blocks failed. Abort the request with that error, so that the caller sees it instead of the resulting
+    // connection error.
     fail(err)
     throw err
   }

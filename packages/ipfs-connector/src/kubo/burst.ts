@@ -9,10 +9,10 @@ const MAX_RESPONSE_BYTES = 8 * 1024
 export type SendBurst = (paths: readonly string[], signal: AbortSignal) => Promise<string>
 
 /**
- * Returns a function that pipelines many HTTP requests in one write, on a connection that the last request closes (RFC
- * 9112, section 9.3.2). The responses are returned as raw text, because parsing them would take most of the CPU time.
- * Use this only for read-only requests whose responses name what they are about, such as a CID. The caller falls back
- * to a normal request for each response that it cannot find in the text.
+ * Returns a function that pipelines many HTTP requests in one write (RFC 9112, section 9.3.2). The last request closes
+ * the connection. The responses are returned as raw text, because parsing them would take most of the CPU time. Use
+ * this only for read-only requests, and only if each response identifies its request, for example by a CID. The caller
+ * falls back to a normal request for each response that it cannot find in the text.
  */
 export function burstsTo(endpoint: Endpoint, headers: Readonly<Record<string, string>>): SendBurst {
   const lines = Object.entries({ host: new URL(endpoint.origin).host, 'content-length': '0', ...headers })

@@ -23,9 +23,9 @@ interface Outage {
 
 /**
  * A circuit breaker that keeps callers from waiting on an unreachable daemon or flooding it with requests. After one
- * request gets no response, later ones fail immediately with the same error. Once a second, the next request sends a
- * probe first, and concurrent requests wait for its result. Logs once when the daemon goes down and once when it is
- * back.
+ * request gets no response, later ones fail immediately with the same error. Once a second, a request triggers a probe
+ * of the daemon, and concurrent requests wait for the result of that probe. One message is logged when the daemon goes
+ * down, and one when it is back.
  */
 export class Circuit {
   readonly #options: CircuitOptions

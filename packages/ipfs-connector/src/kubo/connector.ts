@@ -45,8 +45,8 @@ import { KuboRpc } from './rpc.ts'
 
 const MAX_ORIGINS = 10
 /**
- * Progress timeout for offline pins. It is needed despite `offline=true`, because Kubo then only checks that the root
- * exists and still waits for the other blocks.
+ * An offline pin fails after this long without progress. The timeout is needed even with `offline=true`: Kubo then
+ * fails immediately only if the root block is missing, and still waits for any other missing block.
  */
 const LOCAL_TIMEOUT_MS = 2_000
 /** Maximum concurrent dials. A cluster can have dozens of peers with several addresses each. */
@@ -71,7 +71,10 @@ export interface KuboConnectorOptions {
   clock?: Clock
   /** Default: nothing is logged. */
   log?: Logger
-  /** Called after every `informer_trigger_interval` pins and adds, because the metrics have changed. */
+  /**
+   * Called each time `informer_trigger_interval` pin or add operations have been made, so that the peer can refresh its
+   * metrics.
+   */
   onManyChanges?: () => void
 }
 
@@ -143,8 +146,8 @@ export class KuboConnector implements IpfsConnector {
     if (options.isOffline) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
     const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
-    // Use `pin/update` only if a recursive pin with the cluster's usual name is wanted: it always pins recursively, and
-    // copies the name of the old pin.
+    // `pin/update` always pins recursively and copies the name of the old pin. So use it only if the new pin should be
+    // recursive and should have the cluster's usual pin name.
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
     // Older Kubo versions take up to a day to announce content that was pinned offline, so pin online on those
@@ -239,9 +242,9 @@ export class KuboConnector implements IpfsConnector {
   }
 
   /**
-   * Returns the connected peers that Kubo is sure to ask for blocks. Since 0.36, Kubo sends wants only to peers on the
-   * same private network, peers that have sent it content before, and peers in its peering list. The peering list is
-   * lost when Kubo stops.
+   * Returns the connected peers that Kubo is sure to ask for blocks. Since 0.36, Kubo requests blocks only from three
+   * kinds of peers: those on the same private network, those that have sent it content before, and those in its peering
+   * list. The peering list is lost when Kubo stops.
    */
   async askedPeers(options: AbortOptions = {}): Promise<readonly PeerId[]> {
     const connected = await this.swarmPeers(options)
@@ -250,7 +253,7 @@ export class KuboConnector implements IpfsConnector {
       const peered = new Set(Peers?.map(({ ID }) => ID))
       return connected.filter((peer) => peered.has(peer))
     } catch (err) {
-      // Versions before 0.11 have no peering list and send wants to all peers.
+      // Kubo versions before 0.11 have no peering list, and request blocks from all connected peers.
       if (isClusterError(err, 'IPFS_FAILED')) return connected
       throw err
     }
@@ -262,7 +265,10 @@ export class KuboConnector implements IpfsConnector {
     try {
       await this.#rpc.bytes({ path, deadline, kind: 'short' })
     } catch (err) {
-      this.#log.debug('IPFS could not peer with the other members', { addresses, err })
+      this.#log.debug('cannot add the IPFS nodes of the other cluster members to the IPFS peering list', {
+        addresses,
+        err,
+      })
     }
   }
 

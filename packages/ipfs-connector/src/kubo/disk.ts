@@ -57,7 +57,8 @@ function howToRemove(cid: CID): string {
 
 /**
  * Call this before replacing a recursive pin with a direct one. Throws CONTENT_DAMAGED if the root block is missing or
- * undecodable: Kubo could not create the direct pin, and would wait for a missing block while holding its pin lock.
+ * undecodable, since Kubo could not create the direct pin. If the block is missing, Kubo would also hold its pin lock
+ * while it waits for the block.
  */
 export async function expectPinnableRoot(
   rpc: KuboRpc,

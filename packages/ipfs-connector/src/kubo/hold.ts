@@ -11,14 +11,20 @@ import { linksOf, splitForDecoding } from '../dag/links.ts'
 
 /** Maximum links per `Holder`, which makes its block about 400 KB. Kubo accepts blocks of up to 2 MiB. */
 const LINKS_MAX = 10_000
-/** Maximum number of already linked blocks that `RootFinder` remembers. Their keys take about 4 MB. */
+/**
+ * `RootFinder` remembers at most this many of the blocks that are known to have a parent. Their keys take about 4 MB.
+ */
 const SEEN_MAX = 30_000
-/** Keys are evicted in batches: to find the oldest key of a Set, V8 scans past all previously deleted entries. */
+/**
+ * Number of keys to evict at once. Evicting them one by one would be slow, because V8 scans past all previously deleted
+ * entries to find the oldest key of a Set.
+ */
 const EVICTION_BATCH = 1_000
 
 /**
- * Finds the roots of an add: the blocks that no other block links to. Pinning these protects all the rest. If a
- * descendant is missing, nothing is pinned, because Kubo would search the network for it before responding.
+ * Finds the roots among the blocks being added, that is, the blocks that no other block links to. Pinning the roots
+ * protects all the other blocks. If a linked block is missing, no roots are returned, because pinning them would make
+ * Kubo search the network for that block.
  */
 export class RootFinder {
   readonly #roots = new Map<BlockKey, CID>()

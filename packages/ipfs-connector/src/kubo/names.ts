@@ -1,17 +1,21 @@
 import type { PinOwner } from '@cluster/interface'
 
-/** The name of the cluster's pins in Kubo. Kubo keeps one pin per CID, named by the most recent request. */
+/**
+ * The name of the cluster's pins in Kubo. Kubo keeps only one pin per CID, and that pin has the name given in the most
+ * recent pin request.
+ */
 export const NAME = 'ipfs-cluster'
 /**
- * Name prefix for a pin that replaces a user's direct pin. The user's pin name follows it, so that pin can be restored
- * when the cluster unpins the CID.
+ * Name prefix for a cluster pin that replaces a user's direct pin. The name of the user's pin is appended to this
+ * prefix, so that the user's pin can be restored when the cluster unpins the CID.
  */
 const OVER_DIRECT = `${NAME}, over the direct pin `
 /** Kubo's maximum pin name length, in bytes. */
 const NAME_MAX = 255
 
 export const nameOver = (direct: string): string =>
-  // `stream` drops a multi-byte character that was truncated at the end.
+  // Truncating the name may split a multi-byte character. With `stream: true`, the decoder drops that partial
+  // character.
   new TextDecoder().decode(Buffer.from(OVER_DIRECT + direct).subarray(0, NAME_MAX), { stream: true })
 
 /** Returns the name of the user's direct pin that this pin replaced, if any. */

@@ -36,12 +36,13 @@ export interface OverwriterDeps {
 }
 
 /**
- * Overwrites corrupt blocks in place (docs/content.md#how-a-block-is-replaced-in-kubo). `block/rm` is not usable: it
- * blocks all adds and pins while it walks every pin, hangs on unavailable blocks during that walk, and cannot be
- * cancelled while it waits for its lock.
+ * Overwrites corrupt blocks in place (docs/content.md#how-a-block-is-replaced-in-kubo). Deleting them first with
+ * `block/rm` is not an option. That command walks every pin, and no content can be added or pinned meanwhile. It also
+ * hangs on unavailable blocks during that walk, and cannot be cancelled while it waits for its lock.
  *
- * Kubo skips a write if the key is in its block key cache, and reading the corrupt block has put it there. No command
- * clears that cache, so the entry is evicted by looking up other keys. Lookups take no lock and store nothing.
+ * Kubo does not write a block whose key is in its block key cache, and reading the corrupt block has put the key there.
+ * No command clears that cache, so this class evicts the key by looking up other keys. Lookups take no lock and store
+ * nothing.
  */
 export class Overwriter {
   readonly #deps: OverwriterDeps
@@ -51,7 +52,10 @@ export class Overwriter {
     this.#deps = deps
   }
 
-  /** Overwrites the given blocks. Calls run one at a time, so that one cache eviction also serves the queued calls. */
+  /**
+   * Overwrites the given blocks. Concurrent calls run one at a time, so that the queued calls benefit from the cache
+   * eviction done by an earlier call.
+   */
   overwrite(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined> {
     const result = this.#idle.then(() => this.#overwrite(blocks, signal))
     this.#idle = Promise.allSettled([result])

@@ -5,7 +5,10 @@ import type { ReleaseDeps } from './release.ts'
 
 /** In Kubo 0.43, one pipelined lookup takes as long as reading this many list entries. */
 const ENTRIES_PER_LOOKUP = 8
-/** Kubo's full pin list is read only to check at least this many CIDs. Fewer are looked up individually. */
+/**
+ * Kubo's full pin list is read only if at least this many CIDs must be checked. With fewer CIDs, each one is looked up
+ * individually.
+ */
 const MIN_CIDS = 10
 /** Maximum number of pins read from Kubo's list. Longer lists take too much time and memory. */
 const LIST_MAX = 100_000
@@ -21,8 +24,8 @@ interface List {
 }
 
 /**
- * Determines which of thousands of CIDs are not pinned in Kubo by listing all pins once. Otherwise each CID would need
- * its own request, because a multi-CID lookup stops at the first one that is not pinned.
+ * Reads Kubo's pin list once to find the unpinned CIDs among thousands. Without the list, each CID would need its own
+ * request, because Kubo ends a multi-CID lookup at the first CID that is not pinned.
  */
 export class PinList {
   readonly #deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>

@@ -5,7 +5,10 @@ import * as z from 'zod'
 import { isNotPinned, notPinnedIn } from './names.ts'
 import type { KuboRpc } from './rpc.ts'
 
-/** Minimum number of lookups for which pipelining on a new connection uses less CPU than separate requests. */
+/**
+ * Lookups are pipelined on a new connection only if there are at least this many. For fewer lookups, separate requests
+ * use less CPU.
+ */
 const MIN_BURST = 6
 /** Maximum CIDs per request. They are passed in the URL. */
 const BATCH_MAX = 100

@@ -9,8 +9,8 @@ import type { Release, ReleaseDeps } from './release.ts'
 /** If Kubo has at most this many pins, listing all of them is faster than looking up each CID. */
 const SHORT_LIST = 1_000
 /**
- * Maximum number of names kept in memory for pins that do not have the cluster's name. If Kubo has more such pins, all
- * of them are ignored; in sets that large, most pins are unnamed.
+ * The names of users' pins (those without the cluster's name) are kept in memory only if Kubo has at most this many
+ * such pins. If it has more, no names are kept. Little is lost, because most pins in such a large set are unnamed.
  */
 const OTHERS_MAX = 100_000
 
@@ -119,8 +119,9 @@ export class PinNames {
   }
 
   /**
-   * Returns the names of all pins except those with exactly the cluster's name. The list is cached for as long as it
-   * took to read: re-reading it for each of thousands of unpins would take days.
+   * Returns the names of all pins except those with exactly the cluster's name. The result is cached, because
+   * re-reading the list for each of thousands of unpins would take days. If reading the list took N seconds, the result
+   * stays cached for N seconds.
    */
   async #others(kind: Kind, { signal }: AbortOptions): Promise<Names> {
     const { clock } = this.#deps

@@ -27,9 +27,9 @@ export interface PinCall {
 }
 
 /**
- * Pins with `pin/add`. Kubo reports its node count every 500 ms. Pinning may take days as long as the count grows, and
- * fails `pinTimeoutMs` after the last new node. It has succeeded only if the response ends with the list of pins: when
- * Kubo aborts a request, the response just ends without an error.
+ * Pins with `pin/add`. Every 500 ms, Kubo reports how many DAG nodes it has processed. Pinning may take days, but fails
+ * if that number does not grow for `pinTimeoutMs`. Pinning has succeeded only if the response ends with the list of
+ * pins: when Kubo aborts a request, the response just ends without an error.
  */
 export async function pinAdd(call: PinCall, cids: readonly CidText[], options: PinAddOptions): Promise<void> {
   const args = cids.map((cid) => `arg=${cid}`).join('&')

@@ -5,8 +5,8 @@ import type { Pool } from './connections.ts'
 /** Apply backpressure to the daemon once this many bytes are buffered. */
 const HIGH_WATER = 64 * 1024
 /**
- * Kubo sends each line of a listing as its own chunk. Buffered chunks are merged up to this size, which takes less than
- * 1 ms to parse.
+ * Kubo sends each line of a listing as its own chunk, so buffered chunks are merged up to this size. A merged chunk
+ * takes less than 1 ms to parse.
  */
 const JOINED_BYTES = 16 * 1024
 

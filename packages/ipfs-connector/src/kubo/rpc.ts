@@ -10,8 +10,8 @@ import { JsonLines } from './json-lines.ts'
 import { type KuboResponse, post } from './response.ts'
 
 /**
- * Maximum connections per kind of call, so that short calls such as `id` never queue behind pins or lookups of hundreds
- * of CIDs. Connections are opened on demand.
+ * Maximum number of connections for each kind of call. Each kind has its own pool, so that a short call such as `id`
+ * never waits behind a pin request or a lookup of hundreds of CIDs. Connections are opened on demand.
  */
 const POOLS = { long: 512, short: 32, lookup: 4 }
 const BURST_TIMEOUT_MS = 2_000
@@ -36,7 +36,8 @@ export interface Call {
   /** The path after `/api/v0/`, with the query. */
   path: string
   /**
-   * Aborts the call when it expires. A caller that restarts it on progress gets an idle timeout instead of a total one.
+   * The call is aborted when this deadline expires. To get an idle timeout instead of a limit on the total time,
+   * restart the deadline whenever the call makes progress.
    */
   deadline: Deadline
   kind: keyof typeof POOLS
@@ -198,7 +199,10 @@ export class KuboRpc {
     throw ipfsError(call, response.status, String(failure))
   }
 
-  /** Returns the deadline's reason if it aborted the call. Any other error means that the daemon is unreachable. */
+  /**
+   * Returns the error to throw for a failed call. If the deadline aborted the call, this is the abort reason. Any other
+   * failure means that the daemon is unreachable.
+   */
   #transportFailure(call: Call, err: unknown): unknown {
     if (call.deadline.signal.aborted) return call.deadline.signal.reason
     if (err instanceof ClusterError) return err
@@ -245,7 +249,8 @@ async function readAll(path: string, response: KuboResponse): Promise<Uint8Array
 }
 
 /**
- * Builds the error for a failed request, with the same message as in Go, since users and dashboards may search for it.
+ * Builds the error for a failed request. The message is the same as in the Go implementation of IPFS Cluster, since
+ * users and dashboards may search for that text.
  */
 const ipfsError = (call: Call, status: number, message: string) =>
   new ClusterError('IPFS_FAILED', { why: `IPFS error (${call.path}). Code: ${status}. Message: ${message}` })

@@ -15,8 +15,8 @@ const UNKNOWN_CANDIDATE_ELECTIONS = 4
 
 /**
  * In its first election after starting, a server raises its term by a random amount below this bound. With a higher
- * bound, two elections are less likely to pick the same term. The cost is that terms grow faster, so an offline server
- * falls more than `TERMS_MAX` terms behind sooner.
+ * bound, two elections are less likely to pick the same term. However, terms then grow faster, and an offline server
+ * reaches the maximum tolerated term difference (`TERMS_MAX`) sooner.
  */
 const TERM_SPREAD = 1_000
 
@@ -24,8 +24,8 @@ const TERM_SPREAD = 1_000
 export function tickElection(state: RaftState): void {
   state.ticksSinceLeader++
   state.electionTicks++
-  // A sole voter campaigns immediately. The exception is a sole voter that hears from a leader: its configuration is
-  // then stale, and other voters exist.
+  // A sole voter campaigns immediately, unless it is receiving messages from a leader. Such messages show that its
+  // configuration is stale and that other voters exist.
   if (state.membership.isSoleVoter(state.id) && state.mayCampaign && !state.hearsFromLeader) {
     if (state.role.name !== 'candidate') campaign(state, false)
     return
@@ -168,8 +168,8 @@ export function onVoteRequest(state: RaftState, message: VoteRequest): void {
   const text = isPreVote ? 'pre-vote' : 'vote'
   state.trace(granted ? `${text} granted` : `${text} refused`, { to, term: message.term, reason })
   if (isPreVote) {
-    // A candidate that got this vote is likely to win, so postpone this server's own election. If this server and the
-    // sender are both pre-candidates, the one with the greater ID backs off to avoid a split vote.
+    // A candidate that was granted this pre-vote is likely to win, so postpone this server's own election. If both
+    // servers are in the pre-vote phase, the one with the greater ID gives up its campaign to avoid a split vote.
     if (granted && state.usesFastTimeout) state.resetElectionTimer()
     if (granted && state.role.name === 'pre-candidate' && to < state.id) {
       stepDown(state, state.term, undefined, 'avoiding split vote')
@@ -188,7 +188,8 @@ export function onVoteRequest(state: RaftState, message: VoteRequest): void {
  * Whether to vote for a candidate that is missing from the local configuration. The candidate may have joined while
  * this server was offline, and rejecting it could block elections permanently (docs/raft.md#membership-changes). The
  * candidate qualifies if its log is ahead and there has been no leader for a long time. If the group has an ID, the
- * candidate must also present that ID, since it could belong to another group that still lists this server.
+ * candidate must also present that ID. Otherwise the candidate could belong to another group that still lists this
+ * server as a member.
  */
 function mayBeNewMember(state: RaftState, message: VoteRequest): boolean {
   const { log, config } = state
@@ -216,8 +217,8 @@ function decideVote(state: RaftState, message: VoteRequest): Verdict {
   if (!isPreVote && votedInTerm === candidate) return { granted: true }
   if (!isPreVote && votedInTerm !== undefined) return { granted: false, reason: 'voted already' }
   if (!state.log.isNotAheadOf(message.lastIndex, message.lastTerm)) return { granted: false, reason: 'older log' }
-  // Reject a candidate whose log ends before a commit index that a leader has reported, even if the local log is just
-  // as short. The candidate's disk, or this server's, may have been restored from an older backup.
+  // Reject a candidate whose log is shorter than the highest commit index received from a leader. Do so even if the
+  // local log is just as short: the candidate's disk, or this server's, may have been restored from an older backup.
   if (message.lastIndex < state.heardCommit) return { granted: false, reason: 'log is behind the commit index' }
   if (!isPreVote) {
     state.saveTerm(message.term, candidate)

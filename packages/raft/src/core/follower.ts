@@ -20,7 +20,8 @@ function accepts(state: RaftState, message: FromLeader): boolean {
   const { membership, leader } = state
   const isMember = !state.knowsMembers || membership.knows(message.from)
   const isOther = leader !== message.from
-  // A term has only one leader. If a member and a non-member both claim to be it, follow the member.
+  // A term has only one leader. If both a member and a non-member claim to be the leader of this term, follow the
+  // member.
   const isFirst = !state.isLeader && (leader === undefined || (isMember && !membership.knows(leader)))
   if (message.term === state.term && isOther && !isFirst) {
     state.trace('second leader in this term rejected', { from: message.from, term: message.term, leader })
@@ -138,22 +139,22 @@ function truncate(state: RaftState, index: Index, term: Term): void {
 }
 
 /**
- * Throws if a leader sends a snapshot although this server's own log lists it as the sole voter. This happens when this
- * server's disk was restored from a backup made before the other servers joined. Any entries that it has committed
- * alone since then exist in no other log. Installing the snapshot would discard those entries, and there is no way to
- * check whether the snapshot contains them.
+ * Throws if a leader sends a snapshot to a server that is the sole voter according to its own log. This happens when
+ * the server's disk was restored from a backup made before the other servers joined. Any entries that the server has
+ * committed alone since then exist in no other log. Installing the snapshot would discard those entries, and there is
+ * no way to check whether the snapshot contains them.
  */
 function checkSoleVoterDivergence(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state
-  // Exempt a server that is catching up after losing its log: it may be replaying old entries from when it was the sole
-  // voter.
+  // Skip this check for a server that is catching up after losing its log. That server may be replaying old entries
+  // from a time when it was the sole voter.
   if (!membership.isSoleVoter(id) || log.commit === 0 || state.isReturning) return
   throw new DivergedLogError(log.commit, leader, { commit: log.commit, snapshot: meta.index, currentTerm: term })
 }
 
 /**
- * Handles a snapshot from the leader, whose data is already on disk. The snapshot is not installed if the log has all
- * the entries that it covers (Raft paper 7).
+ * Handles a snapshot from the leader. The snapshot's data is already on disk. The snapshot is not installed if the
+ * local log already has all the entries that the snapshot covers (Raft paper 7).
  */
 export function onSnapshot(state: RaftState, message: SnapshotRequest): void {
   const { meta, id, from: to } = message

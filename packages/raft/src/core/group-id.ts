@@ -80,7 +80,10 @@ export class GroupId {
     if (this.#proposed !== undefined && this.#proposed.index >= index) this.#proposed = undefined
   }
 
-  /** Returns true if this commits the group ID. */
+  /**
+   * Records that the log is committed up to `index`. Returns true if the entry that carries the group ID has just
+   * become committed.
+   */
   commitTo(index: Index): boolean {
     if (this.#proposed === undefined || this.#proposed.index > index) return false
     this.#committed = this.#proposed.groupId
@@ -89,8 +92,8 @@ export class GroupId {
   }
 
   /**
-   * Adopts the committed group ID that a leader reports. This is for a server that will never receive the log entry
-   * that carries the ID. A Go leader reports no ID, so this server then still does not know whether the group has one.
+   * Adopts the committed group ID received from a leader. This is needed when this server will never receive the log
+   * entry that carries the ID. A Go leader sends no ID; in that case, it remains unknown whether the group has one.
    * Returns true if the ID changed.
    */
   learn(reported: string | undefined): boolean {
@@ -102,9 +105,9 @@ export class GroupId {
   }
 
   /**
-   * Records the group ID in a peer's response. Returns true once a quorum of the voters known to this server has
-   * reported the same ID. This is how an initial peer that has been offline since bootstrap learns the ID, even if it
-   * does not know the current leader.
+   * Records the group ID from a peer's response. Returns true once a quorum of the known voters has sent the same ID. A
+   * founding member that has been offline since bootstrap learns the ID in this way, even if it does not know the
+   * current leader.
    */
   recordReport(
     from: NodeId,
@@ -117,8 +120,8 @@ export class GroupId {
   }
 
   /**
-   * Whether a request's sender belongs to this group, judging by the group ID that it `reported`. Returns undefined if
-   * the IDs are inconclusive, so that log entries must be compared instead.
+   * Whether the sender of a request belongs to this group. `reported` is the group ID in the request. Returns undefined
+   * if comparing the IDs is inconclusive; the caller must then compare log entries instead.
    */
   isShared(reported: string | undefined): boolean | undefined {
     if (this.#proposed !== undefined && this.#proposed.groupId === reported) return true

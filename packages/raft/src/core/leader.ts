@@ -115,8 +115,8 @@ function maybeAssignGroupId(state: RaftState, leadership: Leadership): void {
 }
 
 /**
- * Schedules sending the commit index to all followers, or only to the follower `to`. If there are no entries to send,
- * an empty append carries the index.
+ * Schedules a message with the commit index for all followers, or only for the follower `to`. If there are no entries
+ * to send, that message is an empty append request.
  */
 export function announce({ log }: RaftState, leadership: Leadership, to?: NodeId): void {
   const target = to === undefined ? leadership : leadership.peers.get(to)

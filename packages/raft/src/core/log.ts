@@ -155,8 +155,8 @@ export class RaftLog {
   }
 
   /**
-   * The index up to which the log can be compacted, given a snapshot at `snapshotIndex`. `keep` bounds the trailing
-   * entries retained for slow followers.
+   * The index up to which the log can be compacted, given a snapshot at `snapshotIndex`. Some entries before the
+   * snapshot are retained for slow followers; `keep` limits their number and total size.
    */
   compactionPoint(snapshotIndex: Index, keep: { entries: number; bytes: number }): Index {
     let index = snapshotIndex
@@ -199,8 +199,8 @@ export class RaftLog {
     const log = new RaftLog()
     const [first, ...rest] = entries
     const reachesBelow = first !== undefined && first.index > 1 && first.index <= (snapshot?.index ?? 0)
-    // If the stored entries start inside the snapshot, the term of the entry before them is unknown. The first stored
-    // entry then serves as the log's base (its last compacted entry).
+    // If the snapshot covers the first stored entry, the term of the entry before that one is unknown. The first stored
+    // entry is then treated as the last compacted entry, which is the base of the log.
     const base = reachesBelow ? first : first?.index === 1 ? undefined : snapshot
     log.#baseIndex = base?.index ?? 0
     log.#baseTerm = base?.term ?? 0

@@ -73,8 +73,8 @@ export class Membership {
   }
 
   /**
-   * Whether the predicate `holds` is true for a quorum of servers in every configuration that may be active: the last
-   * committed one and all later ones.
+   * Whether a quorum of voters satisfies the predicate in every configuration that may be active. Those configurations
+   * are the last committed one and all later ones.
    */
   hasMajority(holds: (id: NodeId) => boolean): boolean {
     return this.#stack.every(({ voters }) => voters.length === 0 || isQuorum(voters, holds))

@@ -16,7 +16,10 @@ import type {
   TraceEvent,
 } from './types.ts'
 
-/** An in-flight write and the state it makes durable. `lastIndex` excludes entries truncated in the meantime. */
+/**
+ * A disk write in progress, and the state that will be durable when it completes. `lastIndex` excludes any entries that
+ * were truncated after the write started.
+ */
 interface PendingWrite {
   readonly seq: number
   lastIndex: Index
@@ -109,8 +112,8 @@ export class Outbox {
     this.#snapshot = meta
     this.#entries = []
     this.#truncateFrom = undefined
-    // Writes still in flight belong to the log that the snapshot replaces, so their completion must not mark any entry
-    // as durable.
+    // A snapshot replaces the log, so the disk writes still in progress belong to the old log. They must not mark any
+    // entry as durable when they complete.
     for (const write of this.#pending) write.lastIndex = 0
   }
 

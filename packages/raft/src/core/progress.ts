@@ -10,7 +10,10 @@ export interface Sent {
   /** The peer's match index when the request was sent. */
   readonly matchThen: Index
   ageTicks: number
-  /** The leader no longer waits for the response. A late success still counts; a late rejection is ignored. */
+  /**
+   * True once the leader has stopped waiting for the response. If the response still arrives, a success is processed
+   * but a rejection is ignored.
+   */
   expired: boolean
 }
 
@@ -20,9 +23,8 @@ export interface Sent {
  */
 interface Readmission {
   /**
-   * If the peer reported that it lost its log, this is the random ID of the peer's process (its incarnation number). It
-   * is undefined if the leader itself noticed that the peer lacks acknowledged entries; such a peer keeps the rest of
-   * its log.
+   * The random ID of the peer's process (its incarnation number), if the peer reported that it lost its log. Undefined
+   * if it was the leader that noticed missing entries; such a peer keeps the rest of its log.
    */
   readonly life: number | undefined
   /**
@@ -69,7 +71,7 @@ export class Progress {
    * count towards no quorum.
    */
   readmission: Readmission | undefined
-  /** The peer reported in this term that it still lacks entries it may once have acknowledged. */
+  /** True if the peer has reported in this term that it is still catching up after losing its log. */
   isReturning = false
   /** The group ID that the peer reported in this term. */
   group: string | undefined
@@ -77,7 +79,7 @@ export class Progress {
   #sent: Sent[] = []
   #step = 1
   #isAdmitted = false
-  /** The incarnation number (a random ID per process) of the peer process that the leader admitted last. */
+  /** The incarnation number (a random ID per process) that the peer had when the leader last admitted it. */
   #admittedLife: number | undefined
 
   constructor(id: NodeId, next: Index) {
@@ -119,7 +121,10 @@ export class Progress {
     return this.heard && this.counts && !this.isReturning
   }
 
-  /** The permission to attach to the next append request, which lets a peer that lost its log follow this leader. */
+  /**
+   * The admission to include in the next append request. A peer that lost its log needs an admission before it may
+   * follow this leader.
+   */
   get admission(): Omit<Admission, 'group'> | undefined {
     const { life, since } = this.readmission ?? {}
     return life === undefined || since === undefined ? undefined : { life, since }
@@ -137,8 +142,8 @@ export class Progress {
 
   /** Records that the peer lost all or part of its log. Responses to earlier requests no longer count. */
   forget(life: number | undefined, lastIndex: Index): void {
-    // Ignore a repeated or delayed report: the leader already knows that this peer process (`life`) has no log, or has
-    // already admitted it.
+    // Ignore a repeated or delayed report that the peer has no log. `life` identifies the peer's process; the leader is
+    // already readmitting that process, or has readmitted it.
     if (life !== undefined && (life === this.readmission?.life || life === this.#admittedLife)) return
     if (this.readmission !== undefined && life === undefined) return
     this.readmission = { life, since: undefined }
@@ -167,7 +172,7 @@ export class Progress {
     if (readmission.life === undefined) this.readmission = undefined
   }
 
-  /** Records a sent request, evicting the oldest beyond `rememberedMax`. */
+  /** Records a request that was sent. If more than `rememberedMax` requests are recorded, the oldest one is dropped. */
   record(sent: Sent, rememberedMax: number): void {
     this.#sent.push(sent)
     if (this.#sent.length > rememberedMax) this.#sent.shift()
@@ -192,10 +197,10 @@ export class Progress {
   }
 
   /**
-   * Handles an append that the peer rejected because the logs do not match. If the peer's log is shorter, the leader
-   * continues from its end. If the peer has conflicting entries, the leader backs up in doubling steps, since responses
-   * carry no conflict hint. The search stops at `lowest`, the first entry in memory, because going further would
-   * require a snapshot.
+   * Handles an append request that the peer rejected because the logs do not match. If the peer's log is shorter, the
+   * leader continues from the end of that log. If the peer has conflicting entries, the leader searches backwards and
+   * doubles its step each time, since responses carry no conflict hint. The search stops at `lowest`, the first entry
+   * in memory, because going further would require a snapshot.
    */
   conflicted(sent: Sent, peerLastIndex: Index, lowest: Index): void {
     const shorter = peerLastIndex < sent.prevIndex

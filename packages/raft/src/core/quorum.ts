@@ -12,7 +12,7 @@ export function quorumIndex(voters: readonly NodeId[], matchOf: (id: NodeId) => 
   return matches[quorumSize(voters.length) - 1] ?? 0
 }
 
-/** Whether the predicate `holds` is true for a majority of the voters. False if there are no voters. */
+/** Whether a majority of the voters satisfies the predicate. False if there are no voters. */
 export function isQuorum(voters: readonly NodeId[], holds: (id: NodeId) => boolean): boolean {
   let count = 0
   for (const id of voters) if (holds(id)) count++

@@ -99,8 +99,8 @@ export class RaftCore {
   }
 
   /**
-   * The number of upcoming ticks in which nothing can happen except that counters advance, because this server is a
-   * follower and its election timer will not fire.
+   * The number of upcoming ticks that will only advance counters. A tick is idle in this sense if this server is a
+   * follower and its election timer does not fire.
    */
   get idleTicks(): number {
     const { id, role, leader, membership, electionTicks, electionTimeout } = this.#state
@@ -206,8 +206,8 @@ function isOfAnotherGroup(state: RaftState, message: Message): boolean {
 }
 
 /**
- * Whether the message is a pre-vote request from an initial peer that has been offline since bootstrap and so has no
- * group ID. Such a request is answered, so that the sender learns the ID from the response. The sender cannot win the
+ * Whether the message is a pre-vote request from a founding member that has been offline since bootstrap. That member
+ * has no group ID yet. Its request is answered anyway, so that it learns the ID from the response. It cannot win the
  * vote, because its log is too short.
  */
 const isLateInitialPeer = ({ membership }: RaftState, message: Message): boolean =>

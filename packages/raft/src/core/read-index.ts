@@ -5,8 +5,8 @@ export const READS_WAITING_MAX = 65_536
 
 interface Round {
   /**
-   * The first request ID of this heartbeat round. A response to this or a later request proves that the peer still
-   * followed this leader after the reads arrived.
+   * The ID of the first request in this heartbeat round. If a peer responds to that request or a later one, the peer
+   * was still following this leader after the pending read requests arrived.
    */
   readonly id: number
   readonly index: Index
@@ -14,8 +14,9 @@ interface Round {
 }
 
 /**
- * Linearizable reads without a log entry (dissertation 6.4). Reads that arrive during a heartbeat round wait for the
- * next round, because responses to the current one may predate them.
+ * Serves linearizable reads without writing a log entry (dissertation 6.4). A read that arrives during a heartbeat
+ * round must wait for the next round, because the responses of the current round may have been sent before the read
+ * arrived.
  */
 export class ReadIndex {
   #waiting: number[] = []

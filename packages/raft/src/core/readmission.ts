@@ -14,9 +14,9 @@ export function readmitPeers(state: RaftState, leadership: Leadership): void {
   for (const peer of leadership.peers.values()) {
     if ((peer.counts && !peer.isReturning) || peer.removedAt !== undefined) continue
     if (state.membership.isVoter(peer.id)) demote(state, leadership, peer)
-    // The peer that lost its log is already a non-voter, so there is no demotion entry. Append a noop instead: the peer
-    // may vote again only once its log reaches that noop. The peer may have been a voter earlier, and commits from that
-    // time may have relied on its acknowledgements.
+    // The peer that lost its log is already a non-voter, so no entry is needed to demote it. Append a noop instead; the
+    // peer may vote again only once its log reaches that noop. This wait is needed because the peer may have been a
+    // voter earlier, and entries may then have been committed with its acknowledgements.
     else if (peer.readmission)
       peer.readmission.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
     peer.mayReturn(state.log.commit)

@@ -3,8 +3,8 @@ import type { Leadership, RaftState } from './state.ts'
 import type { NodeId } from './types.ts'
 
 /**
- * The leader remembers up to this many times `inflightMax` sent requests per peer, so that it can still match late
- * responses.
+ * For each peer, the leader remembers up to `REMEMBERED_WINDOWS * inflightMax` requests that it has sent. This lets it
+ * match a late response to its request.
  */
 const REMEMBERED_WINDOWS = 4
 
@@ -81,7 +81,8 @@ function sendAppend(state: RaftState, peer: Progress): void {
 }
 
 /**
- * Tells the node to send a snapshot. Skips unreachable and removed peers, to avoid reading it from disk for nothing.
+ * Tells the node to send a snapshot to the peer. Does nothing if the peer is unreachable or was removed, so that the
+ * snapshot is not read from disk needlessly.
  */
 function requestSnapshot(state: RaftState, peer: Progress): void {
   if (peer.removedAt !== undefined || !peer.heard || peer.silentTicks >= state.config.leaseTicks) {

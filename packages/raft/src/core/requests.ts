@@ -16,8 +16,8 @@ export function propose(state: RaftState, context: number, data: readonly Uint8A
   if (data.length === 0) return 'PROPOSAL_DROPPED'
   const payloads = data.map((bytes) => ({ data: bytes }))
   if (!hasRoom(state, payloads)) {
-    // The log is full. Rewrite the unchanged term and vote, only to test the disk: if the write hangs, the leader steps
-    // down. Only a snapshot frees space in a full log, and a stalled disk would never complete that snapshot.
+    // The log is full, and only a snapshot can free space. A stalled disk would never complete that snapshot, so test
+    // the disk by saving the unchanged term and vote. If this write hangs, the leader steps down.
     state.saveTerm(state.term, state.vote)
     return 'LOG_FULL'
   }
@@ -38,9 +38,9 @@ function proposed(state: RaftState, context: number, first: Index, last: Index):
 }
 
 /**
- * Appends a membership change. Only one change may be pending, and only after an entry of this term is committed.
- * Otherwise two leaders could each commit a change, yielding configurations with disjoint quorums (Ongaro's 2015
- * correction to dissertation 4.1).
+ * Appends a membership change. Only one change may be pending at a time, and the leader must first have committed an
+ * entry in its current term. Otherwise two leaders could each commit a change, yielding configurations with disjoint
+ * quorums (Ongaro's 2015 correction to dissertation 4.1).
  */
 export function changeMembers(state: RaftState, context: number, change: ConfChange): RefusalCode | undefined {
   if (state.role.name !== 'leader') return 'NOT_LEADER'
@@ -64,8 +64,8 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
 }
 
 /**
- * Whether the peer knows that it is a member. A peer that was removed and re-added may so far have received only its
- * removal entry, and would then discard its log.
+ * Whether the peer knows that it is a member. If a peer was removed and re-added, it may have received the entry that
+ * removes it, but not yet the one that re-adds it. Such a peer would discard its log.
  */
 const knowsOwnMembership = ({ membership }: RaftState, peer: Progress): boolean =>
   !membership.contains(peer.id) || peer.match >= membership.latestIndex

@@ -15,8 +15,8 @@ export function onPeerResponse(state: RaftState, message: PeerResponse): void {
   if (state.role.name !== 'leader') return
   const { leadership } = state.role
   if (message.term < state.term) {
-    // A server that does not follow this leader yet rejects a snapshot with an older term. Process that response
-    // anyway, so that the leader stops waiting for it.
+    // A server that does not follow this leader yet rejects snapshots, and its rejection carries an older term. Process
+    // that response anyway, so that the leader stops waiting for it.
     if (message.type === 'snapshot-response') onSnapshotResponse(state, leadership, message)
     return
   }

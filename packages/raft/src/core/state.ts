@@ -63,9 +63,8 @@ export type RoleState =
  */
 const LIFE_MAX = 2 ** 48
 /**
- * Maximum number of terms by which a non-member may be ahead of this server. A higher term is treated as bogus.
- * Although an election after a restart may skip terms, a real group would need at least a thousand restarts to advance
- * this far.
+ * A non-member's term may be at most this far ahead of this server's term; a higher term is treated as bogus. Although
+ * an election after a restart may skip terms, a real group would need at least a thousand restarts to advance this far.
  */
 const TERMS_MAX = 2 ** 20
 /** The election timeout is divided by this factor when the leader is probably gone. */
@@ -88,8 +87,9 @@ export class RaftState {
   term: Term
   vote: NodeId | undefined
   /**
-   * Set after this server lost its log: the index that the log must reach to hold all previously acknowledged entries
-   * again. It is stored in the hard state, and cleared once the log is durable up to this index.
+   * Set after this server has lost its log. Once the new log reaches this index, it again contains every entry that the
+   * server acknowledged earlier. The value is stored in the hard state, and is cleared once the log is durable up to
+   * this index.
    */
   since: Index | undefined
   /** The persisted term. */
@@ -109,8 +109,8 @@ export class RaftState {
   heardCommit: Index = 0
   ticks = 0
   /**
-   * The sequence number of the core output whose disk write saves the group ID in the hard state. Until that write is
-   * durable, the log entry carrying the ID must not be compacted.
+   * The sequence number of the disk write (a `RaftOutput`) that saves the group ID in the hard state. Until that write
+   * is durable, the log entry that carries the ID must not be compacted.
    */
   #groupIdSavedIn: number | undefined
   #keepEntries: number
@@ -130,7 +130,7 @@ export class RaftState {
     this.durableTerm = this.term
     this.snapshotIndex = initial.snapshot?.index ?? 0
     this.ticksSinceLeader = config.electionTicks
-    invariant(this.term >= this.log.lastTerm, 'the log is not ahead of the term', {
+    invariant(this.term >= this.log.lastTerm, 'no log entry is from a future term', {
       term: this.term,
       lastTerm: this.log.lastTerm,
     })
@@ -158,22 +158,23 @@ export class RaftState {
     return this.log.lastIndex === 0 ? 'blank' : 'whole'
   }
   /**
-   * Whether the local configuration can be trusted to list the members. It cannot while this server is catching up
-   * after losing its log: the log then has old configurations, which may not list the leader.
+   * Whether the local configuration can be trusted to list the members. This is false while the server is catching up
+   * after losing its log. The log then contains only old configurations, which may not list the leader.
    */
   get knowsMembers(): boolean {
     return !this.membership.isEmpty && !this.isReturning
   }
   /**
-   * Whether a leader has readmitted this server after it lost its log, but the server still lacks entries that it may
-   * once have acknowledged.
+   * Whether this server is still catching up after losing its log. A leader has readmitted it, but it lacks entries
+   * that it may once have acknowledged.
    */
   get isReturning(): boolean {
     return this.memory === 'returning'
   }
   /**
-   * Whether this server would still be catching up after losing its log if it crashed now. This is `isReturning`, but
-   * counting only the entries already on disk. Responses that are sent without waiting for the disk report this value.
+   * Like `isReturning`, this tells whether the server is still catching up after losing its log. However, it considers
+   * only the entries that are on disk and would survive a crash. This value is used in responses that are sent without
+   * waiting for a disk write.
    */
   get wouldReturn(): boolean {
     return this.since !== undefined
@@ -192,8 +193,8 @@ export class RaftState {
   }
 
   /**
-   * The index up to which to compact, given a snapshot at `index`. Trailing entries for slow followers may use at most
-   * half of the in-memory limit; the rest is for new proposals.
+   * The index up to which to compact the log, given a snapshot at `index`. The entries retained for slow followers may
+   * fill at most half of the in-memory log, so that there is room for new proposals.
    */
   compactionPoint(index: Index, keepEntries: number): Index {
     const { tailEntriesMax, tailBytesMax } = this.config
@@ -226,9 +227,9 @@ export class RaftState {
   }
 
   /**
-   * Whether to use the shortened election timeout because the leader is probably gone. A wrong guess is harmless, since
-   * the other servers reject the pre-vote. After a few timeouts without a leader, the cause is a missing quorum, and
-   * the normal timeout applies again.
+   * Whether to use the shortened election timeout because the leader is probably gone. If the leader is in fact alive,
+   * no harm is done, since the other servers reject the pre-vote. If there is still no leader after a few timeouts, a
+   * quorum must be missing, and the normal timeout applies again.
    */
   get usesFastTimeout(): boolean {
     return this.isLeaderMissing && this.ticksSinceLeader < this.config.electionTicks * FAST_ELECTIONS

@@ -83,8 +83,8 @@ export interface AppendRequest extends Header {
 }
 export interface Admission {
   /**
-   * The incarnation number (a random ID per process) of the admitted process. The admission is not valid for earlier or
-   * later runs of the same server.
+   * The incarnation number (a random ID per process) of the server being admitted. The admission is valid only for that
+   * process, not for earlier or later runs of the same server.
    */
   readonly life: number
   /** Once the server's log reaches this index, it has every entry that it may ever have acknowledged. */
@@ -179,8 +179,9 @@ export type RaftInput =
   | { readonly type: 'read'; readonly context: number }
   | { readonly type: 'transfer'; readonly context: number; readonly to: NodeId | undefined }
   /**
-   * The request with this ID will get no response. The node must report every such request, including snapshots: the
-   * leader sends no second snapshot until it knows the outcome of the first.
+   * Reports that the request with this ID will get no response. The node must report every lost request to the core.
+   * This includes snapshot requests, because the leader sends no second snapshot until it knows the outcome of the
+   * first.
    */
   | { readonly type: 'unreachable'; readonly to: NodeId; readonly id: number }
   /** The connection to `peer` closed. If it was the leader, this follower starts a pre-vote almost immediately. */
@@ -272,8 +273,8 @@ export interface PeerProgress {
   /** Ticks since the peer's last response. */
   readonly silentTicks: number
   /**
-   * The highest request ID that the peer has responded to. It does not advance while a peer that lost its log is
-   * waiting to be readmitted.
+   * The highest request ID that the peer has responded to. If the peer has lost its log, this value does not advance
+   * until the peer is readmitted.
    */
   readonly ackedId: number
 }

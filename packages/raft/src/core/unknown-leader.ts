@@ -5,8 +5,8 @@ import { EntryType } from './types.ts'
 /**
  * Checks whether a leader that is missing from the local configuration belongs to this group. That leader may have
  * joined while this server was offline, or may lead another group that still lists this server. Normally the group IDs
- * are compared. A Go leader sends no group ID, so it must instead resend an entry that this server has committed. Two
- * groups can have the same indexes and terms, but not the same entry contents.
+ * are compared. A Go leader sends no group ID, so this server makes it resend a committed entry and compares that entry
+ * with the local copy. Two groups can have the same indexes and terms, but not the same entry contents.
  */
 export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbeat | SnapshotRequest): boolean {
   const isShared = state.group.isShared(message.group)
@@ -18,9 +18,9 @@ export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbe
 }
 
 /**
- * Chooses a committed entry for an unknown leader to resend, and returns its index. A leader is unknown if the local
- * configuration does not list it. If the resent entry equals the local one, the leader belongs to this group.
- * Returns undefined if this check is unnecessary or impossible, or if the message already contains a committed entry.
+ * Returns the index of a committed entry that the leader should resend. This is used to verify a leader that is not in
+ * the local configuration: if the resent entry equals the local one, the leader belongs to this group. Returns
+ * undefined if this check is unnecessary or impossible, or if the message already contains a committed entry.
  */
 export function entryToCompare(state: RaftState, message: AppendRequest): Index | undefined {
   const { membership, log, group, leader } = state
@@ -36,8 +36,8 @@ export function entryToCompare(state: RaftState, message: AppendRequest): Index 
 }
 
 /**
- * The last log index whose entry can no longer change. This is at least 1, because all initial peers write the same
- * first entry, even before it is committed.
+ * The index of the last log entry that can no longer change. This is at least 1: all initial peers write the same first
+ * entry, so that entry is final even before it is committed.
  */
 const certainTo = ({ log }: RaftState): Index => Math.max(log.commit, 1)
 

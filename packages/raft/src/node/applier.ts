@@ -21,7 +21,10 @@ type Job =
   | { readonly type: 'restore'; readonly index: Index }
   | { readonly type: 'call'; readonly run: () => Promise<void> }
 
-/** Serializes all calls to the state machine, in log order, concurrently with the writing of later entries. */
+/**
+ * Makes all calls to the state machine, one at a time and in log order. Later entries can be written to disk while a
+ * call is running.
+ */
 export class Applier {
   readonly #deps: ApplierDeps
   readonly #jobs: Job[] = []
@@ -53,7 +56,7 @@ export class Applier {
 
   /** Restores the state machine from the newest snapshot, after a snapshot at `index` was installed. */
   restore(index: Index): void {
-    // The snapshot supersedes queued entries and restores.
+    // Drop the queued jobs that apply entries or restore a snapshot, because the new snapshot supersedes them.
     this.#jobs.splice(0, this.#jobs.length, ...this.#jobs.filter((job) => job.type === 'call'))
     this.#add({ type: 'restore', index })
   }
@@ -167,7 +170,7 @@ export function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMe
 
 const NO_SERVERS = { servers: [] }
 
-/** The state machine's position at startup. */
+/** The log position (index, term and configuration) up to which the state machine has applied entries at startup. */
 export function positionOf({ snapshot, entries, applied }: RaftInitialState): SnapshotMeta {
   const start = snapshot ?? { index: 0, term: 0, configuration: NO_SERVERS, configurationIndex: 0 }
   return advance(

@@ -3,9 +3,10 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import type { Index, Proposed } from '../core/types.ts'
 
 /**
- * The leader piggybacks its commit index on the next append. If no append is sent within this time, an empty append
- * carries the index. Go waits 50 ms (`commit_timeout`); a shorter delay makes pins visible on followers sooner. Under
- * load the next append comes in time, which saves a round trip.
+ * The leader piggybacks its commit index on the next append request. If no such request is sent within this time, the
+ * leader sends an empty one to carry the index. Go peers wait 50 ms (`commit_timeout`); a shorter delay makes pins
+ * visible on followers sooner. Under load, a request with new entries is sent within this time, so no extra round trip
+ * is needed.
  */
 const ANNOUNCE_AFTER_MS = 10
 
@@ -39,7 +40,7 @@ export class Batcher {
   #gathering: Timer | undefined
   /** The index of the last entry proposed on this node. */
   #proposed: Index = 0
-  /** The number of proposals made since the last moment at which every proposal was committed. */
+  /** The number of proposals made since the node last had no uncommitted proposals. */
   #open = 0
   /** The number of further proposals that the current batch is waiting for. */
   #expected = 0
@@ -94,8 +95,9 @@ export class Batcher {
     this.#expected = committed
     this.#gathering?.cancel()
     const timer = this.#clock.schedule(LINGER_MS, async () => {
-      // Responding to the clients may have taken all of `LINGER_MS`. Yield to the event loop before closing the batch,
-      // so that requests that have already arrived are read and join it.
+      // Responding to the clients may have used up the time (`LINGER_MS`) that was meant for receiving their next
+      // proposals. Yield to the event loop before closing the batch, so that proposals already waiting on the sockets
+      // can join the batch.
       await yieldToEventLoop()
       await yieldToEventLoop()
       if (this.#gathering === timer) this.#endGathering()

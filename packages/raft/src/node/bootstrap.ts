@@ -23,12 +23,12 @@ export async function bootstrapStorage(
 }
 
 /**
- * Forces a new `configuration` on a surviving minority, keeping all its data. Run it on each surviving node, while
- * stopped, with the same configuration. The other nodes must not return with their old data.
+ * Forces a new `configuration` on the surviving minority of a group, keeping all data. Stop each surviving node, and
+ * run this function on it with the same configuration. The other nodes must not return with their old data.
  *
  * All configurations in the log are rewritten in place. Entries keep their indexes and terms, so the node with the
- * longest log wins the election. The next leader assigns a new group ID, which fences off the excluded nodes. It is
- * safe to repeat after a crash.
+ * longest log wins the election. The next leader assigns a new group ID, which fences off the excluded nodes. If the
+ * recovery crashes, it is safe to run it again.
  */
 export async function recover(storage: RaftStorage, configuration: Configuration): Promise<void> {
   checkVoter(configuration)
@@ -40,9 +40,9 @@ export async function recover(storage: RaftStorage, configuration: Configuration
     const recovered = entries.map((entry) => recoveredEntry(entry, configuration))
     const firstAt = recovered.findIndex((entry, i) => entry !== entries[i])
     const rewritten = firstAt < 0 ? [] : recovered.slice(firstAt)
-    // Keep only the term and vote of the hard state. Drop `since`, which stops a server that lost its log from voting
-    // until it has caught up to that index. After a forced recovery, no surviving node may have the entries up to that
-    // index.
+    // Keep only the term and vote of the hard state, and drop `since`. A server that lost its log may not vote until it
+    // has caught up to the index `since`. After a forced recovery it might never get there, because the surviving nodes
+    // may all lack those entries.
     const { term, vote } = hardState
     const newest = await storage.newestSnapshot()
     const copy = newest && (await copySnapshot(storage, newest, configuration))

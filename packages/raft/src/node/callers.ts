@@ -13,8 +13,8 @@ export class Caller<T> {
     this.#settle = Promise.withResolvers()
     this.promise = this.#settle.promise
     this.#onAbort = onAbort
-    // Use `this` as the listener instead of a closure stored in a field. V8 would allocate that closure in the old
-    // generation, where it keeps the whole request alive until a major garbage collection.
+    // Use `this` as the listener instead of a closure stored in a field. V8 would allocate such a closure in the old
+    // generation of the heap. The closure would then keep the whole request in memory until a major garbage collection.
     signal?.addEventListener('abort', this)
   }
 

@@ -6,11 +6,11 @@ import type { RaftChange } from './changes.ts'
 export class ChangeLogger {
   readonly #logger: Logger
   readonly #electionTicks: number
-  /** The last known leader. Reset to undefined once losing the leader has been logged. */
+  /** The last known leader. It is reset to undefined after the loss of the leader has been logged. */
   #leader: NodeId | undefined
   /**
-   * Whether a leadership transfer is in progress, as when the leader shuts down. The leader is then logged as lost only
-   * if no successor is elected.
+   * Whether a leadership transfer is in progress, as when the leader shuts down. During a transfer, the "lost the
+   * leader" warning is logged only if no successor is elected.
    */
   #isHandover = false
   #isStarted = false

@@ -16,8 +16,8 @@ export class Inbox {
 
   /**
    * Queues an input, and returns false if it was dropped because the inbox is full. Only requests from other nodes are
-   * dropped, since their senders retry. All other inputs arrive only once, and their number is bounded by this node's
-   * own requests.
+   * dropped, since their senders retry. All other inputs are always queued, because nobody would resend them. They
+   * result from this node's own requests, so their number is bounded.
    */
   put(input: RaftInput): boolean {
     const isRetried = input.type === 'message' && isRequest(input.message)

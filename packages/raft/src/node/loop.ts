@@ -272,7 +272,7 @@ export class Loop {
     if (!this.#inbox.isEmpty) setImmediate(() => this.#wake())
   }
 
-  /** Group commit: proposals are held during a write and while a batch is filling, then go into the next write. */
+  /** False while a disk write is running or a batch is being collected. Proposals then wait for the next write. */
   get #acceptsProposals(): boolean {
     return !this.#writer.isWriting && !this.#batcher.isGathering
   }

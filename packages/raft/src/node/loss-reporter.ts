@@ -12,9 +12,9 @@ interface Sent {
 }
 
 /**
- * Reports lost requests to the core, which resends them after the next heartbeat. Lost snapshots are reported with
- * exponential backoff. Otherwise a follower that cannot store a snapshot would be sent the entire state ten times a
- * second.
+ * Reports lost requests to the Raft core, which resends them after the next heartbeat. The report of a lost snapshot is
+ * delayed with exponential backoff. Without the delay, a follower that cannot store a snapshot would be sent the entire
+ * state ten times a second.
  */
 export class LossReporter {
   readonly #clock: Clock

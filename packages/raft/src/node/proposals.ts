@@ -55,7 +55,8 @@ export class Proposals {
     const bytes = content.type === 'propose' ? content.data.reduce((sum, item) => sum + item.length, 0) : 0
     if (options.signal?.aborted) return Promise.reject(dropped(options.signal.reason))
     if (content.type === 'propose' && content.data.some((item) => item.length > entryBytesMax)) {
-      // Reject it now: once appended, an oversized entry could be neither removed nor replicated.
+      // Reject an oversized entry before it is appended to the log. Afterwards, the entry could be neither removed nor
+      // replicated.
       return Promise.reject(
         new ClusterError('BAD_REQUEST', { why: `the entry exceeds the limit of ${entryBytesMax} bytes` }),
       )

@@ -131,9 +131,9 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Adds `id` as a voter and resolves once it is one. The peer first catches up as a non-voter, so that the quorum
-   * never depends on an offline or lagging peer. If the signal aborts first, it stays a non-voter, and a later call
-   * resumes from there.
+   * Adds `id` as a voter, and resolves once the peer has become a voter. The peer first catches up as a non-voter, so
+   * that the quorum never depends on an offline or lagging peer. If the signal aborts before the promotion, the peer
+   * stays a non-voter, and a later call can complete the promotion.
    */
   async addMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
     this.#leading()
@@ -233,8 +233,8 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Calls `listener` when the node stops itself after a disk failure, state machine error or invariant violation;
-   * immediately if that has already happened.
+   * Calls `listener` when the node stops itself after a disk failure, a state machine error or an invariant violation.
+   * If that has already happened, the listener is called immediately.
    */
   onFatal(listener: (error: ClusterError) => void): void {
     this.#fatalListeners.push(listener)

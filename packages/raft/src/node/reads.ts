@@ -14,7 +14,9 @@ const WAITING_MAX = 65_536
 /** Tracks callers waiting for an index to be applied, and linearizable reads waiting for their read index. */
 export class Reads {
   #waits: Wait[] = []
-  /** Reads received since the last loop iteration. They share one ReadIndex request to the core. */
+  /**
+   * The read requests that have arrived since the last loop iteration. They share one ReadIndex request to the core.
+   */
   #queued: Caller<void>[] = []
   readonly #asked = new Map<number, readonly Caller<void>[]>()
   #nextContext = -1

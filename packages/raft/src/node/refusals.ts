@@ -5,7 +5,10 @@ import type { NodeId, Refusal, RefusalCode } from '../core/types.ts'
 
 type Table = Record<RefusalCode, (leader: NodeId | undefined, target: NodeId | undefined) => ClusterError>
 
-/** Maps the core's refusal codes to `ClusterError`s, which the dependency-free core cannot import. */
+/**
+ * Maps the refusal codes of the Raft core to `ClusterError`s. The core cannot create those errors itself, because it
+ * has no dependencies.
+ */
 export function refusalErrors({ tailEntriesMax }: RaftConfig) {
   const table: Table = {
     NOT_LEADER: (leader) => notLeader(leader),

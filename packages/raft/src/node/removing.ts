@@ -25,8 +25,8 @@ interface RemovalsDeps {
 }
 
 /**
- * Removes members without losing the quorum. A configuration takes effect as soon as it is appended, so one without a
- * reachable quorum can be neither committed nor reverted.
+ * Removes members without losing the quorum. A configuration takes effect as soon as it is appended to the log. If a
+ * quorum of its voters is not reachable, that configuration can be neither committed nor reverted.
  */
 export class Removals {
   readonly #deps: RemovalsDeps
@@ -38,7 +38,8 @@ export class Removals {
 
   async remove(id: NodeId, options: AbortOptions): Promise<void> {
     const { node } = this.#deps
-    // Run one removal at a time: two removals that each keep a quorum may lose it together.
+    // Run one removal at a time. Two concurrent removals could together leave too few reachable voters for a quorum,
+    // even if each is safe alone.
     while (this.#isBusy) await node.nextTick(options)
     this.#isBusy = true
     try {

@@ -88,9 +88,9 @@ export class Snapshots {
   }
 
   /**
-   * Takes a fresh snapshot if that lets a joining server catch up faster than replaying the entries since the last
-   * snapshot. Replaying one entry takes about seven times as long as transferring one item of state in a snapshot.
-   * Waits at most `FRESHEN_MS` for the snapshot.
+   * Takes a fresh snapshot for a joining server, if many entries were applied since the last snapshot. The server then
+   * catches up faster, because replaying one entry takes about seven times as long as receiving one item of state in a
+   * snapshot. Waits at most `FRESHEN_MS` for the snapshot.
    */
   async freshen(): Promise<void> {
     const since = this.#deps.at().index - this.#lastIndex
@@ -141,7 +141,10 @@ export class Snapshots {
     })
   }
 
-  /** Writes a received snapshot to disk, pending the core's decision. Returns false if another one is in progress. */
+  /**
+   * Writes a received snapshot to disk, where it stays until the core decides whether to install it. Returns false if
+   * another snapshot is already being received.
+   */
   async receive(request: SnapshotRequest, payload: IncomingSnapshot): Promise<boolean> {
     if (this.#isReceiving || this.#received || this.#abort.signal.aborted) return false
     this.#isReceiving = true
@@ -273,10 +276,10 @@ export class Snapshots {
 export type SnapshotRequest = Extract<Request, { type: 'snapshot' }>
 
 /**
- * Whether a snapshot's sender is neither a member nor the current leader. Such snapshots are rejected before being
- * written, since they could fill the disk or block the real leader's snapshot.
- * A legitimate leader passes this check even if the local configuration does not list it: it sends the right group ID,
- * or this server already follows it. A server without a log rejects all snapshots until a leader has admitted it.
+ * Whether the sender of a snapshot is neither a member nor the current leader. Such snapshots are rejected before being
+ * written, since they could fill the disk or delay the real leader's snapshot. A legitimate leader may be missing from
+ * the local configuration. Its snapshot is still accepted if it sends the right group ID, or if this server already
+ * follows it. A server without a log rejects all snapshots until a leader has admitted it.
  */
 export function isFromNonMember({ from, group: reported }: SnapshotRequest, status: RaftStatus): boolean {
   const { configuration, leader, group, memory } = status

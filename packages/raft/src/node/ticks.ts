@@ -12,8 +12,9 @@ export interface TickDeps {
 }
 
 /**
- * Drives the core's clock. A tick in which no timeout can fire is called idle. Idle ticks get no timer of their own, to
- * avoid waking the process. They are delivered in a batch on the next event, or when the last of them is due.
+ * Drives the clock of the Raft core. A tick in which no timeout can fire is called idle. To avoid waking the process,
+ * no timer is set for each idle tick. Instead, the elapsed idle ticks are delivered together when the next event
+ * arrives, or when the last idle tick is due.
  */
 export class Ticks {
   readonly #deps: TickDeps
@@ -49,7 +50,10 @@ export class Ticks {
     return next
   }
 
-  /** Delivers the ticks that have elapsed while the timer was skipping them. */
+  /**
+   * Delivers the idle ticks that have elapsed so far. No timer fires for those ticks, since they only advance the
+   * core's counters.
+   */
   catchUp(): void {
     const { clock, tickMs, count } = this.#deps
     const { left, from } = this.#idle
@@ -77,9 +81,9 @@ export class Ticks {
   }
 
   #elapsed(wereIdle: boolean): void {
-    // If this timer covered several idle ticks, deliver no regular tick now, so that no timeout fires until the next
-    // tick. If the process was stalled, it then has time to read the leader's queued messages before it starts an
-    // election.
+    // After a series of idle ticks, wait one more interval before delivering a tick that can fire a timeout. The
+    // process may have been stalled. The extra interval lets it read the leader's queued messages instead of starting
+    // an election.
     if (!wereIdle) this.#deps.onTick()
     this.#resolveWaiting()
     this.#schedule()

@@ -8,8 +8,8 @@ export interface StartInput {
   /** The state of the local log. `lost` means that an earlier run recorded the loss of the log. */
   readonly disk: LogStatus['log']
   /**
-   * Whether a marker on disk shows that this server once had a log. If so, unreachable servers may hold the entries
-   * that it lost.
+   * Whether a marker on disk shows that this server once had a log. If so, the entries of that lost log may still exist
+   * on servers that are currently unreachable.
    */
   readonly hadLog?: boolean
   /** The initial voters of the group that this server would bootstrap, including itself. */
@@ -22,8 +22,8 @@ export interface StartInput {
    */
   readonly heard: ReadonlyMap<NodeId, LogStatus>
   /**
-   * Whether the startup grace period has expired. After it, decisions that need only a quorum no longer wait for
-   * servers that have not replied.
+   * Whether the startup grace period has expired. From then on, this server stops waiting for missing replies if a
+   * quorum is enough for its decision.
    */
   readonly isPatienceOver: boolean
 }
@@ -96,8 +96,8 @@ function hasOtherPeerset(reply: Reply, { self, list }: StartInput): boolean {
 
 /**
  * Whether to bootstrap without the unreachable servers. After the grace period, a quorum of the initial voters (`list`)
- * is enough. The exception is an unreachable server that is not an initial voter, since it could have the log of an
- * existing group.
+ * is enough. However, this server keeps waiting for any unreachable server that is not an initial voter, since that
+ * server could have the log of an existing group.
  */
 const mayBootstrapWithout = (unreachable: readonly NodeId[], { list, hadLog, isPatienceOver }: StartInput): boolean =>
   isPatienceOver &&

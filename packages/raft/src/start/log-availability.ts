@@ -1,7 +1,7 @@
 import { isQuorum } from '../core/quorum.ts'
 import type { NodeId, Server } from '../core/types.ts'
 
-/** Which members of a group without a leader still have the log. */
+/** Describes which members still have the Raft log, in a group that currently has no leader. */
 export interface LogAvailability {
   /** Voters that report having the log. */
   readonly withLog: readonly NodeId[]
@@ -10,8 +10,8 @@ export interface LogAvailability {
   /** Members that have lost the log. */
   readonly lost: readonly NodeId[]
   /**
-   * Whether an operator must intervene: the voters that may still have the log cannot form a quorum, even if all of
-   * them come back, so no leader can readmit the voters that lost it.
+   * Whether an operator must intervene. This is the case if too few voters can still have the log to form a quorum,
+   * even counting those that are offline. No leader can then be elected to readmit the voters that lost their log.
    */
   readonly needsDecision: boolean
 }

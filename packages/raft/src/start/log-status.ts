@@ -21,10 +21,10 @@ export interface LogStatus {
 }
 
 /**
- * Picks which of two log statuses from the same remote server to use, while the local server has no log. Normally the
- * later status wins.
- * The exception is a remote server that first reported no log and has bootstrapped since: its earlier status is kept.
- * The local process was already running when that new log was created, so it cannot have lost any entries of that log.
+ * Chooses between two log statuses received from the same remote server. This is used while the local server has no
+ * log. Normally the later status wins. But if the remote server first reported no log and has bootstrapped since, its
+ * earlier status is kept. The local process was already running when the remote log was created, so the local server
+ * cannot have lost any entries of that log.
  */
 export const newerLogStatus = (before: LogStatus | undefined, now: LogStatus): LogStatus =>
   before?.log === 'none' && now.isNew ? before : now

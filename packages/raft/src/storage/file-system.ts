@@ -32,9 +32,9 @@ export interface FileSystem {
 }
 
 /**
- * Durable writes use O_DSYNC where possible, which takes three quarters of the time of a separate write and sync. On
- * macOS an O_DSYNC write only reaches the drive's cache, and Windows lacks the flag, so on those systems each write is
- * followed by a sync.
+ * Durable writes use O_DSYNC where possible, because that takes 25% less time than a write followed by a sync. On macOS
+ * an O_DSYNC write only reaches the drive's cache, and Windows lacks the flag. On those two systems, each write is
+ * therefore followed by a sync.
  */
 const { O_RDWR, O_DSYNC } = fs.constants
 const usesDsync = process.platform !== 'darwin' && O_DSYNC !== undefined

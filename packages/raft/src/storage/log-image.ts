@@ -68,8 +68,9 @@ export class LogImage {
   }
 
   /**
-   * Whether `snapshot` replaces the entire log (paper 7): the log ends before it, or has a different term at its index.
-   * This happens after a crash between writing a snapshot and resetting the log.
+   * Whether `snapshot` replaces the entire log (Raft paper, section 7). It does if the log ends before the snapshot's
+   * index, or has a different term at that index. This happens after a crash between writing a snapshot and resetting
+   * the log.
    */
   isSupersededBy(snapshot: SnapshotMeta): boolean {
     if (this.lastIndex < snapshot.index) return true

@@ -177,14 +177,14 @@ async function scan(
   const tornEnd = lastNonZero(bytes, at)
   if (tornEnd !== undefined) {
     if (!isLast) throw damaged(at, why)
-    // Tell corruption from a torn write. Writes never overlap, so if an intact frame follows the unreadable one, the
-    // unreadable frame was once durable and got corrupted later.
+    // Distinguish corruption from a torn write. A write starts only after the previous one is durable. So if an intact
+    // frame follows the unreadable one, the unreadable frame was once durable and got corrupted later.
     const later = findFrameAbove(bytes, aligned(at + 8), bytes.length, header.salt, number ?? 0)
     if (later) throw damaged(at, `${why}, but frame ${later.number} at byte ${later.offset} is intact`)
   }
   if (header.sequence !== sequence) throw damaged(16, `its header says it is segment ${header.sequence}`)
-  // Report a file that is shorter than its header says as corrupt. A torn write cannot cause this, because a segment is
-  // preallocated to its full size before it is used.
+  // Treat the file as corrupt if it is shorter than the size in its header. A torn write cannot cause this, because a
+  // segment is preallocated to its full size before it is used.
   if (bytes.length < header.size) {
     throw damaged(bytes.length, `the file is truncated: it was created with ${header.size} bytes`)
   }
@@ -214,7 +214,9 @@ function lastNonZero(bytes: Buffer, from: number): number | undefined {
   return undefined
 }
 
-/** Writes zeros in chunks, syncing after each. One large sync would stall log writes. */
+/**
+ * Writes zeros in chunks, and syncs the file after each chunk. One large sync would delay concurrent writes to the log.
+ */
 export async function writeZeros(file: OpenFile, from: number, to: number): Promise<void> {
   const chunk = Buffer.alloc(Math.min(READ_BYTES, Math.max(0, to - from)))
   for (let at = from; at < to; at += chunk.length) {

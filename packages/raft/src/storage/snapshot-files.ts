@@ -21,7 +21,10 @@ const HEAD_BYTES = 12
 const TRAILER_BYTES = 28
 const META_BYTES_MAX = 16 << 20
 const READ_BYTES = 64 << 10
-/** Sync a snapshot after this many bytes. Larger syncs would stall log writes. */
+/**
+ * While writing a snapshot, sync the file each time this many bytes have been written. A larger sync would delay
+ * concurrent writes to the log.
+ */
 const SYNC_EVERY_BYTES = 4 << 20
 
 const HEAD = Buffer.concat([MAGIC, Buffer.from([VERSION, 0, 0, 0])])

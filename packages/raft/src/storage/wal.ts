@@ -208,7 +208,8 @@ export class Wal {
       if (record.type === 'truncate') this.#forgetFrom(record.from)
       else if (record.type === 'reset') this.#forgetFrom(1)
       else if (record.type === 'entry') segment.lastIndex = record.entry.index
-      // `#forgetFrom` does not update the segment being read, which is not in `#segments` yet, so update it here.
+      // `#forgetFrom` only updates the segments in `#segments`. The segment being read is not in that list yet, so
+      // update it here.
       if (record.type === 'truncate') segment.lastIndex = Math.min(segment.lastIndex, record.from - 1)
       if (record.type === 'reset') segment.lastIndex = 0
     }
@@ -288,8 +289,8 @@ export class Wal {
       await writeZeros(file, header.length, size)
       await file.datasync()
     } catch (err) {
-      // Remove the partial file. It may occupy the last free space, which is needed for a snapshot before old segments
-      // can be deleted. If the removal fails too, report the original error.
+      // Remove the partial file, since it may occupy the last free disk space. That space is needed to write a
+      // snapshot, without which old segments cannot be deleted. If the removal fails too, report the original error.
       await fs.remove(path).catch(() => undefined)
       throw err
     } finally {
@@ -312,10 +313,10 @@ export class Wal {
 }
 
 /**
- * Rewrites the last frame at startup, to make sure that it is durable. The previous process's write may have failed and
- * left the frame only in the page cache, since Linux marks the pages clean after such a failure. A power failure would
- * then lose that frame while keeping later ones. All earlier frames are durable, since a write starts only after the
- * previous one succeeded.
+ * Rewrites the last frame at startup, to make sure that the frame is durable. The previous process may have failed to
+ * write it to disk. Linux marks the pages as clean after such a failure, so the frame may exist only in the page cache.
+ * A power failure would then lose that frame while keeping later ones. All earlier frames are durable, since a write
+ * starts only after the previous one succeeded.
  */
 async function rewrite(file: OpenFile, from: number, to: number): Promise<void> {
   const frame = Buffer.allocUnsafe(to - from)

@@ -319,8 +319,8 @@ function installTests(storage: () => RaftStorage, restart: Restart): void {
     expect(found.hardState).toStrictEqual({ ...state(4, 'a'), ...group })
     await storage().write(write(commands(101, 101, 4)))
     expect(plain((await restart()).entries)).toEqual(plain(commands(101, 101, 4)))
-    // Simulate a crash after the snapshot is committed. The leader's term is lost too, since it is written only with
-    // the log reset.
+    // Simulate a crash between committing a received snapshot and resetting the log. The leader's term is not stored
+    // either, because the reset would have written it.
     await snapshotOf(storage(), snapshotMeta(200, 6), 'installed')
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })
