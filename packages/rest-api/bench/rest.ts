@@ -1,6 +1,7 @@
 /**
- * Measures the REST server's overhead over a bare fastify handler with the same output, and long-list throughput.
- * Run: `node --conditions=@cluster/source packages/rest-api/bench/rest.ts [--seconds N]`. Servers and load are separate processes.
+ * Measures the overhead of the REST server, compared with a bare fastify handler that has the same output. Also
+ * measures the throughput for long lists. The servers and the load generator run in separate processes.
+ * Run: `node --conditions=@cluster/source packages/rest-api/bench/rest.ts [--seconds N]`.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -2,8 +2,8 @@ import { array, type Codec, field, int, mapped, struct, text } from '@cluster/ms
 import type { Configuration, Server } from '../core/types.ts'
 
 /**
- * The wire values for a server's suffrage. Go has a third value, staging (2), which has no vote and is decoded as a
- * non-voter.
+ * The wire values for a server's suffrage (whether it may vote). Go has a third value, staging (2). A staging server
+ * has no vote, and is decoded as a non-voter.
  */
 const SUFFRAGE = { voter: 0, 'non-voter': 1 } as const
 
@@ -21,7 +21,10 @@ const server: Codec<Server> = mapped(
   ({ id, suffrage }) => ({ id, address: id, suffrage: SUFFRAGE[suffrage] }),
 )
 
-/** The data of a configuration entry, in Go's form (docs/go/raft.md#configurations). */
+/**
+ * Encodes and decodes the data of a configuration entry, in the format that Go peers use
+ * (docs/go/raft.md#configurations).
+ */
 export const configurationCodec: Codec<Configuration> = struct('hashicorp', {
   servers: field('Servers', array(server, { maxLength: 10_000 })),
 })

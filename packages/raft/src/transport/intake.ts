@@ -1,9 +1,9 @@
 import type { NodeId } from '../core/types.ts'
 
 export interface IntakeLimits {
-  /** Maximum request bytes per peer, across all its streams and connections. */
+  /** Maximum memory, in bytes, for the requests of one remote peer, across all its streams and connections. */
   readonly peerBytesMax: number
-  /** Maximum request bytes across all peers. */
+  /** Maximum memory, in bytes, for the requests of all remote peers together. */
   readonly bytesMax: number
   /** Maximum open streams per peer, across all its connections. */
   readonly peerStreamsMax: number
@@ -69,7 +69,7 @@ export class Intake {
 interface PeerIntake {
   readonly id: NodeId
   bytes: number
-  /** The share of `bytes` held by fully received requests. */
+  /** The part of `bytes` that is used by fully received requests. */
   held: number
   readonly streams: Set<StreamIntake>
 }
@@ -87,7 +87,7 @@ export class StreamIntake {
     this.#changed = changed
   }
 
-  /** Bytes of this peer's fully received requests that await a response. */
+  /** The total size of the requests that were fully received from this stream's peer and still await a response. */
   get heldOfPeer(): number {
     return this.#peer.held
   }

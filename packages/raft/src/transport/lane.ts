@@ -15,13 +15,13 @@ export interface LaneOptions {
 }
 
 export interface LaneLimits {
-  /** Maximum requests that are queued or in flight. */
+  /** Maximum number of requests that are queued or in flight. */
   readonly requestsMax: number
   /** Maximum queued bytes. A single message of any size is always accepted. */
   readonly bytesMax: number
   /** Timeout for opening the stream, and for each response. */
   readonly timeoutMs: number
-  /** Initial and maximum backoff after failing to open the stream. It doubles on each failure. */
+  /** The initial and maximum delay before retrying to open the stream. The delay doubles after each failure. */
   readonly backoffMs: readonly [first: number, last: number]
   readonly idleMs: number
   readonly maxMessageBytes: number
@@ -177,15 +177,15 @@ export class Lane {
   }
 
   /**
-   * Arms the timer for the oldest request's timeout or, if there is none, the idle timeout. A request's timeout also
-   * runs while it is queued.
+   * Sets the timer to fire when the oldest request times out. If no request is pending, sets it to the idle timeout.
+   * The time that a request spends in the queue counts towards its timeout.
    */
   #watch(): void {
     const { clock, limits } = this.#options
     if (this.#open === undefined) return
     const oldest = this.#oldest()
     const due = oldest === undefined ? this.#usedAt + limits.idleMs : oldest.sentAt + limits.timeoutMs
-    // One timer serves all requests. It is re-armed when it fires, or if it would fire too late.
+    // One timer is shared by all requests. It is only set again after it has fired, or if it would fire too late.
     if (this.#timer !== undefined && this.#timerDue <= due) return
     this.#timer?.cancel()
     this.#timerDue = due

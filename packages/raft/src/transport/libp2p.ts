@@ -30,13 +30,16 @@ const DEFAULT_LIMITS: Libp2pTransportLimits = {
   maxMessageBytes: 16 * 1024 * 1024,
 }
 
-/** Maximum inbound Raft streams per peer. TypeScript peers use three; a Go leader opens one per heartbeat and vote. */
+/**
+ * Maximum number of inbound Raft streams per peer. A TypeScript peer uses three. A Go leader opens a new stream for
+ * each heartbeat and each vote request.
+ */
 const INBOUND_MAX = 128
 
 /**
- * Per-peer memory limit for inbound requests, as a multiple of the maximum message size. It covers one message being
- * received, up to two awaiting a response, and the stream's receive window. The global limit is only twice the per-peer
- * limit, since only the leader sends large messages.
+ * Per-peer memory limit for inbound requests, as a multiple of the maximum message size. It leaves room for one message
+ * that is being received, two that await a response, and the stream's receive window. The limit for all peers together
+ * is only twice as high, since only the leader sends large messages.
  */
 const PEER_MESSAGES_MAX = 4
 const MESSAGES_MAX = 8
@@ -94,9 +97,9 @@ export class Libp2pTransport implements RaftTransport {
   }
 
   /**
-   * Registers the Raft protocol before `start`. Call this if the libp2p host connects to peers before the Raft node is
-   * created, because Go peers cache the protocols from the first identify exchange (docs/go/network.md#identify).
-   * Incoming requests wait until `start`.
+   * Registers the Raft protocol without waiting for `start`. Call this if the libp2p host connects to peers before the
+   * Raft node is created. Go peers cache the list of protocols from their first identify exchange with the host
+   * (docs/go/network.md#identify). Incoming requests wait until `start` is called.
    */
   async offer(): Promise<void> {
     if (this.#isOffered) return

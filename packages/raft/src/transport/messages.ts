@@ -87,8 +87,8 @@ export const writeRequest = (writer: Writer, request: Request, size = 0): void =
 }
 
 /**
- * Decoded entries are views into the message buffer. They are copied if that buffer is more than this many times the
- * size of their data.
+ * Decoded entries are views into the message buffer. The entries are copied if the size of the buffer, divided by the
+ * size of their data, exceeds this factor.
  */
 const RETAINED_FACTOR_MAX = 4
 
@@ -159,8 +159,7 @@ const reading = <W, T>(inner: Codec<W>, decode: (message: W) => T): Codec<T> => 
 const appendOf = (message: wire.WireAppendRequest, ends: Ends, id: number): Request => {
   authenticate(ends, message.addr, message.id, message.leader)
   const common = { id, ...ends, term: message.term, group: message.group }
-  // Return a heartbeat before the protocol version check, because Go peers do not check the version of heartbeats
-  // either.
+  // Recognize heartbeats before checking the protocol version, because Go peers also skip that check for heartbeats.
   if (isHeartbeat(message)) return { type: 'heartbeat', ...common }
   checkVersion(message.protocolVersion)
   return {

@@ -19,17 +19,23 @@ export interface ServingOptions {
   readonly clock: Clock
   readonly nextId: () => number
   readonly intake: StreamIntake
-  /** Maximum request size. Reading also pauses while a peer's pending requests total this many bytes. */
+  /**
+   * Maximum size of a request. The server also stops reading from a peer while that peer's unanswered requests add up
+   * to this size.
+   */
   readonly maxMessageBytes: number
   /** Timeout for receiving a complete request, or the next chunk of a snapshot. */
   readonly stallMs: number
-  /** Idle timeout of a stream. Senders use a shorter one, so they normally close first. */
+  /**
+   * How long an idle stream stays open. The sender uses a shorter timeout, so it is normally the sender that closes the
+   * stream.
+   */
   readonly idleMs: number
 }
 
 /**
- * Serves a stream's requests until it ends, responding in order. On a protocol violation or a dropped request, aborts
- * the stream and rejects.
+ * Serves the requests on a stream until the stream ends, and responds in request order. If the peer violates the
+ * protocol or a request is dropped, this function aborts the stream and rejects.
  */
 export async function serveStream(stream: Stream, from: NodeId, options: ServingOptions): Promise<void> {
   try {
@@ -149,7 +155,10 @@ class Serving {
   }
 }
 
-/** The payload of an inbound snapshot. Bytes that the handler does not read are drained to reach the next request. */
+/**
+ * The payload of an inbound snapshot. Any bytes that the handler leaves unread are discarded, so that the next request
+ * can be read.
+ */
 class Payload implements IncomingSnapshot {
   readonly size: number
   readonly #reader: StreamReader

@@ -9,7 +9,10 @@ import { errorCodec, responseReader, writeRequest } from './messages.ts'
 export interface SnapshotSending {
   readonly clock: Clock
   readonly open: (signal: AbortSignal) => Promise<Stream>
-  /** Timeout for opening the stream and for each chunk. The response timeout scales with the size, as in Go. */
+  /**
+   * Timeout for opening the stream, and for sending each chunk. As in Go, the timeout for the response grows with the
+   * size of the snapshot.
+   */
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }

@@ -28,7 +28,10 @@ export const RpcType = { append: 0, vote: 1, snapshot: 2, timeoutNow: 3, preVote
 /** Maximum entries per request. Go sends at most 64 by default. */
 const ENTRIES_MAX = 4_096
 
-/** A base58 peer ID, as bytes; nil where Go leaves a header empty. */
+/**
+ * The codec for a peer ID, which is sent as the bytes of its base58 text. The value is nil if a Go peer leaves the
+ * header empty.
+ */
 const peer = (): Codec<string | undefined> => nullable(text())
 
 const header = {
@@ -51,7 +54,10 @@ const admission = nullable(
 )
 const lastLog = { lastLogIndex: field('LastLogIndex', uint()), lastLogTerm: field('LastLogTerm', uint()) }
 
-/** A log entry on the wire. `appendedAt` only feeds Go's metrics. After decoding, `data` is a view of the message. */
+/**
+ * A log entry on the wire. Go peers only use `appendedAt` for metrics. After decoding, `data` is a view into the
+ * message buffer.
+ */
 export const wireLog = struct('hashicorp', {
   index: field('Index', uint()),
   term: field('Term', uint()),

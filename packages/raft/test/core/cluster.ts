@@ -25,8 +25,8 @@ export const defaults: Omit<RaftCoreConfig, 'id' | 'random'> = {
   inflightMax: 4,
   tailBytesMax: 1 << 20,
   tailEntriesMax: 1000,
-  // Disable random term skipping, so that each election raises the term by one, as in the Raft paper. Tests of term
-  // skipping override this setting.
+  // Make each election raise the term by one, as in the Raft paper, rather than by a random amount. Tests of the random
+  // increase override this setting.
   termSpread: 1,
 }
 

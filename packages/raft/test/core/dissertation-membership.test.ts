@@ -117,7 +117,7 @@ describe('dissertation 4.2.2: removing the current leader', () => {
     cluster.cut('c')
     change(cluster, 'remove', 'a')
     cluster.settle()
-    // The quorum is now both b and c; a's own replica does not count.
+    // A commit now needs both b and c. The leader's own copy of an entry no longer counts towards the quorum.
     expect(cluster.at('a').status).toMatchObject({ role: 'leader', commit: 2 })
     cluster.heal()
     cluster.run(3)

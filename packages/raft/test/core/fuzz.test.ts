@@ -117,8 +117,8 @@ test('on arbitrary messages, a server either continues or stops with an invarian
         server.core.step(input)
         server.drain()
       } catch (error) {
-        // Only one error is acceptable: a conflict with a committed entry. Random messages can imitate leaders that
-        // disagree on committed entries, which violates Raft itself.
+        // The only acceptable error is a conflict with a committed entry. Random messages can imitate two leaders that
+        // disagree about a committed entry, which cannot happen in a correct Raft group.
         expect(error, `seed ${seed}, input ${i}: ${JSON.stringify(input)}`).toBeInstanceOf(RaftInvariantError)
         expect(String(error)).toContain('a committed entry conflicts with the leader')
         stopped++

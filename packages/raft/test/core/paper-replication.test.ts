@@ -62,7 +62,8 @@ describe('paper 5.3: log replication', () => {
     const one = follower(1)
     one.syncs = false
     expect(one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 9)] })).toEqual([])
-    // An append without entries must wait too, since its success would acknowledge the pending write.
+    // The response to an empty append must also wait for the disk, since a success response would acknowledge the
+    // entries that are still being written.
     expect(one.receive('b', 'append', { id: 2, prevIndex: 2, prevTerm: 9 })).toEqual([])
     expect(one.sync()).toMatchObject([
       { id: 1, success: true },
@@ -197,7 +198,8 @@ describe('paper 5.4.2: committing entries from previous terms', () => {
     const asked = one.outputs.flatMap((output) => output.messages).filter((message) => message.type === 'append')
     const probe = asked.find((message) => message.to === 'b')
     expect(probe).toMatchObject({ prevIndex: 2, entries: [{ index: 3, type: EntryType.noop }] })
-    // b lacks entry 2, which precedes the noop, so it rejects the probe and the leader resends from there.
+    // Server b lacks entry 2, which precedes the noop. It therefore rejects the first append, and the leader resends
+    // the log from entry 2.
     one.receive('b', 'append-response', { id: probe?.id ?? 0, success: false, noRetryBackoff: true, lastIndex: 1 })
     expect(one.status.commit).toBe(0)
     const again = one.outputs.at(-1)?.messages.find((message) => message.type === 'append')

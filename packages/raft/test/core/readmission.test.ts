@@ -55,8 +55,8 @@ describe('a server with an empty disk', () => {
 
   test('cannot vote in the term of its admission, since an earlier incarnation may have voted', () => {
     const one = new TestServer('b', blank, {})
-    // This append request imitates a Go (hashicorp/raft) leader. Go leaders do not implement admission of servers that
-    // lost their log, so such a server follows a Go leader without being admitted.
+    // This append request imitates a Go (hashicorp/raft) leader. Go leaders have no procedure for readmitting a server
+    // that lost its log, so such a server follows a Go leader right away.
     const configuration = { servers: voters('a', 'b', 'c') }
     const entries = [{ index: 1, term: 1, type: 5 as const, data: new Uint8Array(0), configuration }]
     one.receive('a', 'append', { term: 3, entries, commit: 1 })

@@ -85,7 +85,7 @@ interface Member {
   readonly storage: CrashingStorage
 }
 
-/** A group under random faults, and the outcomes reported to its callers. */
+/** A Raft group that is subjected to random faults. Also records the outcomes that the group reports to its clients. */
 export class ChaosWorld {
   readonly #random: SeededRandom
   readonly #clock = new VirtualClock()

@@ -6,7 +6,7 @@ import { Group } from './group.ts'
 import { groupWithFollower } from './late-follower.ts'
 import { set } from './map-machine.ts'
 
-/** A storage whose snapshots become durable only when the test releases them. */
+/** A storage whose snapshots become durable only when the test allows it. */
 class SlowSnapshots extends MemoryStorage {
   isSlow = false
   readonly waiting: { readonly index: Index; readonly end: () => void }[] = []

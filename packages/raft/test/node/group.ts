@@ -46,7 +46,10 @@ export class Group {
     return group
   }
 
-  /** Starts a node: new, restarted, or (without a configuration) one that waits to be added. */
+  /**
+   * Starts a new node or restarts an existing one. A new node without a `bootstrap` configuration waits to be added to
+   * the group.
+   */
   async add(id: NodeId, bootstrap?: Configuration): Promise<Member> {
     const member = this.create(id)
     if (bootstrap) await member.node.bootstrap(bootstrap)

@@ -6,7 +6,7 @@ import { command } from '../../src/testing/entries.ts'
 import { Recorder, sourceOf } from '../../src/testing/transport-recorder.ts'
 import { Group } from './group.ts'
 
-/** A storage whose first write blocks until the test releases it. */
+/** A storage that delays its first write until the test lets it proceed. */
 class SlowStorage extends MemoryStorage {
   readonly begun = Promise.withResolvers<void>()
   readonly end = Promise.withResolvers<void>()

@@ -1,7 +1,10 @@
 import { MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { Group } from './group.ts'
 
-/** Three nodes that snapshot often and keep no trailing entries. The test controls one follower's storage. */
+/**
+ * Creates three nodes that take snapshots often, and keep no log entries that a snapshot covers. The test controls the
+ * storage of one follower.
+ */
 export async function groupWithFollower<S extends MemoryStorage>(createStorage: () => S) {
   const ids = ['a', 'b', 'c']
   const storages = new Map(ids.map((id) => [id, createStorage()]))

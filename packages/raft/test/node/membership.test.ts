@@ -208,7 +208,7 @@ describe('forced recovery', () => {
   })
 })
 
-/** A non-member that can send leader messages with any term. */
+/** Creates a non-member that can pose as a leader, by sending messages with any term. */
 async function strangerOf(group: Group): Promise<Recorder> {
   const stranger = new Recorder({ id: 'stranger', transport: group.network.transport('stranger') })
   await stranger.transport.start()

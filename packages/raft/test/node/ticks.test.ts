@@ -54,7 +54,7 @@ test('detects a failed leader as promptly as if it woke on every tick', async ()
   await clock.advance(430)
   hear()
   await clock.advance(2 * TIMEOUT * TICK_MS)
-  // The tick in progress at the last leader contact counts as a full tick.
+  // The follower last heard from the leader in the middle of a tick. That partial tick counts as a full one.
   expect(seen.missedAt).toBeGreaterThan(430 + (TIMEOUT - 1) * TICK_MS)
   expect(seen.missedAt).toBeLessThanOrEqual(430 + (TIMEOUT + 1) * TICK_MS)
   ticks.end()

@@ -20,7 +20,10 @@ export interface ElectionState {
   readonly configuration: Configuration
   /** Earlier configurations of the node's group that may become active again. */
   readonly earlier: readonly Configuration[]
-  /** The node may campaign: it is a voter, or its removal is not known to be committed. */
+  /**
+   * Whether the node may start an election. It may if it is a voter, or if it does not know yet that its removal is
+   * committed.
+   */
   readonly mayLead: boolean
   /** Whether the node still has all its stored votes and acknowledged entries. */
   readonly remembers: boolean
@@ -28,9 +31,9 @@ export interface ElectionState {
 
 /**
  * Picks a random set of nodes with which Raft must make progress, even if all other nodes stay down. Each node uses the
- * latest configuration in its own log, so the set needs a quorum of each of those configurations, not just of the
- * committed one. The set also needs a node that can win an election. That is not automatic: a non-voter whose log is
- * longer than the voters' logs may reject every candidate.
+ * latest configuration in its own log, committed or not, so the set must contain a quorum of each of those
+ * configurations. The set must also contain a node that can win an election. A quorum does not guarantee this, because
+ * a non-voter whose log is longer than the voters' logs may reject every candidate.
  */
 export function chooseSurvivors(nodes: readonly ElectionState[], random: SeededRandom): ReadonlySet<NodeId> {
   const waiting = [...nodes]
@@ -58,9 +61,10 @@ export function canProgress(nodes: readonly ElectionState[], others: readonly El
 }
 
 /**
- * Whether the simulation may wipe or permanently remove the server `id` without making progress impossible. The check
- * assumes that any other server may crash or lose uncommitted entries. It also assumes that a leader unaware of the
- * loss may still promote `id`, or a server that lost its state earlier, to voter.
+ * Whether the group can still make progress if the simulation wipes or permanently removes the server `id`. The check
+ * assumes that any other server may crash or lose uncommitted entries. It also assumes that a leader may promote a
+ * server to voter without knowing that the server has lost its state. That server may be `id`, or one that was wiped
+ * earlier.
  */
 export function mayForget(id: NodeId, nodes: readonly ElectionState[]): boolean {
   const others = nodes.filter((node) => node.id !== id && node.remembers)
@@ -81,7 +85,7 @@ export function mayForget(id: NodeId, nodes: readonly ElectionState[]): boolean 
   )
 }
 
-/** The configuration with every server outside `others` promoted to voter. */
+/** Returns a copy of the configuration in which every server that is not in `others` is a voter. */
 const withVotes = ({ servers }: Configuration, others: readonly ElectionState[]): Configuration => ({
   servers: servers.map((server) =>
     others.some((other) => other.id === server.id) ? server : { id: server.id, suffrage: 'voter' },

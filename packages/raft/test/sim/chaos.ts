@@ -69,7 +69,8 @@ export class Chaos {
     const members = node.core?.status().configuration.servers.length ?? 0
     const types: ConfChange['type'][] = ['add-non-voter', 'add-voter', 'add-voter', 'demote', 'remove']
     const type = this.#random.pick(members <= 2 ? types.slice(0, 3) : types)
-    // A server without a log joins as a non-voter, as in `RaftNode`; one with a log may be re-added in either role.
+    // As in `RaftNode`, a server without a log joins as a non-voter. A server with a log may be re-added as either a
+    // voter or a non-voter.
     const group = [...this.#world.nodes.values()].filter((one) => one.group === node.group)
     const { id, remembers } = this.#random.pick(group).electionState
     const change: ConfChange = { type: type === 'add-voter' && !remembers ? 'add-non-voter' : type, id }

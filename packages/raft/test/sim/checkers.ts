@@ -47,9 +47,9 @@ export function nextHash(hash: number, entry: Entry): number {
 }
 
 /**
- * Checks one group against the safety properties in figure 3 of the Raft paper, and checks the history of its clients
- * for linearizability. What a server did before losing its disk is still checked. Its earlier votes are the exception,
- * since the server cannot remember them.
+ * Checks one group against the safety properties in figure 3 of the Raft paper, and checks that the operations of its
+ * clients are linearizable. When a server loses its disk, its earlier actions still count in these checks. Only its
+ * earlier votes are ignored, since the server cannot remember them.
  */
 export class Checkers {
   readonly #leaders = new Map<Term, NodeId>()
@@ -112,8 +112,9 @@ export class Checkers {
   }
 
   /**
-   * Log matching, by induction: the same index and term imply the same entry and predecessor. Each entry must also
-   * originate from its term's leader; otherwise it came from another group.
+   * Checks the log matching property by induction: two entries with the same index and term must be equal, and must
+   * have the same predecessor. Also checks that each entry was created by the leader of its term. Any other entry must
+   * have come from another group.
    */
   appended(id: NodeId, entry: Entry, prevTerm: Term): void {
     const key = keyOf(entry)

@@ -9,7 +9,7 @@ interface ClientTarget {
   readonly nodes: ReadonlyMap<NodeId, SimNode>
 }
 
-/** A client's write and read, sent through one node. Each is retried until an attempt succeeds. */
+/** One write and one read that a client sends through the same node. Each is retried until an attempt succeeds. */
 interface Call {
   readonly operations: number[]
   readonly reads: number[]

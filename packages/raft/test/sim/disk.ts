@@ -19,7 +19,7 @@ export interface Stored {
 
 export type Write = Pick<RaftOutput, 'snapshot' | 'truncateFrom' | 'entries' | 'hardState'>
 
-/** An atomic disk operation. Steps become durable in order, and installing a snapshot takes several. */
+/** An atomic disk operation. Steps become durable in order. Installing a snapshot takes several steps. */
 type Step =
   | { readonly type: 'snapshot'; readonly snapshot: SimSnapshot }
   | { readonly type: 'log'; readonly write: Write }

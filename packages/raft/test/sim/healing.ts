@@ -7,7 +7,7 @@ import type { DiskFaults } from './disk-faults.ts'
 import type { Group } from './group.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** For how many ticks an earlier fault may still delay a node after fault injection has stopped. */
+/** The maximum number of ticks for which a fault can keep delaying a node after fault injection has stopped. */
 const maxStallTicks = 70
 
 interface HealingTarget extends FaultTarget {
@@ -16,7 +16,10 @@ interface HealingTarget extends FaultTarget {
   next(): void
 }
 
-/** Checks liveness: faults stop for enough nodes to form a quorum, and these must converge and serve clients again. */
+/**
+ * Checks liveness. Once enough nodes for a quorum are free of faults, those nodes must converge and serve clients
+ * again.
+ */
 export class Healing {
   readonly #world: HealingTarget
   readonly #random: SeededRandom
@@ -24,8 +27,8 @@ export class Healing {
   readonly #core = new Set<SimNode>()
   readonly #diskFaults: DiskFaults
   /**
-   * Whether all nodes stay up after fault injection stops. If so, one follower's disk may then be rolled back, which
-   * the current leader must detect.
+   * Whether all nodes stay up after fault injection stops. If they do, the simulation may then roll back the disk of
+   * one follower, and the leader must detect the rollback.
    */
   readonly #isComplete: boolean
 
@@ -96,7 +99,7 @@ export class Healing {
   /** Checks that removed or lagging nodes do not disrupt the group, and that every member serves its clients. */
   #stayCalm(): void {
     const { swarm, groups, clients } = this.#world
-    // Wait out earlier activity: membership changes, transfers, pauses and slow writes.
+    // Wait until earlier activity has ended: membership changes, leadership transfers, pauses and slow writes.
     this.#run(2 + maxStallTicks / swarm.core.electionTicks)
     // Wait for convergence again, since the member that was added last may have been catching up until now.
     this.#agree()

@@ -4,7 +4,10 @@ import { EntryType } from '../../src/core/types.ts'
 import { type Checkers, Violation } from './checkers.ts'
 import type { Stored } from './disk.ts'
 
-/** Reconstructs a core's log from its outputs, durable or not, and checks the single-process invariants. */
+/**
+ * Reconstructs the log of one Raft core from the core's outputs, including entries that are not durable yet. Also
+ * checks the invariants that involve only that core.
+ */
 export class LogView {
   #baseIndex: Index
   #baseTerm: Term

@@ -25,8 +25,7 @@ export class Operator {
   /** Nodes that are asking to join, or are being re-added without asking. */
   readonly #joining = new Set<SimNode>()
   /**
-   * For each node, the run of its process (`incarnation`, a count of starts) in which the node last saw itself listed
-   * as a member.
+   * For each node, the value of its restart counter (`incarnation`) when the node last saw itself listed as a member.
    */
   readonly #members = new Map<SimNode, number>()
 
@@ -102,8 +101,8 @@ export class Operator {
   }
 
   /**
-   * Whether the node has learned of its own removal. Like `Membership.onRemoved` in a real cluster peer, it ignores
-   * peersets from before the node joined.
+   * Whether the node has learned of its own removal. Like `Membership.onRemoved` in a real cluster peer, this check
+   * ignores peersets from before the node joined.
    */
   #isRemoved(node: SimNode): boolean {
     const status = node.core?.status()

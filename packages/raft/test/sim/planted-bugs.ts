@@ -10,7 +10,7 @@ import type { CoreClass, Sabotage } from './sim-node.ts'
  */
 export type PlantedBug = {
   readonly name: string
-  /** The first simulation seed that exposed the bug when the seeds were last searched. */
+  /** The first seed whose simulation exposed the bug, as of the last search through all seeds. */
   readonly seed: number
 } & ({ readonly sabotage: Sabotage } | { readonly file: string; readonly right: string; readonly wrong: string })
 

@@ -4,7 +4,7 @@ import type { Entry, NodeId, RaftInitialState } from '../../src/core/types.ts'
 import { Cluster, type TestServer } from '../core/cluster.ts'
 import { digestOf, Violation } from './checkers.ts'
 
-/** A copy of a data directory, with the state machine's applied state. */
+/** A copy of a server's data directory, together with what its state machine had applied. */
 interface Backup {
   readonly initial: RaftInitialState
   readonly applied: readonly Entry[]
@@ -19,8 +19,8 @@ export interface RollbackResult {
 
 /**
  * A simulation that rolls back every server's disk, each to a different time. The main simulation (`World`) cannot do
- * this, since its checkers require all committed entries to survive. In this simulation, entries may be lost and
- * servers may stop on detecting split brain, but servers with diverged logs must never continue in the same group.
+ * this, since its checkers require all committed entries to survive. Here, entries may be lost, and a server may stop
+ * when it detects a split brain. However, servers whose logs have diverged must never keep running in the same group.
  */
 export class RollbackWorld {
   readonly #random: SeededRandom
@@ -82,7 +82,7 @@ export class RollbackWorld {
         cluster.tick(id)
       }
       cluster.announce()
-      // Leave some messages in flight, so that disks also differ within a term.
+      // Leave some messages undelivered, so that even servers in the same term have different data on disk.
       for (let count = this.#random.int(10, 60); count > 0; count--) this.#deliver()
     }
   }

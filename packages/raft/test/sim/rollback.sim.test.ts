@@ -4,8 +4,8 @@ import { range } from './run-seeds.ts'
 
 const SEEDS = range(1, 1_000)
 /**
- * The first election after a restart skips a random number of terms below this bound. The bound is higher than the
- * default, because with the default, two elections could pick the same term in one of the many simulations.
+ * The first election after a restart skips a random number of terms, up to this exclusive bound. The default bound is
+ * too low here: across so many simulations, two elections could pick the same term by chance.
  */
 const TERM_SPREAD = 2 ** 24
 

@@ -28,7 +28,7 @@ export interface Sabotage {
   readonly skipFsync?: boolean
   /** `messagesAfterPersist` are sent immediately. */
   readonly answerEarly?: boolean
-  /** After a crash during snapshot installation, the superseded log is kept. */
+  /** After a crash during snapshot installation, the node keeps the old log that the snapshot should have replaced. */
   readonly keepSuperseded?: boolean
   /** A server without a log bootstraps a group even if another server has a log. */
   readonly bootstrapAgain?: boolean
@@ -77,7 +77,9 @@ export interface Copy {
 
 const noServers: Configuration = { servers: [] }
 
-/** A simulated node: a core with a disk, a state machine and a node loop, which can crash. */
+/**
+ * A simulated node that can crash. It consists of a Raft core, a disk, a state machine and the loop that connects them.
+ */
 export class SimNode {
   readonly id: NodeId
   readonly tickLength: number
@@ -91,14 +93,14 @@ export class SimNode {
   #hadIndex: Index = 0
   /** The process is running, but does not know yet whether it is new or has lost its log. */
   isAsking = false
-  /** The node has no log and has learned of a group that lists it. */
+  /** The node has no log, and has learned that an existing group lists it as a member. */
   isKnownLost = false
   /** Whether the node was started with the addresses of members of `group`, in order to join that group. */
   isJoining = false
   /** The process has exited, and only an operator restarts it. */
   hasLeft = false
   pausedUntil = 0
-  /** This process's writes stall until this time. */
+  /** The disk writes of this process are stalled until this time. */
   hangsUntil = 0
   /** The highest commit index that this process has received from any leader. */
   heardCommit = 0

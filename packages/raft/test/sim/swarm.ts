@@ -23,7 +23,10 @@ export interface Swarm {
   readonly downTicksMax: number
   readonly pauseRate: number
   readonly pauseTicksMax: number
-  /** Probability that a real or apparent disconnect is noticed immediately. */
+  /**
+   * Probability that a node notices a disconnect immediately. This also applies to disconnects that are reported
+   * falsely.
+   */
   readonly disconnectRate: number
   readonly diskLatencyMax: number
   readonly slowDiskRate: number
@@ -33,7 +36,8 @@ export interface Swarm {
   readonly hungDiskRate: number
   readonly hungTicksMax: number
   /**
-   * How long an initial peer waits for all servers to reply at startup. After that, a quorum is enough to bootstrap.
+   * How long an initial peer waits at startup for replies from all servers. After that time, replies from a quorum are
+   * enough to bootstrap the group.
    */
   readonly graceTicks: number
   readonly applyLatencyMax: number
@@ -47,8 +51,8 @@ export interface Swarm {
    */
   readonly hasOperator: boolean
   /**
-   * Probability that a new leader immediately gets a membership change, and is partitioned just before or after that
-   * change.
+   * Probability that a new leader is immediately asked to change the membership, and is cut off from other nodes just
+   * before or after that change.
    */
   readonly eagerRate: number
   readonly transferRate: number
@@ -86,8 +90,8 @@ export function drawSwarm(seed: number): Swarm {
       inflightMax: random.int(1, 4),
       tailBytesMax: 10_000,
       tailEntriesMax,
-      // Every third seed disables random term skipping, to behave like Go peers, which never skip terms. Candidates
-      // then compete in the same term more often.
+      // For every third seed, an election raises the term by one rather than by a random amount, as with Go peers.
+      // Candidates then compete in the same term more often.
       ...(seed % 3 === 0 && { termSpread: 1 }),
     },
     driftMax: sometimes(0.5, 0.3),

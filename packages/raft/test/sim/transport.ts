@@ -10,8 +10,8 @@ export interface SimEvent {
   /** The event is postponed while this node is paused. Undefined if the event does not depend on any node. */
   readonly node: SimNode | undefined
   /**
-   * The run of the node's process (a count of starts) that the event is meant for. If undefined, the event goes to
-   * whichever process is running at the time.
+   * The event is only meant for the process with this value of the node's restart counter. If undefined, the event goes
+   * to whichever process is running at the time.
    */
   readonly incarnation: number | undefined
   readonly run: () => void
@@ -41,8 +41,8 @@ interface RequestKey {
 interface Delivery {
   readonly message: Message
   /**
-   * For a response: the run of the receiving node's process (a count of starts) that sent the original request.
-   * Undefined if the message is a request.
+   * For a response, the value that the receiving node's restart counter had when that node sent the request. Undefined
+   * if the message is a request.
    */
   readonly incarnation: number | undefined
   readonly delay: number
@@ -132,8 +132,8 @@ export class SimTransport {
   }
 
   /**
-   * Notifies every node awaiting a response from `to` that the process of `to` has exited, as a closed connection
-   * would.
+   * Called when the process of `to` has exited. Notifies every node that awaits a response from it, as a closed
+   * connection would.
    */
   endOf(to: NodeId): void {
     for (const [id, asked] of this.#unanswered) if (asked === to) this.#report(id, to)

@@ -8,7 +8,7 @@ const reply = (log: LogStatus['log'], members: string, more: Partial<LogStatus> 
   ...more,
 })
 
-/** Decides for server `a`, given the other servers' replies. */
+/** Returns the startup decision of server `a`, given the other servers' replies. */
 const decide = (list: string, replies: Record<NodeId, LogStatus>, more: Partial<StartInput> = {}) =>
   decideStart({
     ...{ self: 'a', disk: 'none', list: [...list], known: [], isPatienceOver: false },
@@ -86,8 +86,8 @@ describe('a server without a log', () => {
   test('waits for unreachable servers once one has bootstrapped, as it may have committed with them before a disk loss', () => {
     const input = { isPatienceOver: true }
     expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'ask', whom: ['c'] })
-    // Server a saw b without a log before b bootstrapped. So a has been running throughout, and cannot have lost any
-    // part of b's new log.
+    // Server `a` saw that `b` had no log, and `b` only bootstrapped after that. So `a` has been running for as long as
+    // the new log has existed, and cannot have lost any part of it.
     const heard = newerLogStatus(none, reply('founding', 'abc', { isNew: true }))
     expect(decide('abc', { b: heard }, input)).toMatchObject({ type: 'found' })
   })

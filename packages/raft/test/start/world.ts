@@ -19,9 +19,9 @@ interface Startup {
 const empty = (): Disk => ({ log: 'none', group: undefined, entries: [] })
 
 /**
- * A model of initial peers that start, stop and lose their disks. It does not run Raft, but only models the effect:
- * while a quorum of servers with a log is up, an entry is written to the server with the longest log and to some of the
- * others.
+ * A model of initial peers that start, stop and lose their disks. It does not run Raft, and only imitates replication.
+ * An entry can be written while a quorum of servers is up and has a log. The entry goes to the server with the longest
+ * log, and to some of the others.
  */
 export class World {
   readonly list: readonly NodeId[]
@@ -70,8 +70,8 @@ export class World {
   }
 
   /**
-   * Writes an entry and returns true if the group has a leader. `picked` selects additional recipients beyond the
-   * required quorum.
+   * If the group can have a leader, writes an entry and returns true. The entry goes to a quorum, and to any further
+   * servers that `picked` selects.
    */
   write(picked: (id: NodeId) => boolean): boolean {
     const electors = this.list.filter((id) => this.#isOpen(id) && ['founding', 'member'].includes(this.#disk(id).log))

@@ -192,7 +192,7 @@ describe('any other corruption is rejected with file and offset', () => {
         if (isClusterError(err, 'DATA_DAMAGED') || isClusterError(err, 'WRONG_CLUSTER')) return undefined
         throw err
       })
-      // A flip in the padding between frames is harmless.
+      // A flipped bit in the padding between frames is harmless.
       if (outcome) expect(outcome.length, `byte ${at} of ${path}`).toBeGreaterThanOrEqual(39)
       await writeFile(path, before)
     }

@@ -20,7 +20,10 @@ export interface Operation {
   readonly run: (storage: RaftStorage) => Promise<void>
   /** The operation's effect on the model, as steps. A crash may occur after any of them. */
   readonly steps: readonly Step[]
-  /** Steps that run concurrently with `steps`. A crash may leave any prefix of either list completed. */
+  /**
+   * Steps that run concurrently with `steps`. After a crash, any number of the leading steps of each list may have
+   * completed.
+   */
   readonly alongside?: readonly Step[]
 }
 
@@ -28,7 +31,9 @@ type Step = (model: Model) => Model
 
 const lastOf = (model: Model): Index => model.entries.at(-1)?.index ?? model.snapshot?.index ?? 0
 
-/** Models the recovery at startup from a crash between installing a snapshot and resetting the log. */
+/**
+ * Models how startup recovers from a crash that occurred after a snapshot was installed, but before the log was reset.
+ */
 function settled(model: Model): Model {
   const { snapshot, entries } = model
   if (!snapshot) return model

@@ -4,7 +4,7 @@ import type { FileMode, FileSystem, OpenFile } from '../../src/storage/file-syst
 
 const SECTOR_BYTES = 512
 
-/** A sync that the disk only pretends to do, to check that the tests detect it. */
+/** A kind of sync that the disk only pretends to perform. Used to check that the tests notice a missing sync. */
 export type Lie = 'datasync' | 'syncFolder' | 'syncFolder after a removal'
 
 interface Inode {

@@ -83,7 +83,8 @@ export function startOn(found: StoredState): void {
 }
 
 /**
- * Rethrows reports of corruption and invariant violations. Disk failures are injected on purpose, so they are ignored.
+ * Rethrows errors that indicate corruption or a violated invariant. Disk failures are injected on purpose, so they are
+ * ignored.
  */
 function rethrowDamage(err: unknown): void {
   if (!isClusterError(err, 'DISK_FAILED')) throw err

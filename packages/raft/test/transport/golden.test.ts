@@ -42,7 +42,10 @@ const nanos = (time: string): bigint => {
   return BigInt(Date.parse(`${whole}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
-/** Converts a recorded value to its decoded form. Keys that Go omitted stay absent. */
+/**
+ * Converts a value from the recordings of Go's messages to the form that the decoder returns. Keys that Go omitted stay
+ * absent.
+ */
 const ours = (value: unknown, key = ''): unknown => {
   if (value === null) return undefined
   if (Array.isArray(value)) return value.map((item) => ours(item))
@@ -145,8 +148,8 @@ describe('converting Go requests', () => {
       const entries = message.request.type === 'append' ? message.request.entries : []
       if (entries.length === 0 && !SYNTHETIC.has(vector.name))
         expect(Buffer.from(again).toString('hex')).toBe(vector.hex)
-      // Compare decoded messages rather than bytes: re-encoding drops the entries' `AppendedAt` field, which only feeds
-      // Go's metrics.
+      // Compare the decoded messages rather than the bytes, because re-encoding drops the `AppendedAt` field of the
+      // entries. Go only uses that field for metrics.
       expect(codec?.decode(again.subarray(1))).toEqual(message)
     })
   }
@@ -234,7 +237,8 @@ describe('configurations of Go peers', () => {
       expect(configuration.servers).toEqual(
         (Servers ?? []).map(({ ID, Suffrage }) => ({ id: ID, suffrage: Suffrage === 0 ? 'voter' : 'non-voter' })),
       )
-      // These do not round-trip: a cluster has no staging servers, and its addresses equal the IDs.
+      // These recordings change when they are decoded and encoded again. In a real cluster no server has Go's `staging`
+      // role, and each server's address equals its ID.
       if (lossy.has(vector.name)) return
       const again = configurationCodec.encode(configuration)
       expect(Buffer.from(again).toString('hex')).toBe(vector.canonicalHex ?? vector.hex)

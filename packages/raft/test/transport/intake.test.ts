@@ -3,7 +3,7 @@ import { Intake, type StreamIntake } from '../../src/transport/intake.ts'
 
 const limits = { peerBytesMax: 100, bytesMax: 250, peerStreamsMax: 3 }
 
-/** Opens a stream for a peer and records its aborts. */
+/** Opens a stream for a peer, and records each error with which the stream is aborted. */
 function open(intake: Intake, peer: string): { stream: StreamIntake; aborts: Error[] } {
   const aborts: Error[] = []
   const stream = intake.open(peer, (why) => aborts.push(why))

@@ -33,8 +33,8 @@ export const sizeHintOf = (text: string | undefined): number | undefined =>
 export interface ParsedAdd {
   readonly options: AddOptions
   /**
-   * An invalid option that Go only detects once the add is running, rather than while parsing. If the response is not
-   * streamed, such an error gets status 500.
+   * The error for an invalid option that Go does not detect while parsing, but only once it has started adding content.
+   * If the response is not streamed, such an error gets status 500.
    */
   readonly lateError: ClusterError | undefined
 }

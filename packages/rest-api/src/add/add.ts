@@ -17,9 +17,9 @@ export interface AddDeps {
 
 const RESPONSE_HEADERS = ['Cache-Control', 'no-cache', 'Connection', 'close']
 /**
- * How long the response headers are held back, so that an add that fails before its first output line gets an error
- * status. The delay is longer than the time that the allocator waits for enough peers, but shorter than typical client
- * timeouts.
+ * The response headers are held back for up to this long. If adding fails in that time, before any output, the response
+ * can still have an error status. The delay is longer than the allocator's wait for enough peers, but shorter than
+ * typical client timeouts.
  */
 const HEADER_DELAY_MS = 10_000
 
@@ -56,12 +56,12 @@ export interface Upload {
   readonly parsed: ParsedAdd
 }
 
-/** A response format for adds: that of the REST API, or that of IPFS. */
+/** The format of the response to an upload. The REST API and the IPFS proxy each have their own. */
 export interface AddResponseFormat {
-  /** Writes the start and the end of a streamed response. */
+  /** Returns the format that writes the start and the end of a streamed response. */
   form(res: ServerResponse): ListFormat
   encode(output: AddedOutput): string
-  /** Responds to a streamed add that failed before its first line. */
+  /** Sends the error response if the upload failed before the first line of a streamed response. */
   reject(res: ServerResponse, err: unknown, headers: readonly string[]): void
   /** Builds the error body for an add whose response is not streamed. */
   failure(message: string): string

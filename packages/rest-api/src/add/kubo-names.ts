@@ -6,9 +6,9 @@ import type { Query } from '../http/query.ts'
 const KUBO_NAMES = namesOf(['only-hash', 'pin', 'trickle'])
 
 /**
- * Translates the parameter names of Kubo's `ipfs add` to the names of this API. If Kubo's names were ignored, every
- * peer would pin content that the client did not want pinned, or even stored. Throws BAD_REQUEST for unsupported
- * parameters.
+ * Translates the parameter names of Kubo's `ipfs add` to the names of this API. Ignoring Kubo's names would be harmful:
+ * with `pin=false`, for example, the peers would still pin the content. Throws BAD_REQUEST for the unsupported
+ * `only-hash`, with which the client asks that nothing be stored.
  */
 export function withoutKuboNames(query: Query): Query {
   const params = new Map(withCanonicalNames(query, KUBO_NAMES))

@@ -116,7 +116,8 @@ class PartBody {
   }
 
   /**
-   * Length of the trailing bytes that could start a delimiter, and so are held back until the next chunk. Usually 0.
+   * Returns the number of bytes at the end of the buffer that could be the start of a delimiter, which is usually 0.
+   * Those bytes are held back until the next chunk arrives.
    */
   #partialDelimiterLength(bytes: Buffer): number {
     let at = bytes.indexOf(RETURN, Math.max(0, bytes.length - this.#delimiter.length))

@@ -13,9 +13,9 @@ import type { CallOptions, Exchange } from './exchange.ts'
 import { queryText } from './to-query.ts'
 
 /**
- * Calls that take peers out of service and move pins. Go peers only support `peerRemove`, and respond to the other
- * calls with 404 or 405. Cancelling a removal, drain or rebalance call does not stop the operation; call again to
- * resume watching it.
+ * Methods for taking peers out of service and for moving pins. Go peers only support `peerRemove`, and respond to the
+ * other methods with 404 or 405. Cancelling a call does not stop the removal, drain or rebalance on the server. Repeat
+ * the call to resume watching its progress.
  */
 export interface AdminCalls {
   /**

@@ -15,20 +15,20 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Options for calls that a peer serves from its local pinset. */
+/** Options for requests that a peer answers from its local copy of the pinset. */
 export interface ReadOptions extends CallOptions {
   /** If true, the response reflects every write that any peer acknowledged before the call. Go peers ignore this. */
   readonly consistent?: boolean
   /**
-   * Called with the staleness of the pinset that the peer read, before the call returns a value or throws. Go peers do
-   * not report staleness.
+   * Receives information on how stale the peer's copy of the pinset was. The callback runs before the method returns or
+   * throws. Go peers do not report staleness.
    */
   readonly onAge?: ((age: StateAge) => void) | undefined
 }
 
 export interface Call extends CallOptions {
   readonly onAge?: ReadOptions['onAge']
-  /** Values for the `:names` and the `*` of the route's path. */
+  /** Values for the placeholders (`:name` and `*`) in the route's path. */
   readonly params?: Readonly<Record<string, string>>
   /** The query string, including the `?`. */
   readonly query?: string
@@ -77,8 +77,8 @@ const transportError = (endpoint: Endpoint, err: unknown): RestError =>
     : new RestError(0, `${endpointText(endpoint)}: ${textOf(err)}`, undefined, { cause: err })
 
 /**
- * Returns a readable message for a network error. Node's message is empty if the host has several addresses, and is a
- * misleading "wrong version number" if the server does not use TLS.
+ * Returns a readable message for a network error. Node's own message is empty if the host has several addresses. If the
+ * server does not use TLS, Node misleadingly reports "wrong version number".
  */
 const textOf = (err: unknown): string => {
   if (err instanceof AggregateError) return err.errors.map(textOf).join('; ')
@@ -89,8 +89,8 @@ const textOf = (err: unknown): string => {
 }
 
 /**
- * Passes a response body through. If the timeout interrupts the body, the timeout becomes the cause of the error, which
- * would otherwise only say "aborted".
+ * Yields the chunks of a response body. If the timeout interrupts the body, the thrown error has the timeout as its
+ * cause. Without that cause, the error would only say "aborted".
  */
 async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): AsyncIterable<Uint8Array> {
   try {
@@ -144,8 +144,8 @@ export class Exchange {
    * iteration ends early.
    */
   async *stream<T>(name: RouteName, codec: Codec<T>, call: Call = {}): AsyncIterable<T> {
-    // Ask for NDJSON, in which the server reports errors in the body. The alternative is HTTP trailers, which carry no
-    // error code and which some transports cannot read. Go peers always use trailers.
+    // Ask for NDJSON, so that the server reports errors in the body. Otherwise it would use HTTP trailers, which carry
+    // no error code and which some transports cannot read. Go peers always use trailers.
     const headers = { ...call.headers, accept: NDJSON }
     const { response, endpoint } = await this.#send(name, { ...call, headers })
     if (call.requiresNdjson && response.status === 200 && response.header('content-type') !== NDJSON) {
@@ -180,7 +180,7 @@ export class Exchange {
     }
   }
 
-  /** Yields the output records of an add, whether the server streams them or sends them as one JSON array. */
+  /** Yields the output items of `POST /add`, whether the server streams them or sends them as one JSON array. */
   async *added(
     codec: Codec<AddedOutput>,
     call: Call & { body: AsyncIterable<Uint8Array> },
@@ -205,7 +205,7 @@ export class Exchange {
     try {
       yield* this.stream(name, codec, { ...call, body: upload.body })
     } catch (err) {
-      // If reading the source failed, that is the root cause, not the broken connection.
+      // If reading the content to upload failed, report that error. The broken connection is only its consequence.
       throw upload.failure() ?? err
     }
   }

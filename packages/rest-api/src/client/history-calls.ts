@@ -17,15 +17,15 @@ import { type Entry, queryText } from './to-query.ts'
 type Changes = Iterable<BulkChange> | AsyncIterable<BulkChange>
 
 /**
- * Calls for bulk changes, and for the history of unpinned and overwritten pins. Go peers and older releases respond
+ * Methods for bulk changes, and for the history of unpinned and overwritten pins. Go peers and older releases respond
  * with 404.
  */
 export interface HistoryCalls {
   /**
-   * Applies many pins and unpins as one operation, and yields the result of each. Nothing changes unless the `changes`
-   * iterable ends without an error and every change is valid. Pins are applied first; if one fails, nothing is
-   * unpinned. A failed change is yielded with an `error` rather than thrown. `command` labels the operation in the
-   * history.
+   * Pins and unpins many CIDs as one operation, and yields the result of each change. Nothing is applied unless the
+   * `changes` iterable ends without an error and every change is valid. All pinning is done first; if any of it fails,
+   * nothing is unpinned. A failed change does not throw, but is yielded with an `error`. `command` is the operation's
+   * label in the history.
    */
   bulk(
     changes: Changes,
@@ -38,8 +38,9 @@ export interface HistoryCalls {
   /** Restores the pins that an operation unpinned or overwrote, and yields each step. Never removes a pin. */
   undo(operation: string, options?: { readonly isDryRun?: boolean } & CallOptions): AsyncIterable<RestoredPin>
   /**
-   * Ends the grace period during which unpinned content is protected from garbage collection, for one operation or for
-   * all. A peer whose result has an `error` still protects the content.
+   * Allows unpinned content to be garbage collected now, by ending its grace period. Applies to the content that
+   * `operation` unpinned, or to all unpinned content if no operation is given. If a peer's result has an `error`, that
+   * peer still protects the content.
    */
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }

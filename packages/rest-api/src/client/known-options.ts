@@ -26,8 +26,8 @@ const ADD_OPTIONS: Keys<AddOptions> = {
 }
 
 /**
- * Properties of the objects that the client returns (pins, statuses, add output) that are not options. They are
- * tolerated because callers may pass such an object back in as pin options.
+ * The properties, other than options, of the objects that the client returns (pins, statuses and the output of `add`).
+ * These properties are tolerated, because callers may reuse such an object as pin options.
  */
 const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   ...{ cid: true, type: true, allocations: true, maxDepth: true, reference: true, timestamp: true, size: true },
@@ -41,8 +41,8 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
  */
 export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): void {
   const names = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]))
-  // Detect whether `options` is a pin or status that the client returned. `allocations` and `replicas` do not count,
-  // because on their own they are likely mistakes for `userAllocations` and the replication factors.
+  // Detect whether `options` is a pin or status that the client returned. The keys `allocations` and `replicas` are no
+  // evidence of that: a caller may have written them by mistake, meaning `userAllocations` or the replication factors.
   const isResult = names.some((name) => !['allocations', 'replicas'].includes(name) && Object.hasOwn(RESULT_KEYS, name))
   const accepted = [PIN_OPTIONS, ADD_OPTIONS, { signal: true }, isResult ? RESULT_KEYS : {}]
   const unknown = names.filter((name) => !accepted.some((known) => Object.hasOwn(known, name)))
@@ -51,7 +51,7 @@ export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): v
   throw new TypeError(`unknown ${call} option: ${unknown.join(', ')}. Valid options: ${known.join(', ')}`)
 }
 
-/** The calls that accept `isDryRun`, and those that are always a dry run. */
+/** The client methods that accept `isDryRun` or always perform a dry run. */
 const DRY_RUNS: ReadonlySet<string> = new Set([
   ...['restore', 'bulk', 'undo', 'peerDrain', 'rebalance'],
   ...['pinDryRun', 'pinPathDryRun'],

@@ -15,8 +15,8 @@ async function* contentOf(source: AddSource): AsyncIterable<Uint8Array> {
 }
 
 /**
- * Encodes files, directories and symlinks, in order, as a multipart body in the format of Kubo's and Go's clients
- * (docs/go/rest.md#parts-of-an-upload).
+ * Encodes files, directories and symlinks as a multipart body, keeping their order. The format is the one that the
+ * clients of Kubo and of the Go implementation send (docs/go/rest.md#parts-of-an-upload).
  */
 export const multipartBody = (
   sources: AsyncIterable<AddSource> | Iterable<AddSource>,

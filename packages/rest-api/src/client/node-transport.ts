@@ -9,7 +9,9 @@ export interface NodeTransportOptions {
   readonly verifyTls?: boolean
   /** Maximum idle keep-alive connections per host. */
   readonly idleConnections?: number
-  /** Opens a `/libp2p-http` stream to a multiaddress, like the dialer of `@cluster/rest-api/libp2p`. */
+  /**
+   * Opens a `/libp2p-http` stream to a multiaddress. The dialer in `@cluster/rest-api/libp2p` provides such a function.
+   */
   readonly openLibp2p?: ((address: string, options: { signal?: AbortSignal }) => Promise<Duplex>) | undefined
 }
 
@@ -27,8 +29,8 @@ const responseOf = (res: IncomingMessage): TransportResponse => ({
 })
 
 /**
- * Sends a body, pulling the next chunk only after the previous one has been flushed, so that the source can reuse one
- * buffer. For a large file, allocating new buffers would dominate the cost.
+ * Sends a request body. The next chunk is only read once the previous one has been flushed, so the source can reuse one
+ * buffer. Otherwise, allocating buffers would be the main cost of sending a large file.
  */
 async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Promise<void> {
   let isClosed = false

@@ -24,8 +24,9 @@ export interface OperatorCalls {
 }
 
 /**
- * Throws if the peer would ignore `maxRemovals` and the replication factors of a restore. Those options were released
- * together with the history routes, so a 404 from a history route identifies such a peer.
+ * Throws if the peer is too old to support `maxRemovals` and the replication factors in a restore, and would ignore
+ * them. Those options were introduced in the same release as the history routes, so such a peer responds to a history
+ * request with 404.
  */
 async function rejectOlderPeer(exchange: Exchange, options: CallOptions): Promise<void> {
   try {

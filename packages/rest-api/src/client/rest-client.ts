@@ -66,7 +66,7 @@ export const CLIENT_OPTIONS = {
 } as const satisfies Record<keyof ClientOptions, true>
 
 export interface LocalOptions extends CallOptions {
-  /** Limits the call to the contacted peer. */
+  /** If true, the contacted peer handles the request alone, without involving the other peers. */
   readonly local?: boolean
 }
 
@@ -76,8 +76,8 @@ export interface StatusSelection extends StatusOptions, SelectionOptions {
   /** Only pins with fewer confirmed replicas than required. */
   readonly isUnderReplicated?: boolean
   /**
-   * Only pins without any confirmed replica. Older peers, which lack the `replicaHealth` call, return all
-   * under-replicated pins instead.
+   * Only pins without any confirmed replica. Older releases (those without `replicaHealth`) return all under-replicated
+   * pins instead.
    */
   readonly isUnavailable?: boolean
   /** @deprecated Use `isUnderReplicated`. */
@@ -105,7 +105,7 @@ export interface SelectionOptions {
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
-  /** Number of pins to skip before the filters apply. Skipping is cheap. */
+  /** Number of pins to skip. They are counted before any filter is applied. Skipping is cheap. */
   readonly skip?: number
   /**
    * Sorts pins newest first. Requires `limit`. For the next page, set `cursor` and `before` to the CID and timestamp of
@@ -139,10 +139,10 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   /** `filter` is a bitmask of PinType values. */
   allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
   /**
-   * Yields changes of the pinset as they happen, indefinitely. `since` is the log index of the last change seen; if it
-   * is omitted, only new changes are yielded. A change of type `replaced` means that the peer no longer has all changes
-   * since that index, so the caller must re-read the whole pinset. If the connection drops, the caller can resume from
-   * the last index on any peer.
+   * Yields changes to the pinset as they happen, indefinitely. `since` is the log index of the last change that the
+   * caller has seen; if it is omitted, only new changes are yielded. A change of type `replaced` means that the peer no
+   * longer has all changes since that index, so the caller must re-read the whole pinset. If the connection drops, the
+   * caller can connect to any peer and resume from the last index.
    */
   changes(options?: ReadOptions & { since?: number }): AsyncIterable<StateChange>
   allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
@@ -161,7 +161,7 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   explain(cid: CidText, options?: ReadOptions): Promise<PinExplanation>
   /**
    * Compares the pinset with the pins in each peer's IPFS daemon. Missing and corrupt blocks are fetched from other
-   * peers. Yields one item per peer, as it finishes.
+   * peers. Yields each peer's result as soon as that peer has finished.
    */
   verify(options?: VerifyOptions & CallOptions): AsyncIterable<PinsetCheck>
   unpin(cid: CidText, options?: CallOptions): Promise<Pin>
@@ -175,7 +175,7 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   metrics(name: string, options?: CallOptions): Promise<readonly Metric[]>
   /** The time series of a numeric metric on each peer. Go peers respond with 404. */
   metricHistory(name: string, options?: CallOptions): Promise<readonly MetricHistory[]>
-  /** The health of each peer and the pin counts, without scanning the pinset. Go peers respond with 404. */
+  /** Returns the health of each peer and the pin counts. Does not scan the pinset. Go peers respond with 404. */
   overview(options?: CallOptions): Promise<ClusterOverview>
   /** A peer's most recent log lines. Empty if the peer does not expose its log. Go peers respond with 404. */
   peerLog(peer: PeerId, options?: CallOptions): Promise<readonly string[]>
@@ -191,7 +191,7 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   ready(options?: CallOptions): Promise<PeerStatus>
   /** The log levels of the contacted peer, such as `info,pintracker:debug`. Go peers respond with 404. */
   logLevels(options?: CallOptions): Promise<string>
-  /** Changes the given log levels until the next restart. Returns all levels. */
+  /** Changes the given log levels until the peer restarts. Returns all log levels that are now in effect. */
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
   /** The OpenAPI document of the contacted peer. */
   openapi(options?: CallOptions): Promise<unknown>

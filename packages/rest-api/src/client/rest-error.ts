@@ -43,7 +43,7 @@ const messageOf = (body: string): string => {
 /** Builds the error for a response with status 400 or above. */
 export const responseError = (status: number, body: string, code: string | undefined): RestError => {
   const message = messageOf(body) || `HTTP status ${status}`
-  // The code comes from a header. A newer peer may send one that this client does not know.
+  // The error code comes from a response header. A newer peer may send a code that this client does not know.
   const known = (code as ErrorCode | undefined) ?? (message === NOT_PINNED ? 'PIN_NOT_FOUND' : CODE_OF_STATUS[status])
   return new RestError(status, message, known)
 }

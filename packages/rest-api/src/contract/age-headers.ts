@@ -1,6 +1,9 @@
 import type { StateAge } from '@cluster/interface'
 
-/** Response headers with the applied index and staleness of the pinset that was read. The age is omitted if unknown. */
+/**
+ * The response headers that describe the peer's copy of the pinset: the index of the last applied log entry, and how
+ * stale the copy may be. The second header is omitted if the staleness is unknown.
+ */
 export const AGE_HEADERS = { appliedIndex: 'X-Cluster-Applied-Index', ageMs: 'X-Cluster-Age-Ms' } as const
 
 /** The header names in lower case, which is how Node and fastify store them. */

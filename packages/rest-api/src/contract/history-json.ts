@@ -61,9 +61,8 @@ export const purged: Codec<Purged> = {
 }
 
 /**
- * Encodes one line of a `POST /bulk` body. A pin is sent as its CID and options, like a single pin request. Throws
- * TypeError for a pin that belongs to sharded content, such as a shard, because the server would store it as a plain
- * pin.
+ * Encodes one line of a `POST /bulk` body. A pin is sent as its CID and options, as in a request for a single pin.
+ * Throws TypeError for a pin that is part of sharded content, because the server would store it as an ordinary pin.
  */
 export function encodeBulkChange(change: BulkChange): string {
   if (change.type !== 'pin') return JSON.stringify({ type: change.type, cid: change.cid })

@@ -7,7 +7,7 @@ const operationFields = {
   operation,
   command: z.string().meta({
     description:
-      'command that made the change, such as unpin, restore or mirror; empty if the request was sent to a Go peer',
+      'command that made the change, such as unpin, restore or mirror; empty if a Go peer received the request',
   }),
   user: z.string().meta({ description: 'authenticated user; empty if authentication is off' }),
   time,

@@ -143,8 +143,8 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
 }
 
 /**
- * Parameter sets whose routes also accept `meta-KEY` parameters, each with a sentence for the route's description.
- * OpenAPI cannot list those parameters, because their names are not fixed.
+ * The parameter lists of routes that also accept `meta-KEY` parameters. OpenAPI cannot list such parameters, because
+ * their names are not fixed. Each list is therefore paired with a sentence that is added to the route's description.
  */
 const WITH_METADATA: readonly (readonly [readonly Parameter[], string])[] = [
   [PIN_OPTIONS, 'Pass pin metadata as `meta-KEY=value` parameters.'],

@@ -11,7 +11,7 @@ const list = parameter('list')
 export const LOCAL = boolean('local', 'limit the request to the contacted peer')
 export const FORCE = boolean(
   'force',
-  'proceed even if too few peers would remain for some pins. A forced removal also does not wait until other peers hold the pins',
+  'proceed even if too few peers would remain for some pins. With this option, a peer is also removed without waiting until other peers hold its pins',
 )
 export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
 export const WHOLE = boolean('whole', 'deprecated: use full')
@@ -35,8 +35,8 @@ export const HISTORY_CID = string('cid', 'only entries for this CID')
 export const OPERATION = string('operation', 'only entries of this operation')
 export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, up to 10000; the default is 100')
 /**
- * Every route that accepts `consistent` reads the peer's local pinset, and reports in headers how stale that pinset may
- * be.
+ * A route that accepts `consistent` reads the peer's local copy of the pinset. Its response headers say how stale that
+ * copy may be.
  */
 export const CONSISTENT = boolean('consistent', 'wait until this peer has applied every previously acknowledged write')
 export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')

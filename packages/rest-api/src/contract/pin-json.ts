@@ -30,8 +30,8 @@ export const formatTypeFilter = (filter: number): string =>
         .join()
 
 /**
- * Decodes a pin from a peer's response. This does not use `pinReader` of `@cluster/interface`, which is meant for
- * user-edited files. That reader rejects unknown keys, types and modes, which newer peers may send, and would make the
+ * Decodes a pin from a peer's response. `pinReader` of `@cluster/interface` is not used here, because it is meant for
+ * files that users edit. It rejects unknown keys, types and modes, which newer peers may send. It would also make the
  * client depend on CID and multiaddress parsers.
  */
 const decodePin = (json: unknown): SizedPin => {
@@ -59,13 +59,16 @@ const decodePin = (json: unknown): SizedPin => {
   return pin
 }
 
-/** Decodes metadata. Both `null` and `{}` mean none. Keys such as `__proto__` are safe. */
+/**
+ * Decodes metadata. Both `null` and `{}` mean that there is no metadata. A key such as `__proto__` becomes an ordinary
+ * property.
+ */
 export const decodeMetadata = (json: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(asEntries(json).map(([key, value]) => [key, asString(value)]))
 
 /**
- * Encodes a pin with its content size. The size is appended here rather than in `storedPinJson`, whose output also goes
- * into exports and the state hash, where the size does not belong.
+ * Encodes a pin together with the size of its content. `storedPinJson` must not write the size, because its output is
+ * also used for exports and for the state hash. The size is therefore appended here.
  */
 const encodeSizedPin = (pin: SizedPin): string =>
   pin.size === undefined ? storedPinJson(pin) : `${storedPinJson(pin).slice(0, -1)},"size":${pin.size}}`

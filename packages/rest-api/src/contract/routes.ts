@@ -123,7 +123,7 @@ export const ROUTES = {
   token: route('POST /token', 'Create a bearer token to use instead of username and password.', one(token)),
   health: route('GET /health', 'Liveness check: succeeds while the server is running.', nothing, { open: true }),
   // The remaining routes do not exist in Go. Route order decides whether a request with a wrong method gets 404 or 405.
-  // These routes come last and include no DELETE, so Go's paths keep their statuses.
+  // These routes come last and none uses DELETE, so they do not change that status for any path that Go peers serve.
   live: route('GET /health/live', 'Liveness check, the same as `GET /health`.', nothing, { open: true }),
   ready: route('GET /health/ready', 'Readiness check: whether this peer is a member and up to date.', READY, {
     open: true,
@@ -263,8 +263,8 @@ export const ROUTES = {
     'Allow garbage collection of the content that an operation unpinned, by ending its grace period on every peer.',
     stream(purged),
   ),
-  // The path is not `/history/purge`, because a purge with an empty operation id (`/history//purge`) would be
-  // redirected there, and would purge everything.
+  // The path is not `/history/purge`. A request to purge one operation with an empty id (`/history//purge`) would be
+  // redirected to that path, and would then purge all operations.
   purgeAll: route(
     'POST /history/purge-all',
     'Allow garbage collection of all unpinned content, by ending all grace periods on every peer.',

@@ -24,10 +24,11 @@ const BlockedPins = z.strictObject({
   count,
   examples: z
     .array(z.strictObject({ cid, name: z.string(), why: z.string() }))
-    .meta({ description: 'a few of the blocking pins, each with its reason' }),
+    .meta({ description: 'a few of the affected pins, each with the reason why it is affected' }),
 })
 const stuck = BlockedPins.optional().meta({
-  description: 'pins that their new peers cannot fetch, because those peers lack space or no node provides the content',
+  description:
+    'reallocated pins that cannot be fetched, because the new peers lack space or no node provides the content',
 })
 
 const Verdict = z.strictObject({
@@ -338,7 +339,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   PeerRemoval: z.strictObject({
     removed: z.boolean(),
     moved: count.meta({ description: 'pins reallocated to other peers' }),
-    pending: count.meta({ description: 'reallocated pins that their new peers have not pinned yet' }),
+    pending: count.meta({ description: 'pins that were reallocated, but are not pinned on the new peers yet' }),
     short: count.meta({
       description: 'pins left below their minimum replication factor because no other peer is available',
     }),
@@ -355,7 +356,8 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   PeerDrain: z.strictObject({
     moved: count.meta({ description: 'pins reallocated to other peers' }),
     pending: count.meta({
-      description: 'reallocated pins that their new peers have not pinned yet; in a dry run, the pins that would move',
+      description:
+        'pins that were reallocated, but are not pinned on the new peers yet; in a dry run, the pins that would move',
     }),
     short: count.meta({ description: 'pins that stay on the drained peer because no other peer can take them' }),
     why: z.string(),

@@ -81,8 +81,8 @@ class PeerPrefix {
 }
 
 /**
- * The cached JSON prefix of each peer. The key is the IPFS peer id, since peers on one host often share a name, or the
- * peer name if the id is unknown.
+ * The cached JSON prefix of each peer, keyed by IPFS peer id. The peer name is only used as the key if that id is
+ * unknown, because peers on one host often share a name.
  */
 const prefixes = new Map<string, PeerPrefix>()
 const PREFIXES_MAX = 1_000
@@ -116,8 +116,8 @@ const decodePeerStatus = (json: unknown): PeerPinStatus => {
 }
 
 /**
- * Encodes a pin's cluster-wide status. If no peer could report on the pin, even its creation time is unknown, and some
- * fields are written as `null`, as in Go.
+ * Encodes a pin's cluster-wide status. If no peer returned a status for the pin, even its creation time is unknown.
+ * Some fields are then written as `null`, as in Go.
  */
 const encodeStatus = (info: GlobalPinInfo): string => {
   const metadata = Object.entries(info.metadata)

@@ -34,7 +34,7 @@ interface Finished {
 /** Escapes quotation marks in a URL, as Go and Apache do. */
 const quoted = (url: string): string => url.replace(/["\\]/g, '\\$&')
 
-/** URL-encodes the username, because spaces would shift the following fields. */
+/** URL-encodes the username, because a space in the name would be read as a field separator in the log line. */
 const userField = (user = '-'): string => encodeURI(user) || '-'
 
 /** A line in Apache's Common Log Format, followed by the request duration in seconds. */

@@ -22,7 +22,10 @@ declare module 'fastify' {
   }
 }
 
-/** The settings of an API's section in service.json that affect request handling, as opposed to listeners. */
+/**
+ * The settings that affect how an API handles requests. They come from the API's section in service.json, and exclude
+ * the settings of its listeners.
+ */
 export type RequestConfig = Pick<
   RestApiConfig,
   | 'basic_auth_credentials'
@@ -83,8 +86,9 @@ const rulesOf = (config: RequestConfig, clock: Clock) => ({
 })
 
 /**
- * Installs the hooks that the REST API and the pinning service share. Requests are checked in Go's order: credentials,
- * CORS, trailing slash, path normalization (docs/go/rest.md#routing). Cross-site writes (CSRF) are rejected.
+ * Installs the hooks that the REST API and the pinning service share. The hooks run in the same order as in Go:
+ * authentication, CORS, trailing slash removal, path normalization (docs/go/rest.md#routing). They also reject
+ * cross-site write requests (CSRF).
  */
 export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authentication => {
   const { config, clock, logger } = deps
@@ -109,8 +113,8 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
     const target = parseTarget(request.originalUrl)
     if (target.kind === 'path') return undefined
     if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
-    // Redirect writes with 307. Most clients follow a 301 with GET, so a write would appear to succeed without being
-    // applied.
+    // Use status 307 to redirect a write request. After a 301, most clients switch to GET, so the write would appear to
+    // succeed without being applied.
     const status = request.method === 'GET' || request.method === 'HEAD' ? target.status : 307
     reply.code(status).header('location', target.location)
     if (status !== 307 || request.method !== 'GET') return reply.send()

@@ -13,7 +13,10 @@ export type Identity =
       readonly challenges: readonly string[]
       /** Credentials were supplied, but are wrong. */
       readonly isWrong?: true
-      /** Set if the client is rate-limited and its credentials were not checked: the seconds until it may retry. */
+      /**
+       * The number of seconds until the client may retry. Only set if the client is rate-limited, in which case the
+       * result says nothing about its credentials.
+       */
       readonly retryAfter?: number
     }
 
@@ -37,9 +40,9 @@ const BAD_TOKEN: Identity = {
 }
 
 /**
- * The name of the HttpOnly session cookie, which holds a token for the web pages of this server. Browsers also send the
+ * The name of the HttpOnly session cookie, which authenticates the web pages of this server. Browsers also send the
  * cookie with requests from other origins on the same host. Pages from those origins cannot read the responses, and
- * their writes are rejected (csrf.ts).
+ * their write requests are rejected (csrf.ts).
  */
 const COOKIE = 'cluster_session'
 const SESSION_SECONDS = 12 * 60 * 60
@@ -72,9 +75,9 @@ export interface Authentication {
   /** Issues a token for a user. Returns undefined if no credentials are configured. */
   tokenFor(user: string): string | undefined
   /**
-   * The `Set-Cookie` value that starts a session for this user. Undefined if no credentials are configured. The cookie
-   * has no Path, so it is scoped to the directory of the request URL, which also works behind a proxy that adds a path
-   * prefix.
+   * Returns the `Set-Cookie` value that starts a session for this user, or undefined if no credentials are configured.
+   * The cookie has no Path attribute, so it is scoped to the directory of the request URL. That scope is also correct
+   * behind a proxy that adds a path prefix.
    */
   cookieFor(user: string, options: { readonly isEncrypted: boolean }): string | undefined
   /** The `Set-Cookie` value that ends the session. */

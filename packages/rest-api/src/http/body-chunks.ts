@@ -5,11 +5,10 @@ import { yieldToEventLoop } from '@cluster/runtime'
 const AHEAD_BYTES = 1024 * 1024
 
 /**
- * Reads a request body, consuming all available bytes in one event-loop iteration. Node's own iterator reads only 64
- * KiB per iteration, which makes uploads 10% slower.
- *
- * Leaving a loop early keeps the stream open, and the next loop resumes where it stopped. `next` throws if the
- * connection is lost, and must not be called concurrently.
+ * Reads a request body. Each event-loop iteration consumes all the bytes that are available. Node's own iterator reads
+ * only 64 KiB per iteration, which makes uploads 10% slower.
+ * Breaking out of a `for await` loop does not close the stream, so a later loop continues with the next chunk. `next`
+ * throws if the connection is lost, and must not be called concurrently.
  */
 export class BodyChunks implements AsyncIterator<Uint8Array> {
   readonly #stream: Readable

@@ -95,7 +95,7 @@ export const httpApiSection = z.strictObject({
     .prefault([])
     .describe(
       'HTTP methods allowed in cross-origin requests. Empty means GET, POST and HEAD. ' +
-        'If `cors_allowed_origins` allows all origins, web pages can only make writes that use one of these methods.',
+        'If `cors_allowed_origins` allows all origins, write requests from web pages must use one of these methods.',
     ),
   cors_allowed_headers: trimmedStrings
     .prefault([])

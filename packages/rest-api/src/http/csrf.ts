@@ -27,9 +27,9 @@ export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
 }
 
 /**
- * Whether a `GET` may be a DNS rebinding attack: it arrives on a loopback listener without TLS, but its `Host` header
- * is a public domain name. Browsers send no `Origin` header with such a request. A local program that legitimately uses
- * a domain name can send a `POST` instead.
+ * Whether a `GET` request may be a DNS rebinding attack. That is the case if it arrives on a loopback listener without
+ * TLS, but its `Host` header is a public domain name. The `Origin` header cannot be checked, because browsers do not
+ * send it with such a request. A local program that legitimately uses a domain name can send a `POST` instead.
  */
 export function mayBeDnsRebinding({ method, headers: { host = '' }, socket }: IncomingMessage): boolean {
   if (method !== 'GET' || 'encrypted' in socket || !isLoopback(socket.localAddress)) return false

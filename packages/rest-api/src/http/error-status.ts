@@ -1,8 +1,8 @@
 import { type ErrorCode, isClusterError } from '@cluster/interface'
 
 /**
- * The HTTP status of each error code. Errors that Go peers also have use Go's status, which is 500 except for a missing
- * pin.
+ * The HTTP status of each error code. An error that also exists in Go gets the status that Go peers send: 404 for a
+ * missing pin, and 500 otherwise.
  */
 export const STATUS: Readonly<Record<ErrorCode, number>> = {
   NOT_LEADER: 500,

@@ -4,15 +4,15 @@ import type { RequestHandler } from './http-service.ts'
 import { parseTarget } from './url.ts'
 
 /**
- * Fastify settings that parse paths as leniently as a cluster peer does. They accept CIDs of any length, and a gateway
- * URL or an IPFS path in place of a CID.
+ * Fastify settings that parse paths as leniently as a cluster peer does. A CID may have any length, and a gateway URL
+ * or an IPFS path may be given in place of a CID.
  */
 export const lenientPaths: Pick<FastifyServerOptions, 'rewriteUrl' | 'routerOptions'> = {
   rewriteUrl: ({ url = '/' }: IncomingMessage) => {
     const target = parseTarget(url)
     if (target.kind === 'path') return target.target
-    // Route an undecodable URL as `/`, because fastify would reject it before any hook runs. The API plugin validates
-    // the original URL later.
+    // If the URL cannot be decoded, give the router `/` instead, because fastify would reject that URL before any hook
+    // runs. The API plugin validates the original URL later.
     return isDecodable(url) ? url : '/'
   },
   // Path parameters need no limit of their own, because the header size limit already bounds the URL.

@@ -29,14 +29,15 @@ const flat = (headers: Headers): OutgoingHttpHeader[] => {
 }
 
 /**
- * A response whose headers look like those of Go's server, which users' scripts may match on: canonical case
- * (`Content-Type`) and no keep-alive headers. Also counts the body bytes for the access log.
+ * A response whose headers look like those of Go's server, because users' scripts may depend on that. Header names have
+ * canonical case (`Content-Type`), and keep-alive headers are omitted. This class also counts the body bytes for the
+ * access log.
  */
 export class GoResponse<Request extends IncomingMessage = IncomingMessage> extends ServerResponse<Request> {
   bodyBytes = 0
   #onStarted: (() => void) | undefined
 
-  /** Calls `callback` once the headers are sent, or the response closes without any. */
+  /** Calls `callback` once the headers have been sent, or when the response closes before they are sent. */
   onceStarted(callback: () => void): void {
     this.#onStarted = callback
     this.on('close', this.#notifyStarted)

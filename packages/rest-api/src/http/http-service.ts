@@ -17,8 +17,8 @@ export interface HttpServiceDeps {
 
 export interface HttpServiceSettings {
   /**
-   * The name of the service.json section, such as `api.restapi`, and of the setting with its listen addresses. Both
-   * names are only used in messages.
+   * `section` is the name of the service.json section, such as `api.restapi`. `listenKey` is the name of the setting
+   * that lists the listen addresses. Both names are only used in messages.
    */
   readonly section: string
   readonly listenKey: string
@@ -45,7 +45,7 @@ export interface RequestHandler {
 export interface HttpService extends Startable {
   /** The bound multiaddresses, with the actual ports. Empty before `start`. */
   readonly addresses: readonly string[]
-  /** Serves HTTP on a connection that was accepted elsewhere, as for `/libp2p-http`. */
+  /** Serves HTTP on a connection that this server did not accept itself, such as a `/libp2p-http` stream. */
   attach(connection: Duplex): void
   /**
    * Uses the certificate and key in these PEM files for new connections. Returns true if they changed. Does not enable

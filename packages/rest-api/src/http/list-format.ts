@@ -19,7 +19,10 @@ export const wantsNdjson = ({ headers }: IncomingMessage): boolean =>
     return type.trim().toLowerCase() === NDJSON && !parameters.some((parameter) => NO_QUALITY.test(parameter))
   }) ?? false
 
-/** Encodes an error as a trailer value: UTF-8, as in Go, with line breaks and other control characters replaced. */
+/**
+ * Encodes an error as the value of an HTTP trailer. The text is UTF-8, as in Go. Line breaks and other control
+ * characters are replaced.
+ */
 const trailerValue = (err: unknown): string =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: headers must not contain these characters
   Buffer.from(errorText(err).replace(/[\x00-\x1f\x7f]+/g, ' ')).toString('latin1')
@@ -37,8 +40,8 @@ export const resetConnection = (res: ServerResponse): void => {
 }
 
 /**
- * Ends a streamed response with one `X-Stream-Error` trailer per error. HTTP/1.0 has no trailers, so errors reset the
- * connection instead.
+ * Ends a streamed response with one `X-Stream-Error` trailer per error. HTTP/1.0 has no trailers, so with that version
+ * an error is signalled by resetting the connection.
  */
 export const endWithTrailers = (res: ServerResponse, errors: readonly unknown[], emptyFirst: boolean): void => {
   const values = [...(emptyFirst ? [''] : []), ...errors.map(trailerValue)]

@@ -45,7 +45,10 @@ const TLS_OPTIONS: SecureContextOptions = {
 const rawResponse = (status: string, text = status): string =>
   `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${text}`
 
-/** The error for non-ASCII URLs, which `curl` sends unescaped and Node rejects. */
+/**
+ * The error response for a URL with non-ASCII characters. `curl` sends such characters unescaped, and Node rejects
+ * them.
+ */
 const BAD_URL = '400 Bad Request: non-ASCII characters in a URL must be percent-encoded, such as %C3%A9 for é'
 
 const DISCONNECT_CODES: ReadonlySet<string> = new Set(['ECONNRESET', 'ERR_TLS_HANDSHAKE_TIMEOUT'])
@@ -74,7 +77,7 @@ export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined
     headersTimeout,
     requestTimeout: readTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
-    // Check for timeouts at half the timeout's duration, so that a timeout fires at most 50% late.
+    // Make the check interval half as long as the timeout, so that a timeout fires at most 50% late.
     connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, (headersTimeout || readTimeoutMs) / 2),
     requireHostHeader: true,
     ServerResponse: GoResponse,

@@ -3,15 +3,18 @@ import type { IncomingMessage } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
 import type { Identity } from './authentication.ts'
 
-/** Failed logins allowed per address in a burst. After that, one login is checked per PENALTY_MS. */
+/**
+ * The number of failed logins that a client address may make in quick succession. After that, the address may only try
+ * once every PENALTY_MS.
+ */
 const BURST = 10
 const PENALTY_MS = 5_000
-/** Maximum number of tracked client addresses. The same limit applies to the remembered valid credentials. */
+/** Maximum number of client addresses that are tracked, and also of valid credentials that are remembered. */
 const TRACKED_MAX = 10_000
 
 /**
- * Rate-limits password guessing. Credentials that succeeded before always pass, so an attacker cannot lock out active
- * users, even if all requests come through one proxy.
+ * Rate-limits password guessing. Credentials that were accepted before are exempt from the limit. An attacker therefore
+ * cannot lock out active users, even if all requests come through one proxy.
  */
 export class LoginGuard {
   readonly #clock: Clock

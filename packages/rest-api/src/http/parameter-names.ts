@@ -41,8 +41,8 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 const givenTwice = (name: string): ClusterError => badRequest(`parameter ${name} is given twice, with different values`)
 
 /**
- * Patterns for commonly guessed parameter names, such as `expires`. Each entry has the name to suggest instead, and a
- * parameter that the route must accept for the suggestion to apply.
+ * Patterns for wrong parameter names that users often guess, such as `expires`. Each entry also has the correct name to
+ * suggest. The suggestion is only made if the route accepts the parameter in `requires`.
  */
 const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: string])[] = [
   [/^expir/, 'expire-in or expire-at', 'expirein'],
@@ -52,8 +52,8 @@ const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: s
 ]
 
 /**
- * Minimum length of a parameter name in which any one-letter difference counts as a typo. In shorter names, a changed
- * letter may form a different word, so only swapped and missing letters count.
+ * If a parameter name has at least this many letters, any one-letter difference from a known name counts as a typo. In
+ * shorter names, a changed letter may form a different word, so only swapped and missing letters count.
  */
 const TYPO_LENGTH_MIN = 6
 

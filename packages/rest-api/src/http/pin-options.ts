@@ -95,8 +95,8 @@ const peersOf = (texts: readonly string[]): readonly string[] => {
 }
 
 /**
- * Parses the pin mode. As in Go, an unknown mode means recursive. To avoid pinning a whole DAG by accident, a typo of
- * "direct" is rejected, and Kubo's `recursive=false` means direct.
+ * Parses the pin mode. As in Go, an unknown mode means recursive. Two exceptions avoid pinning a whole DAG by accident:
+ * a misspelling of "direct" is rejected, and Kubo's `recursive=false` selects direct mode.
  */
 const modeOf = (query: Query): PinMode => {
   const text = query.get('mode') || (booleanIn(query, 'recursive') === false ? 'direct' : '')

@@ -9,8 +9,8 @@ import { scheduleRequest } from './request-scheduler.ts'
 const WAITING_MAX = 1_000
 
 /**
- * Handles the pipelined requests of a connection one at a time. Node would handle them concurrently and buffer the
- * responses until the first is sent, so a client that never reads could exhaust our memory.
+ * Handles the pipelined requests of a connection one at a time. By default, Node handles them concurrently, and buffers
+ * the later responses until the first has been sent. A client that never reads could then exhaust the server's memory.
  */
 export function oneAtATime(handle: GoListener): GoListener {
   /** The unfinished requests of each connection. The first is in progress. */

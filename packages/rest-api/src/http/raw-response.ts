@@ -16,8 +16,8 @@ export const errorBody = (status: number, message: string): string =>
   `{"code":${status},"message":${jsonString(message)}}\n`
 
 /**
- * Takes the raw response over from fastify, keeping the headers that hooks have set. Streamed responses need this to
- * send one HTTP trailer per error, which `reply.send` does not support.
+ * Takes control of the raw response from fastify, and keeps the headers that hooks have set. This lets a streamed
+ * response send one HTTP trailer per error, which `reply.send` does not support.
  */
 export const hijackReply = (reply: FastifyReply): ServerResponse => {
   for (const [name, value] of Object.entries(reply.getHeaders())) {
@@ -26,7 +26,7 @@ export const hijackReply = (reply: FastifyReply): ServerResponse => {
   return reply.hijack().raw
 }
 
-/** Writes a complete response. If it announces trailers, it uses chunked encoding, as in Go. */
+/** Writes a complete response. If `headers` includes `Trailer`, the response uses chunked encoding, as in Go. */
 export const writeJson = (
   res: ServerResponse,
   status: number,

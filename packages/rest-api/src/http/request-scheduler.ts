@@ -2,23 +2,23 @@ import type { IncomingMessage } from 'node:http'
 import type { GoResponse } from './go-response.ts'
 
 /**
- * While new connections keep arriving, accepting them takes priority over starting requests, for at most this many
- * consecutive event-loop iterations.
+ * While new connections keep arriving, the server postpones requests in order to accept those connections first. It
+ * does so for at most this many event-loop iterations in a row.
  */
 const ACCEPT_PRIORITY_MAX = 50
 /**
- * Maximum requests that each queue starts per event-loop iteration. Writes that start together are committed to raft in
- * one batch.
+ * Maximum number of requests that each queue starts per event-loop iteration. Write requests that start together are
+ * committed to raft in one batch.
  */
 const START_BATCH_MAX = 64
-/** How many requests start beyond a queue's concurrency limit when the event loop is idle. */
+/** When the event loop is idle, a queue may start this many extra requests despite its concurrency limit. */
 const IDLE_BURST = 8
 /**
  * Interval between checks for an idle event loop. The loop is idle, for example, when all running requests are blocked
  * on I/O.
  */
 const IDLE_CHECK_MS = 5
-/** A queue that has started nothing for this long starts one request, even while the event loop is busy. */
+/** If a queue has not started any request for this long, it starts one even though the event loop is busy. */
 const MAX_STALL_MS = 500
 
 /** Routes that are served from memory. Load balancers and monitoring poll them constantly. */
@@ -64,8 +64,8 @@ class RequestQueue {
   }
 
   /**
-   * Starts the request immediately if no request is waiting and `isAlone` is set, which means that the previous request
-   * came from the same connection. Otherwise queues the request.
+   * Queues the request, or starts it immediately if no other request is waiting and `isAlone` is set. `isAlone` means
+   * that the server's previous request came from the same connection.
    */
   push(next: Waiting, isAlone: boolean): void {
     if (isAlone && !isAccepting() && !this.isWaiting && this.hasCapacity) return void this.#start(next)
@@ -93,7 +93,10 @@ class RequestQueue {
     if (this.isWaiting) schedule()
   }
 
-  /** Alternates between the newest and the oldest request, so that no client waits behind another's whole backlog. */
+  /**
+   * Starts a waiting request. Picks the newest and the oldest in turn, so that no client has to wait for the whole
+   * backlog of another client.
+   */
   #startNext(): void {
     const next = this.#isNewestNext ? this.#waiting.pop() : this.#waiting.shift()
     this.#isNewestNext = !this.#isNewestNext
@@ -188,8 +191,9 @@ const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
  */
 export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: () => void): void => {
   const queue = queueOf(req)
-  // Requests from different connections start together, at the end of the event-loop iteration. Batching the read,
-  // handle and respond phases uses less CPU than one request at a time, both here and in the clients.
+  // Requests from different connections are started together, at the end of the event-loop iteration. The server then
+  // reads them all, handles them all, and sends all the responses. That uses less CPU than finishing one request at a
+  // time, both in the server and in the clients.
   const isAlone = req.socket === latestSocket
   latestSocket = req.socket
   queue.push(
@@ -207,7 +211,10 @@ export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: ()
   )
 }
 
-/** Call this for each new connection, to give priority to other connections that are waiting to be accepted. */
+/**
+ * Call this for each new connection. More connections may be waiting, and the scheduler gives accepting them priority
+ * over starting requests.
+ */
 export const connectionAccepted = (): void => {
   hasAccepted = true
   schedule()

@@ -66,7 +66,7 @@ export class RestRequest {
     return 'encrypted' in this.#raw.socket || this.#raw.headers['x-forwarded-proto'] === 'https'
   }
 
-  /** Aborts if the connection is lost before the response is complete. */
+  /** A signal that is aborted if the connection is lost before the response is complete. */
   get signal(): AbortSignal {
     if (this.#signal === undefined) {
       const controller = new AbortController()
@@ -89,8 +89,8 @@ export class RestRequest {
   }
 
   /**
-   * The body as a stream. Leaving a loop early keeps the request open for a response, and the next loop resumes where
-   * it stopped.
+   * The body as a stream. Breaking out of a `for await` loop does not close the request. A response can still be sent,
+   * and a later loop continues with the next chunk.
    */
   get stream(): AsyncIterable<Uint8Array> {
     const chunks = this.#body()

@@ -6,7 +6,10 @@ import { type Clock, errorText, type Logger, type Timer } from '@cluster/interfa
 const MAX_BUFFERED = 1024 * 1024
 /** Delay before reopening the file after a write error, such as a full disk. */
 const REOPEN_MS = 10_000
-/** Minimum interval between checks for rotation. Checks only happen on writes. */
+/**
+ * Minimum interval between two checks of whether the file has been rotated. The check only runs when something is
+ * written.
+ */
 const CHECK_INTERVAL_MS = 1_000
 
 /**

@@ -9,11 +9,14 @@ import { yieldFairly } from './request-scheduler.ts'
 
 /** Chunk size in characters. Writing one chunk per record would take three times as long. */
 const CHUNK = 32 * 1024
-/** Maximum lines per chunk. Producing lines can take longer than writing them, so yield to other work in between. */
+/**
+ * Maximum number of lines per chunk. Producing lines can take longer than writing them, so the writer lets other work
+ * run between chunks.
+ */
 const LINES = 50
 /**
- * The connection of a client that reads nothing for this long is closed. Otherwise the unfinished response would keep
- * an old snapshot of the pinset open forever.
+ * If a client reads nothing for this long, its connection is closed. Otherwise the unfinished response would keep an
+ * old snapshot of the pinset open forever.
  */
 export const STALLED_MS = 10 * 60_000
 

@@ -18,8 +18,8 @@ const TABLE = routeTable(Object.values<Route>(ROUTES))
 
 /**
  * Returns the status for a request that matches no route: 405 if the path exists with another method, otherwise 404.
- * One quirk of Go's router is reproduced (docs/go/rest.md#routing): the status is 404 instead of 405 if a route further
- * down the table has the request's method, but another path.
+ * This function also reproduces a quirk of Go's router (docs/go/rest.md#routing). If a later route in the table has the
+ * request's method but a different path, the status is 404 instead of 405.
  */
 export const unmatchedStatus = (method: string, path: string, table: RouteTable = TABLE): 404 | 405 => {
   let mismatch = false

@@ -6,7 +6,10 @@ import { decodePercent } from './query.ts'
 export type Target =
   /** The normalized path, with the query string. */
   | { readonly kind: 'path'; readonly target: string }
-  /** A redirect: 307 removes a trailing slash, 301 leads to the normalized path (docs/go/rest.md#routing). */
+  /**
+   * A redirect. The status is 307 if a trailing slash was removed, and 301 if the path was normalized
+   * (docs/go/rest.md#routing).
+   */
   | { readonly kind: 'redirect'; readonly status: 307 | 301; readonly location: string }
   | { readonly kind: 'malformed' }
 
@@ -26,7 +29,7 @@ const originForm = (target: string): string => {
   return scheme === null ? target : target.slice(scheme[0].length)
 }
 
-/** Matches a decoded path segment that is a URL, such as a gateway URL, or an IPFS path. */
+/** Matches a decoded path segment that is either an IPFS path or a URL (such as a gateway URL). */
 const ADDRESS = /^\s*(\/ip[fn]s\/|[a-z]+:\/\/)/i
 /** Matches a route followed by an unescaped URL, such as `/pins/https://ipfs.io/ipfs/CID`. */
 const UNESCAPED_URL = /^(\/[a-z]+)\/([a-z]+:\/\/.+)$/i

@@ -6,9 +6,9 @@ import { type Names, nameOf, namesOf, withCanonicalNames } from './parameter-nam
 import { bareNames, copyOf, droppedNames, parseQuery, type Query } from './query.ts'
 
 /**
- * Boolean parameters that must not be empty. As in Go, an empty value normally selects the default. For these
- * parameters the default is the more destructive choice: with an unset shell variable, `dry-run=$VAR` would apply the
- * change.
+ * Boolean parameters that must not be empty. An empty value normally selects the default, as in Go, but the default of
+ * these parameters is the more destructive choice. For example, `dry-run=$VAR` would apply the change if the shell
+ * variable were unset.
  */
 const NEEDS_VALUE: ReadonlySet<Parameter> = new Set([DRY_RUN, LOCAL])
 /**
@@ -19,7 +19,7 @@ const HARMLESS: ReadonlySet<string> = new Set(['progress', 'stream-channels', 'h
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-/** Strict validation of the parameters of one write route. */
+/** Strictly validates the parameters of one route that changes data. */
 export class WriteParameters {
   readonly #names: Names
   readonly #booleans: ReadonlyMap<string, Parameter>

@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream'
 import type { Clock, Timer } from '@cluster/interface'
 import type { Stream } from '@libp2p/interface'
 
-/** How long the remote has to close its half of the stream after we have sent everything. */
+/** How long to wait for the remote peer to close its half of the stream, once all local data has been sent. */
 const LINGER_MS = 5_000
 
 /**
@@ -12,8 +12,8 @@ const LINGER_MS = 5_000
 const WRITE_MAX = 64 * 1024
 
 /**
- * The size of a stream's read buffer, in bytes. libp2p resets a stream that overflows this buffer (4 MiB by default).
- * The yamux window allows up to 16 MiB in flight, which a paused reader must be able to buffer.
+ * The size of a stream's read buffer, in bytes. libp2p resets a stream that overflows this buffer. The default of 4 MiB
+ * is too small, because yamux lets up to 16 MiB more arrive after the reader has paused.
  */
 const READ_BUFFER = 17 * 1024 * 1024
 
@@ -45,7 +45,8 @@ export class StreamSocket extends Duplex {
       if (!this.#isResuming) this.#pauseIfFull()
     })
     stream.addEventListener('end', () => this.#ended())
-    // If the remote finished sending, unread data stays readable, and `end` follows it.
+    // An error is ignored if the remote peer had finished sending. Any unread data can still be read, and is followed
+    // by the `end` event.
     stream.addEventListener('close', ({ error }) => {
       if (error !== undefined && !isComplete) this.destroy(error)
     })
@@ -63,8 +64,8 @@ export class StreamSocket extends Duplex {
   override _read(): void {
     this.#isFull = false
     if (this.#stream.readStatus !== 'paused') return
-    // Defer any pause until `resume` has returned. `resume` delivers buffered data before it notifies yamux, so a pause
-    // triggered by that data would not stop the sender.
+    // Do not pause the stream until `resume` has returned. `resume` first delivers the buffered data, and only then
+    // tells yamux to continue. If that data caused a pause, the sender would therefore keep sending.
     this.#isResuming = true
     this.#stream.resume()
     this.#isResuming = false

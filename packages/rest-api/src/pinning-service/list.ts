@@ -9,8 +9,9 @@ const newestFirst = ({ created: a = 0n }: PinStatus, { created: b = 0n }: PinSta
   a < b ? 1 : a > b ? -1 : 0
 
 /**
- * Keeps the newest `limit` pins, holding at most about twice as many in memory. Pins with the same timestamp as the
- * oldest kept pin are kept too, because the next page only has strictly older pins.
+ * Keeps the newest `limit` pins, while holding at most about twice that number in memory. Also keeps any pin that has
+ * the same timestamp as the oldest of those. Such a pin would otherwise be missed, because the next page only has
+ * strictly older pins.
  */
 class Newest {
   readonly #limit: number

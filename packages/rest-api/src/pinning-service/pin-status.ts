@@ -64,9 +64,10 @@ const hashOf = (text: string): number => {
 }
 
 /**
- * Adds milliseconds, derived from the CID, to the timestamp of a pin. Clients paginate by the timestamp of the last
- * pin, but the pinset only stores seconds, so many pins may share one. The added milliseconds make most timestamps
- * distinct, and are the same on all peers. Finer fractions would be lost in JavaScript clients.
+ * Adds a number of milliseconds, derived from the CID, to the timestamp of a pin. Clients paginate by the timestamp of
+ * the last pin. However, the pinset only stores whole seconds, so many pins may have the same timestamp. The added
+ * milliseconds make most timestamps distinct, and are the same on all peers. A finer resolution would be lost in
+ * JavaScript clients.
  */
 export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos | undefined =>
   time === undefined ? undefined : (time / SECOND) * SECOND + BigInt(hashOf(cid) % 1_000) * MILLISECOND

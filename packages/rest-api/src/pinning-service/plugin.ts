@@ -16,7 +16,7 @@ interface Route {
   readonly isOpen?: true
 }
 
-/** The Pinning Services API specification defines no query parameters for writes. */
+/** The Pinning Services API specification defines no query parameters for requests that change data. */
 const NO_PARAMETERS = new WriteParameters([])
 
 const health: Handler = async () => ({ status: 204, text: '' })

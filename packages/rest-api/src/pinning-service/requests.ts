@@ -41,7 +41,8 @@ export const list: Handler = async ({ query, signal }, api) => {
 
 export const get: Handler = async (request, api) => {
   const pin = pinStatusOf(await api.status(cidOf(request), { signal: request.signal }))
-  // A missing pin gets the error body of the Pinning Services API (docs/go/pinning-service.md#requests).
+  // If the pin does not exist, respond with the error body that the Pinning Services API defines
+  // (docs/go/pinning-service.md#requests).
   if (pin === undefined) return { status: 404, text: notFound }
   return { status: 200, text: encodePinStatus(pin) }
 }

@@ -16,8 +16,8 @@ export const ADD_SHORT_NAMES = {
 }
 
 /**
- * Parameters of Kubo's `add` that are rejected, because they change what is stored, or where, in a way that the cluster
- * does not support.
+ * The parameters of Kubo's `add` that the cluster does not support. They are rejected rather than ignored, because they
+ * change what is stored or where it is stored.
  */
 const UNSUPPORTED = [
   'only-hash',
@@ -37,7 +37,7 @@ const UNSUPPORTED = [
 
 const BOOLEANS = ADD_OPTIONS.filter(({ type }) => type === 'boolean').map(({ name }) => name)
 
-/** All parameters that affect what an add stores or pins. */
+/** All parameters of `add` that affect what is stored or pinned. */
 export const ADD_PARAMETERS: readonly string[] = [
   ...[...ADD_OPTIONS, ...PIN_OPTIONS].map(({ name }) => name),
   ...UNSUPPORTED,

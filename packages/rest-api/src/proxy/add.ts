@@ -59,9 +59,9 @@ async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boole
 }
 
 /**
- * Rewrites the file names in the output of an add to match Kubo's output. An unnamed file is named after its CID; an
- * unnamed directory is not. Progress lines get the file's full path, because the cluster (like Go) omits the first path
- * segment, which would leave clients unable to tell files apart.
+ * Rewrites the file names in the output of `add` to match Kubo's output. An unnamed file is named after its CID, while
+ * an unnamed directory stays unnamed. Progress lines get the file's full path. The cluster, like Go peers, omits the
+ * first path segment in those lines, so clients could not otherwise tell the files apart.
  */
 class FileNames {
   /** The paths of the files that are still being added. */
@@ -107,7 +107,10 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
   }
 }
 
-/** Adds to the cluster, and not to the daemon behind the proxy (docs/go/ipfs-proxy.md#adding). */
+/**
+ * Handles `add`. The content is added to the cluster, not just to the daemon behind the proxy
+ * (docs/go/ipfs-proxy.md#adding).
+ */
 export const add: Command = async (exchange, deps) => {
   const { parameters, res } = exchange
   const { clock } = deps

@@ -26,7 +26,10 @@ export type Command = (exchange: Exchange, deps: CommandDeps) => Promise<void>
 
 const pinsText = (cids: readonly string[]): string => `{"Pins":[${cids.map((cid) => `"${cid}"`).join()}]}`
 
-/** Parses an argument as a path. `prefix` starts the error message, and names the argument as Go does. */
+/**
+ * Parses an argument as a path. Error messages start with `prefix`, which names the argument in the same words as Go
+ * does.
+ */
 const pathOf = (prefix: string, text: string): string => {
   try {
     return parseArgument(text)
@@ -35,7 +38,7 @@ const pathOf = (prefix: string, text: string): string => {
   }
 }
 
-/** Maximum arguments processed concurrently. Their writes to the pinset are batched. */
+/** Maximum number of arguments that are processed concurrently. The resulting pinset changes are written in batches. */
 const CONCURRENCY = 32
 
 /** Runs `act` on each argument, and responds with the CIDs. If any argument is invalid, nothing is done. */
@@ -58,7 +61,10 @@ const forEachPath = async (exchange: Exchange, clock: Clock, act: (path: string)
   exchange.json(pinsText(cids.map(write)))
 }
 
-/** Appends Kubo's wording to the error for a missing pin. Clients match on it to make unpinning idempotent. */
+/**
+ * Appends Kubo's wording to the error for a missing pin. Clients look for that wording, so that they can ignore the
+ * error when they unpin a CID twice.
+ */
 const notPinned = (err: unknown): never => {
   if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
   throw new ClusterError('IPFS_FAILED', { why: `${errorText(err)}: not pinned or pinned indirectly` }, { cause: err })

@@ -18,7 +18,7 @@ export const ipfsProxySection = z.strictObject({
     .string()
     .prefault('/ip4/127.0.0.1/tcp/5001')
     .describe(
-      'RPC address of the IPFS daemon that requests are forwarded to. Usually the same as in `ipfs_connector.ipfshttp`.',
+      'RPC address of the IPFS daemon to which the proxy forwards requests. Usually the same as in `ipfs_connector.ipfshttp`.',
     ),
   node_https: z.boolean().prefault(false).describe('Whether to connect to the IPFS daemon over HTTPS.'),
   log_file: z
@@ -45,7 +45,7 @@ export const ipfsProxySection = z.strictObject({
   extract_headers_ttl: goDuration
     .prefault('5m0s')
     .describe(
-      'How long the proxy caches the headers that it copies from the IPFS daemon. Lower values query the daemon more often. `0s`: forever.',
+      'How long the proxy caches the headers that it copies from the IPFS daemon. With a lower value, the proxy queries the daemon more often. `0s`: forever.',
     ),
 })
 

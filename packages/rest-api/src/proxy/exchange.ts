@@ -30,7 +30,7 @@ export class Exchange {
     this.#headers = headers
   }
 
-  /** Aborts when the client disconnects. */
+  /** A signal that is aborted when the client disconnects. */
   get disconnected(): AbortSignal {
     const control = new AbortController()
     const abort = () => control.abort()

@@ -16,7 +16,10 @@ const HOP_BY_HOP = new Set([
   'expect',
 ])
 
-/** The raw headers, except for hop-by-hop headers, the headers that `Connection` names, and `dropped`. */
+/**
+ * Returns the raw headers to forward. Omits hop-by-hop headers, the headers listed in `Connection`, and those in
+ * `dropped`.
+ */
 const endToEnd = ({ rawHeaders, headers }: IncomingMessage, dropped: readonly string[] = []): string[] => {
   const named = (headers.connection ?? '').split(',').map((name) => name.trim().toLowerCase())
   const omitted = new Set([...HOP_BY_HOP, ...named, ...dropped])

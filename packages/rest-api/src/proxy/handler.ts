@@ -32,8 +32,8 @@ interface Intercepted {
   /** Maps short parameter names to long ones. */
   readonly short: ReadonlyMap<string, string>
   /**
-   * The parameters that affect what the command changes, which are checked for typos. The value is `'reads'` for a
-   * read-only command.
+   * The names of the parameters that affect what the command changes. Requests are checked for misspellings of these
+   * names. For a read-only command, the value is `'reads'`.
    */
   readonly writes: Names | 'reads'
 }

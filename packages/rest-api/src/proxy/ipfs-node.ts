@@ -41,8 +41,8 @@ export const createIpfsNode = ({ protocol, hostname, port, socketPath }: Endpoin
       // One connection can emit several errors. Only the first matters.
       sent.on('error', reject)
       if (body === undefined) return void sent.end()
-      // The daemon may respond before it has read the whole body. Keep draining the client anyway, since many clients
-      // only read the response once they have sent the whole request.
+      // The daemon may respond before it has read the whole body. In that case, read and discard the rest of the body,
+      // since many clients only read the response once they have sent the whole request.
       sent.once('close', () => body.unpipe(sent).resume())
       body.pipe(sent)
     })

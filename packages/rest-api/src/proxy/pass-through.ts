@@ -10,7 +10,7 @@ export interface PassThroughDeps {
   readonly logger: Logger
 }
 
-/** Aborts if the client disconnects before the response is complete. */
+/** Returns a signal that is aborted if the client disconnects before the response is complete. */
 export const clientGone = (res: ServerResponse): AbortSignal => {
   const controller = new AbortController()
   res.once('close', () => {

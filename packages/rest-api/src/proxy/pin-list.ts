@@ -110,8 +110,8 @@ const pinLines = async (
 const UNCHUNKED_MAX = 2048
 
 /**
- * Writes the pins as one JSON object, which is sorted if the response is short. Closes the connection if reading the
- * pinset fails midway.
+ * Writes the pins as one JSON object. Its keys are only sorted if the response is short. Closes the connection if
+ * reading the pinset fails midway.
  */
 const pinMap = async (
   exchange: Exchange,

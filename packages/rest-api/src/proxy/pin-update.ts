@@ -14,8 +14,8 @@ import { pause } from '@cluster/runtime'
 const POLL_MIN_MS = 50
 const POLL_MAX_MS = 1_000
 /**
- * Error statuses of the new pin are ignored for this long after the update. Followers apply the update shortly after
- * the leader, and until then may report the status of an earlier pin of the same CID.
+ * For this long after the update, an error status of the new pin is ignored. Followers apply the update slightly later
+ * than the leader. Until they do, they may report the status of an earlier pin with the same CID.
  */
 const SETTLED_AFTER_MS = 3_000
 
@@ -37,7 +37,7 @@ export async function replacePin(
 ): Promise<Pin> {
   const changeOptions = by && { by }
   const pin = await api.pinPath(path, { ...defaultPinOptions(), pinUpdate: from }, changeOptions)
-  // An update to the same CID changes nothing. In Go it would unpin the CID.
+  // Updating a pin to its own CID changes nothing. A Go peer would unpin the CID in this case.
   if (pin.cid === from) return pin
   await untilHeld({ api, clock }, pin, { signal })
   await api.unpin(from, changeOptions)

@@ -8,8 +8,8 @@ import type { Exchange } from './exchange.ts'
 const BODY_LIMIT = 1024 * 1024
 
 /**
- * Reads additional arguments from the body. `ipfs pin add < LIST` sends all arguments but the first as a file, one per
- * line.
+ * Reads additional arguments from the request body. `ipfs pin add < LIST` sends only the first argument in the URL. It
+ * uploads the others as a file, one per line.
  */
 export const pipedArguments = async ({ req, res }: Exchange, clock: Clock): Promise<readonly string[]> => {
   const request = new RestRequest(res, clock)

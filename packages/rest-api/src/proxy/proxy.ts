@@ -21,8 +21,9 @@ export interface IpfsProxyOptions {
 export type IpfsProxy = HttpService
 
 /**
- * A proxy for the RPC API of an IPFS daemon (docs/go/ipfs-proxy.md). The cluster handles commands that pin, list pins
- * or add, and forwards all others to the daemon. Most of the code is loaded lazily, on the first request.
+ * A proxy for the RPC API of an IPFS daemon (docs/go/ipfs-proxy.md). The cluster handles the commands that change pins,
+ * list pins or add content. All other commands are forwarded to the daemon. Most of the code is loaded lazily, on the
+ * first request.
  */
 export const createIpfsProxy = (
   deps: IpfsProxyDeps,

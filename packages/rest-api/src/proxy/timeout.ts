@@ -2,8 +2,9 @@ import { type AbortOptions, type Clock, ClusterError, parseGoDuration } from '@c
 import type { Exchange } from './exchange.ts'
 
 /**
- * A signal for the client's `timeout` parameter, applied to all calls to the cluster. An interrupted write may still
- * succeed. The error message is Kubo's, which clients recognize.
+ * Returns a signal that is aborted when the duration in the client's `timeout` parameter has passed. The signal is
+ * passed to every cluster call, but a write that it interrupts may still succeed. The error has the same message as in
+ * Kubo, so that clients recognize it.
  */
 export const timeoutOf = ({ parameters, res }: Exchange, clock: Clock): AbortOptions => {
   const text = parameters.text('timeout')

@@ -5,7 +5,7 @@ import { optionsOfJson } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 
 const NEWLINE = 10
-/** Maximum line length, the same as the body limit of a single pin request. */
+/** Maximum length of a line. It equals the size limit for the body of a request that creates one pin. */
 const LINE_MAX = 64 * 1024
 
 const badRequest = (why: string, cause?: unknown): ClusterError =>

@@ -30,8 +30,8 @@ export async function sendFile(
 ): Promise<void> {
   const chunks = read()[Symbol.asyncIterator]()
   let next = await chunks.next()
-  // Remove a wildcard CORS header. The wildcard lets any site read the pinset, but must not expose file content, which
-  // may be private.
+  // Remove the header `Access-Control-Allow-Origin: *`. That wildcard may let any site read the pinset, but other sites
+  // must not read file content, which may be private.
   if (reply.getHeader(ALLOW_ORIGIN) === '*') reply.removeHeader(ALLOW_ORIGIN)
   const res = hijackReply(reply)
   const fileName = `filename*=UTF-8''${encoded(name || cid)}`

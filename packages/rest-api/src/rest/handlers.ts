@@ -73,8 +73,8 @@ const badFilter = (text: string, names: readonly string[]): ClusterError =>
   badRequest(`invalid filter value: ${JSON.stringify(text)} must be one of ${names.join(', ')}`)
 
 /**
- * Parses a filter into a bitmask of PinType values. Unknown names are ignored as long as one is known. An empty name
- * means all types.
+ * Parses a filter into a bitmask of PinType values. Unknown type names are ignored, provided that the filter has at
+ * least one known name. An empty name means all types.
  */
 const pinTypeFilter = (query: Query): number => {
   const text = query.get('filter') ?? ''
@@ -134,7 +134,7 @@ async function* removalOf(
   yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }]
 }
 
-/** Yields the status of each CID. If any lookup fails, the first error is thrown at the end. */
+/** Yields the status of each CID. If any lookups fail, throws the first error after yielding all the other statuses. */
 async function* statusOf(
   api: ClusterApi,
   cids: readonly string[],
