@@ -29,7 +29,10 @@ const DEFAULT_FOLDER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../dist/page' : 'page', import.meta.url),
 )
 
-/** A medium Brotli quality. The maximum would save only 3 kB, and delay the first visitor by a quarter of a second. */
+/**
+ * Use a medium Brotli quality. The highest quality would save only 3 kB, but would delay the first page load by a
+ * quarter of a second.
+ */
 const FAST_BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }
 
 /** Reads and compresses all files of the page (about 100 kB in total), keyed by name. */

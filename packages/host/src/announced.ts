@@ -6,8 +6,9 @@ const familyOf = (name: string | undefined): 'ipv4' | 'ipv6' | undefined =>
   name === 'ip4' ? 'ipv4' : name === 'ip6' ? 'ipv6' : undefined
 
 /**
- * Creates a filter that removes the addresses that must not be announced. `hidden` lists those addresses, or whole
- * networks such as `/ip4/10.0.0.0/ipcidr/8`. libp2p 3 has its own option for hiding addresses, but ignores that option.
+ * Creates a filter that removes the addresses that must not be announced. `hidden` contains those addresses, or whole
+ * networks such as `/ip4/10.0.0.0/ipcidr/8`. The filter is needed because libp2p 3 ignores its own option for hiding
+ * addresses.
  */
 export function announceFilter(hidden: readonly MultiaddrText[]): (addresses: Multiaddr[]) => Multiaddr[] {
   const networks = new BlockList()

@@ -1,4 +1,7 @@
-/** Former names exported by the first release. They remain importable but should not be used. */
+/**
+ * Names that the first release exported and that have since been replaced. They can still be imported, but should not
+ * be used.
+ */
 
 export type {
   /** @deprecated Use `HostDeps`. */

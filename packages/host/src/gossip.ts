@@ -2,15 +2,15 @@ import type { GossipsubOpts, Message } from '@libp2p/gossipsub'
 import type { PubSubConfig } from './config.ts'
 
 /**
- * Maximum bytes buffered per subscriber: a few minutes of metrics in a large cluster. A subscriber that exceeds it gets
- * no further messages on this connection.
+ * Maximum bytes buffered for one subscriber. In a large cluster, this is enough for a few minutes of metrics. If the
+ * buffer overflows, the subscriber gets no further messages on that connection.
  */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * Go's gossipsub parameters and message ids (docs/go/network.md#gossip). Go peers do not score each other, but
- * js-libp2p always does, so the thresholds are set too low to ever be reached. IP colocation is not penalized, because
- * many peers may share an address.
+ * Returns gossipsub options with the same parameters and message ids as Go peers use (docs/go/network.md#gossip). Go
+ * peers do not score each other, but js-libp2p cannot turn scoring off. The score thresholds are therefore set so low
+ * that no peer reaches them. Peers are not penalized for sharing an IP address, because many cluster peers may do so.
  */
 export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
   const f = config.dFactor

@@ -4,7 +4,10 @@ import { asError } from '@cluster/runtime'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 
 const PING = '/ipfs/ping/1.0.0'
-/** The protocol that notifies a process that another one is running with the same identity, and where. */
+/**
+ * The protocol that tells a process that another process has the same peer identity. The notification says where the
+ * other process runs.
+ */
 const DUPLICATE_IDENTITY = '/ipfs-cluster-typescript/twin/1.0.0'
 /**
  * Timeout for a response from a remote process. It is needed because a connection still looks open for a while after
@@ -21,10 +24,11 @@ const INSTANCE_DIGITS = 16
  */
 const TIME_DIGITS = 11
 /**
- * The earliest plausible process start time. An earlier time decoded from an agent version is ignored.
+ * The earliest plausible start time of a process. If an agent version contains an earlier time, that time is ignored.
+ *
  * Releases before December 2026 put random digits in the agent version instead of a start time. Those digits usually
- * decode to a time centuries ahead. If such an old release shares its identity with another process, the old release is
- * therefore told to exit. It keeps running, because it does not support that notification.
+ * decode to a time centuries in the future. A process of such a release therefore appears to have started last, and is
+ * told to exit if its identity is duplicated. It keeps running anyway, because it does not support that notification.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 
@@ -99,8 +103,8 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
 }
 
 /**
- * Describes where a remote process runs, by the remote address of its connection. For an inbound connection, the
- * process's listen addresses are added, because the remote port is then ephemeral.
+ * Describes where a remote process runs, using the remote address of the connection. For an inbound connection, that
+ * address has an ephemeral port, so the description also includes the listen addresses of the process.
  */
 const locationOf = ({ direction, remoteAddr }: Connection, seen: Seen | undefined): string =>
   direction === 'outbound' || !seen?.listens.length

@@ -3,8 +3,8 @@ import type { Logger } from '@cluster/interface'
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 /**
- * Logs libp2p's own messages at debug level, since they are meant for developers. They are only formatted if that level
- * is enabled, because libp2p logs several per stream.
+ * Creates a logger for libp2p's own messages. They are meant for developers, so they are logged at debug level. libp2p
+ * produces several messages per stream, so they are only formatted if debug logging is enabled.
  */
 export function libp2pLogger(logger: Logger): ComponentLogger {
   const forComponent = (name: string): Libp2pLogger => {

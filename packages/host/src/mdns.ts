@@ -12,8 +12,8 @@ const MDNS_GROUP = '224.0.0.251'
 const MDNS_PORT = 5353
 const QUERY_INTERVAL_MS = 10_000
 /**
- * Minimum interval between responses (RFC 6762, section 6). Responses are multicast: without a limit, each of 200 peers
- * would receive 4,000 per second.
+ * Minimum interval between mDNS responses (RFC 6762, section 6). Every peer receives every response. Without this
+ * limit, each peer in a cluster of 200 would receive 4,000 responses per second.
  */
 const RESPONSE_INTERVAL_MS = 1_000
 /** A string in a TXT record holds at most 255 bytes. Longer addresses are omitted. */
@@ -140,7 +140,7 @@ export class MdnsDiscovery implements Startable {
 function openLocalNetwork(): multicastDns.MulticastDNS {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   const mdns = multicastDns({ socket })
-  // multicast-dns selects an interface just before it emits this event, so this is the moment to override its choice.
+  // The multicast-dns library selects a network interface just before it emits this event. Override that choice here.
   mdns.on('networkInterface', () => {
     const probe = createSocket('udp4')
     probe.connect(MDNS_PORT, MDNS_GROUP, (err?: Error) => {

@@ -26,7 +26,10 @@ const OPTIONS = { authTagLength: TAG_BYTES }
 const NATIVE_FROM_BYTES = 1_200
 const wasmCipher = new ChaCha20Poly1305(newInstance())
 
-/** Caches KeyObjects. Given a key as bytes, Node imports it again for every message, which takes 18 us. */
+/**
+ * Caches the KeyObject for each key. If Node is given a key as raw bytes, it imports the key again for every message,
+ * which takes 18 µs.
+ */
 const keys = new WeakMap<Uint8Array, KeyObject>()
 const keyOf = (bytes: Uint8Array): KeyObject => {
   const known = keys.get(bytes)

@@ -55,9 +55,9 @@ const isConnection = (stream: MessageStream): stream is MultiaddrConnection => '
 
 /**
  * Runs a function with stack traces disabled, to save CPU time. libp2p-noise detects the end of each packet by throwing
- * and catching a RangeError, and capturing that error's stack takes a tenth of the time spent on a small message. Any
- * other error created inside `run` has no stack either. That rarely matters, because most protocol handlers run after
- * `run` has returned.
+ * and catching a RangeError. Capturing the stack of that error takes a tenth of the processing time of a small message.
+ * As a side effect, other errors created inside `run` have no stack either. That rarely matters, because most protocol
+ * handlers are called after `run` has returned.
  */
 function withoutStacks(run: () => void): void {
   const { stackTraceLimit } = Error

@@ -3,13 +3,13 @@ import type { PeerId } from '@libp2p/interface'
 import type { Host } from './host.ts'
 
 /**
- * Restores gossip after one connection to a peer has closed while another stays open. This happens when a peer's
- * address changes and that peer notices first.
+ * Restores gossip with a remote peer after one connection to that peer has closed while another stays open. This
+ * happens when the remote peer's address changes, and the remote peer notices the change before the local peer does.
  *
- * gossipsub (17.1.1) keeps one stream in each direction per peer, both on the first connection. When that connection
- * closes, it considers the peer gone despite the other connection, and the peer's metrics stop arriving. So both
- * streams are reopened on the other connection. Streams that are still open are closed first, because a peer only sends
- * its subscriptions on a new stream.
+ * gossipsub (17.1.1) keeps one stream in each direction per remote peer, both on the first connection. When that
+ * connection closes, gossipsub treats the remote peer as disconnected, and its metrics stop arriving. This function
+ * therefore reopens both streams on the remaining connection. It first closes any streams that are still open, because
+ * a peer only sends its subscriptions on a new stream.
  */
 export function renewGossip(host: Host, logger: Logger): void {
   const { pubsub, identify } = host.services

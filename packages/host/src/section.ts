@@ -35,12 +35,12 @@ const pubsub = about(
     seen_messages_ttl: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.seenMessagesTtlMs)),
       'How long a peer remembers the messages it has seen, so that it forwards each only once.',
-      'Longer values use more memory. If the value is shorter than the time a message takes to reach all peers, messages are forwarded more than once.',
+      'A longer time uses more memory. If the time is too short for a message to reach all peers, messages are forwarded more than once.',
     ),
     heartbeat_interval: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.heartbeatIntervalMs)),
       'How often a peer maintains its gossip mesh and tells other peers which recent messages it can send them.',
-      'Longer values delay routing around a failed peer; shorter values cause more traffic.',
+      'With a longer interval, it takes longer to route messages around a failed peer. A shorter interval causes more traffic.',
     ),
     d_factor: about(
       positiveInt,
@@ -109,7 +109,10 @@ export const hostKeys = z.object({
 })
 export type HostKeys = z.output<typeof hostKeys>
 
-/** The values that `init` writes where they differ from the defaults for missing keys. */
+/**
+ * The settings for which `init` writes a value other than the default. The default applies when a key is missing from
+ * service.json.
+ */
 export const hostInit = {
   listen_multiaddress: ['/ip4/0.0.0.0/tcp/9096', '/ip6/::/tcp/9096', '/ip4/0.0.0.0/udp/9096/quic'],
   enable_relay_hop: true,

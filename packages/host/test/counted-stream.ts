@@ -9,7 +9,8 @@ export async function openCounted(
   b: TestPeer,
   addresses = b.addresses(),
 ): Promise<{ stream: Stream; received: () => number }> {
-  // Start at -1 to skip the first byte. `b` answers that byte, which confirms that the stream is open on both sides.
+  // Start the count at -1, so that the first byte is not counted. That byte is only a handshake: peer `b` answers it to
+  // confirm that the stream is open on both sides.
   let received = -1
   await b.host.handle(PROTOCOL, (stream) => {
     stream.addEventListener('message', ({ data }) => {

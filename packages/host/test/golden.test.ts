@@ -80,8 +80,8 @@ describe('messages of Go peers over pubsub', () => {
     expect(await isSigned({ ...message, data: Uint8Array.of(1) })).toMatchObject({ valid: false })
   })
 
-  // The recorded topics with a cluster name are used by Go peers in crdt mode. Our peers never subscribe to them and
-  // only need to recognize them.
+  // Go peers in crdt mode use topics that are derived from the cluster name. TypeScript peers never subscribe to these
+  // topics and only need to recognize them.
   const topics = vectors('pubsub', 'pubsub').filter(({ value }) => value.clusterName !== undefined)
   it.each(topics)('$name is the base58 of the MD5 of its name', ({ hex, value }) => {
     const md5 = createHash('md5').update(String(value.clusterName)).digest('hex')

@@ -79,7 +79,7 @@ describe('hostnames in addresses', () => {
     ['dns4', '127.0.0.1', 4],
     ['dns6', '::1', 6],
   ] as const)('/%s is dialled', async (kind, ip, family) => {
-    // Not every system has a hostname for ::1.
+    // Mock the DNS lookup, because not every system has a hostname that resolves to ::1.
     vi.spyOn(dns, 'lookup').mockImplementation((_: string, ...rest: unknown[]) => {
       const found = rest.at(-1)
       if (typeof found === 'function') found(null, [{ address: ip, family }])

@@ -21,7 +21,7 @@ it('a bulk transfer saturates a slow, high-latency link without delaying other m
   for (let sent = 0; sent < size; sent += 65_536) if (!stream.send(new Uint8Array(65_536))) await drained(stream)
   await pinging
   const seconds = (performance.now() - started) / 1000
-  // A leader steps down after a second without responses.
+  // Round trips must take well under a second, because a raft leader steps down after a second without responses.
   expect(Math.max(...roundTrips)).toBeLessThan(500)
   expect(size / seconds).toBeGreaterThan(bytesPerSecond / 2)
 })

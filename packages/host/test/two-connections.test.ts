@@ -11,7 +11,7 @@ const gossipOf = ({ host }: TestPeer) => {
   return { heard, tell: (text: string) => pubsub.publish('t', new TextEncoder().encode(text)) }
 }
 
-/** Counts the identified connections of a peer. */
+/** Counts the connections on which a peer has completed the identify protocol. */
 const identifiedBy = ({ host }: TestPeer): (() => number) => {
   const connections = new Set<string>()
   host.addEventListener('peer:identify', ({ detail }) => void connections.add(detail.connection.id))

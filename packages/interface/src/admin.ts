@@ -18,17 +18,20 @@ export interface AdminApi {
    */
   peerDrain?(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]>
   peerUndrain?(peer: PeerId, options?: ChangeOptions): Promise<void>
-  /** Lets the peer be offline for `forMs` without repinning or alerts. 0 ends the maintenance window. */
+  /**
+   * Starts a maintenance window of `forMs` milliseconds. If the peer is offline during that window, its pins are not
+   * reallocated and no alerts are raised. A duration of 0 ends the window.
+   */
   peerMaintenance?(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void>
   /** The peers that are drained or in maintenance. */
   adminStates?(): readonly PeerAdminState[]
   /** @deprecated Use `adminStates`. */
   upkeep?(): readonly PeerAdminState[]
   /**
-   * Moves pins to peers that hold few pins relative to their capacity. The first yielded item is the plan; with
-   * `isDryRun`, nothing else is yielded. If the rebalance is interrupted, the next call resumes it.
+   * Moves pins to the peers that hold few pins relative to their capacity. The first item in the stream is the plan.
+   * With `isDryRun`, it is the only item. If the rebalance is interrupted, the next call resumes it.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
-  /** Stops a running rebalance. Pin moves that have already started are completed. */
+  /** Stops a running rebalance. Pins that are already being moved still finish moving. */
   rebalanceStop?(options?: ChangeOptions): Promise<void>
 }

@@ -40,7 +40,7 @@ export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
 export interface BulkOptions {
   /** Only reports the planned changes. */
   readonly isDryRun?: boolean
-  /** Allows garbage collection of the content of removed pins immediately, skipping the grace period. */
+  /** Skips the grace period for removed pins, so that their content can be garbage-collected immediately. */
   readonly purges?: boolean
   /** If the plan would remove more pins than this, nothing is changed. Pass the number that the user confirmed. */
   readonly maxRemovals?: number | undefined
@@ -49,9 +49,9 @@ export interface BulkOptions {
 export interface RestoreOptions extends BulkOptions {
   /** Unpins the pins that are not in the backup. By default they are kept. */
   readonly removesOthers?: boolean
-  /** Overrides the minimum replication factor of the restored pins, except where it is -1. */
+  /** Overrides the minimum replication factor of the restored pins. Pins with factor -1 keep that factor. */
   readonly replicationMin?: number | undefined
-  /** Overrides the maximum replication factor of the restored pins, except where it is -1. */
+  /** Overrides the maximum replication factor of the restored pins. Pins with factor -1 keep that factor. */
   readonly replicationMax?: number | undefined
 }
 

@@ -1,6 +1,6 @@
 import type { CidText } from './pin.ts'
 
-/** Checks on CID strings that avoid loading the CID library. */
+/** Functions that validate CID strings without loading the CID library. */
 
 /**
  * CIDv1 in base32, with dag-pb, raw or dag-cbor, and sha2-256. The encoding has two padding bits that must be zero,
@@ -63,7 +63,7 @@ const BASE32 = /[^a-z2-7]/
 const BASE32_UPPER = /[^A-Z2-7]/
 const V0_LENGTH = 46
 const V1_LENGTH = 59
-/** Anything shorter is assumed to be an ordinary word rather than a mistyped CID. */
+/** Minimum length of a string that is treated as a mistyped CID. A shorter string is assumed to be an ordinary word. */
 const LENGTH_MIN = 20
 
 /** The character in quotes, or its code point if it is invisible. */

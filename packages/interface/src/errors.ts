@@ -99,7 +99,7 @@ export const ERRORS: ErrorTable = {
   },
   FOLLOWER_MODE: {
     text: () => 'this peer is configured to be in follower mode. Write operations are disabled', // wire
-    fix: 'write on another peer, or unset cluster.follower_mode',
+    fix: 'send the write to another peer, or unset cluster.follower_mode',
   },
   NOT_ENOUGH_PEERS: {
     text: ({ needed, wanted, available, refused }) =>
@@ -136,7 +136,7 @@ export const ERRORS: ErrorTable = {
   },
   JOIN_REFUSED: {
     text: ({ address, why }) => `${address} rejected the join request: ${why}`,
-    fix: 'fix the cause, then restart this peer with --bootstrap; its state is unchanged',
+    fix: 'fix the cause, then restart this peer with --bootstrap. The failed join did not change the state of this peer',
   },
   JOIN_INTENT: {
     text: ({ addresses }) =>
@@ -169,7 +169,7 @@ export const ERRORS: ErrorTable = {
   },
   RPC_LOST: {
     text: ({ peer, method, why }) => `no response from ${peer} to ${method}: ${why}`,
-    fix: 'the request may or may not have taken effect: check whether it did, and retry if not',
+    fix: 'the request may or may not have taken effect: check the result, and repeat the request if it had no effect',
   },
   RPC_FAILED: {
     text: ({ why }) => why,
@@ -202,7 +202,7 @@ export const ERRORS: ErrorTable = {
   SHARDS_UNKNOWN: {
     text: ({ root, why }) =>
       `nothing was unpinned: other sharded content (${root}) may share these shards, and its Cluster DAG cannot be read: ${why}`,
-    fix: 'check that IPFS is running, then retry. The error message names other sharded content. If the Cluster DAG of that content is permanently lost, first add that content again or unpin it',
+    fix: 'check that IPFS is running, then retry. If the Cluster DAG is permanently lost, first unpin the sharded content that the error names, or add that content again',
   },
   CONTENT_NOT_HERE: {
     text: ({ cid }) => `the local IPFS node does not have all blocks of ${cid}`,
@@ -262,7 +262,7 @@ export const ERRORS: ErrorTable = {
   },
   DISK_FAILED: {
     text: ({ file, why }) => `cannot write ${file}: ${why}`,
-    fix: 'free space or correct the permissions, then restart the peer; no acknowledged write is lost',
+    fix: 'free up disk space or correct the file permissions, then restart the peer; no acknowledged write is lost',
   },
   WRONG_CLUSTER: {
     text: ({ folder, why }) => `${folder} belongs to another cluster: ${why}`,

@@ -27,8 +27,8 @@ export interface OperationExplanation {
   blocks: number | undefined
   bytes: number | undefined
   /**
-   * Average blocks per second of the attempt, measured from its start until now, or until its last block if it has
-   * ended.
+   * The average fetch rate of the pin attempt, in blocks per second. For a running attempt, the rate is measured up to
+   * now. For an attempt that has ended, it is measured up to the arrival of the last block.
    */
   blockRate: number | undefined
   lastProgressAt: number | undefined
@@ -44,8 +44,8 @@ export interface OperationExplanation {
 export interface TrackerExplanation {
   cid: CidText
   /**
-   * The entry for this CID in the peer's ledger of pins that the cluster made in IPFS: `started` if pinning has begun,
-   * `held` if it has completed. Undefined if there is no entry.
+   * The entry for this CID in the peer's ledger, which records the pins that the cluster created in IPFS. The entry is
+   * `started` once pinning has begun, and `held` once pinning has completed. Undefined if there is no entry.
    */
   ledger: 'started' | 'held' | undefined
   /** Set while the IPFS daemon is unreachable. Pinning and unpinning are suspended. */

@@ -34,8 +34,8 @@ export interface HistoryFilter {
 }
 
 /**
- * The result of a purge on one peer: the number of pins whose grace period was ended. If `error` is set, the peer may
- * still protect their content from garbage collection.
+ * The result of a purge on one peer: the number of removed pins whose grace period the purge ended. If `error` is set,
+ * the peer may still be protecting the content of those pins from garbage collection.
  */
 export interface Purged {
   readonly peer: PeerId
@@ -66,6 +66,9 @@ export interface HistoryApi {
     operation: string,
     options?: { readonly isDryRun?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]>
-  /** Ends the grace period of one operation, or of all, on every peer. Throws OPERATION_NOT_FOUND. */
+  /**
+   * Ends the grace period for removed content on every peer. Applies only to `operation` if it is given, and otherwise
+   * to all operations. Throws OPERATION_NOT_FOUND.
+   */
   purge?(options?: { readonly operation?: string | undefined } & ChangeOptions): Promise<readonly Purged[]>
 }

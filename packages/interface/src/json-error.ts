@@ -3,8 +3,8 @@ import { errorText } from './errors.ts'
 const isWrongToken = (message: string): boolean => message.startsWith('Unexpected token')
 
 /**
- * The offset of the syntax error. V8 reports none for an unexpected token; in that case, binary-search for the shortest
- * prefix that fails the same way.
+ * Returns the offset of the syntax error. For an unexpected token, V8 does not report an offset. In that case, a binary
+ * search finds the shortest prefix of the text that fails with the same error.
  */
 function offsetOf(text: string, message: string): number {
   const reported = /at position (\d+)/.exec(message)?.[1]

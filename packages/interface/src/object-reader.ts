@@ -8,7 +8,10 @@ const NEWLINE = 10
  * byte order mark that some editors put at the start of a file.
  */
 const BETWEEN = new Set([9, 10, 13, 32, 44, 91, 93, 0xef, 0xbb, 0xbf])
-/** Signs of corruption: invalid bytes decode to U+FFFD, and JSON never contains NUL. Most objects have neither. */
+/**
+ * Matches characters that indicate corrupt input: U+FFFD, which replaces invalid bytes, and NUL, which never occurs in
+ * JSON. Most objects contain neither character.
+ */
 const SUSPECT = /[\0\ufffd]/
 /** Maximum object size in bytes, far more than any pin needs. */
 const OBJECT_MAX = 16 * 1024 * 1024
@@ -18,9 +21,9 @@ const VALUES_MAX = 256 * 1024
 const DIAGNOSED_MAX = 64 * 1024
 
 /**
- * Parses a stream of JSON objects with arbitrary line breaks. The fast path parses a whole line; only if that fails
- * does it scan byte by byte for the end of the object, which is slower than parsing. The work is linear in the input,
- * however it is chunked.
+ * Parses a stream of JSON objects that may have line breaks anywhere. The reader first tries to parse a whole line as
+ * one object. If that fails, it scans byte by byte for the end of the object, which is slower. The total time is linear
+ * in the size of the input, regardless of the chunk sizes.
  */
 export class ObjectReader {
   readonly #input = new Utf8Stream()
@@ -70,7 +73,7 @@ export class ObjectReader {
     let length = this.#bytes.length
     if (length + chunk.length > this.#store.length) {
       length -= this.#at
-      // Doubling keeps the copying linear for an object that spans many chunks.
+      // Double the size of the buffer, so that the total copying time stays linear when an object spans many chunks.
       this.#store = Buffer.allocUnsafe(2 * length + chunk.length)
       this.#bytes.copy(this.#store, 0, this.#at)
       this.#base += this.#at
@@ -102,7 +105,8 @@ export class ObjectReader {
 
   #readLine(): unknown {
     const end = this.#hasLines && this.#scan === undefined ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
-    // Take the fast path only for lines of at most `VALUES_MAX` bytes, which cannot contain too many values.
+    // Parse a whole line at once only if it has at most `VALUES_MAX` bytes. A line that short cannot exceed the limit
+    // on the number of values.
     if (end < 0 || end - this.#at > VALUES_MAX) return undefined
     try {
       const value = this.#parse(this.#text(end))

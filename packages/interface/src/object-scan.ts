@@ -53,8 +53,9 @@ export class ObjectScan {
   }
 
   /**
-   * Handles a `{`. Returns false if this `{` shows that the object being scanned was truncated. That is the case if the
-   * scan has already passed a line break, and the `{` is nested too deeply or appears where JSON allows no value.
+   * Handles a `{`, and returns false if it shows that the current object was truncated. Truncation is assumed only
+   * after the scan has passed a line break. The `{` must also be nested too deeply, or appear where JSON allows no
+   * value.
    */
   #opens(): boolean {
     const previous = this.#previous

@@ -31,7 +31,10 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** The URLs of the peer's dashboard. Some may only work from the peer's own machine. */
   readonly dashboards: readonly string[]
-  /** The peer's administrative state. Only set within a `ClusterOverview`, where even unreachable peers have it. */
+  /**
+   * The peer's administrative state. It is only set when this object is part of a `ClusterOverview`. There it is set
+   * even for unreachable peers.
+   */
   readonly state?: PeerState
 }
 

@@ -42,7 +42,10 @@ export interface PeerStatus {
   scarcePins?: number
 }
 
-/** How current this peer's pinset is: the last applied log index, and its staleness. */
+/**
+ * Describes how up to date this peer's pinset is: the last applied log index, and the time since the peer was last
+ * caught up.
+ */
 export interface StateAge {
   appliedIndex: number
   /**

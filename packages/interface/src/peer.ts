@@ -22,15 +22,15 @@ export interface PeerRemoval {
   short: number
   why: string
   /**
-   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. The removal
-   * keeps waiting for these pins.
+   * Reallocated pins whose content the newly allocated peers cannot fetch. Either those peers lack space, or no node
+   * provides the content. The removal keeps waiting for these pins.
    */
   stuck?: BlockedPins
   /** What else the removal waits for, such as a quorum. */
   waitingFor?: string
   /**
-   * The pins that no other peer holds. Set only for a forced removal or an unreachable peer, and then in every progress
-   * update.
+   * The pins that only the peer being removed holds. This field is set only if the removal is forced or the peer is
+   * unreachable. In those cases, every progress update includes it.
    */
   lastReplicas?: BlockedPins
   /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
@@ -51,8 +51,8 @@ export interface PeerDrain {
   /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
   /**
-   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. The drain
-   * keeps waiting for these pins.
+   * Reallocated pins whose content the newly allocated peers cannot fetch. Either those peers lack space, or no node
+   * provides the content. The drain keeps waiting for these pins.
    */
   stuck?: BlockedPins
 }
@@ -65,8 +65,8 @@ export interface PeerAdminState {
   /** The peer is removed as soon as other peers hold its pins. Implies `isDrained`. */
   isLeaving?: boolean
   /**
-   * End of the maintenance window in Unix milliseconds. Until then, the peer may be offline without repinning or
-   * alerts.
+   * End of the maintenance window, in Unix milliseconds. If the peer is offline before then, its pins are not
+   * reallocated and no alerts are raised.
    */
   maintenanceUntil: number | undefined
 }
@@ -79,8 +79,8 @@ export interface Rebalance {
   left: number
   peers: readonly PeerShare[]
   /**
-   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. These pins
-   * are included in `left`.
+   * Reallocated pins whose content the newly allocated peers cannot fetch. Either those peers lack space, or no node
+   * provides the content. These pins are included in `left`.
    */
   stuck?: BlockedPins
 }

@@ -17,7 +17,10 @@ const isEmpty = (record: object): boolean => {
 
 const cidOrNull = (cid: string | undefined): string => (cid === undefined ? 'null' : `"${cid}"`)
 
-/** Built by hand for speed: listing or exporting many pins spends most of its time here. */
+/**
+ * Builds a pin's JSON by string concatenation, for speed. Listing or exporting many pins spends most of its time in
+ * this function.
+ */
 const pinJson = (pin: Pin, empty: EmptyForms): string =>
   `{"replication_factor_min":${pin.replicationFactorMin},"replication_factor_max":${pin.replicationFactorMax}` +
   `,"name":${jsonString(pin.name)},"mode":"${pin.mode}","shard_size":${pin.shardSize}` +
@@ -33,8 +36,8 @@ const pinJson = (pin: Pin, empty: EmptyForms): string =>
 export const storedPinJson = (pin: Pin): string => pinJson(pin, STORED)
 
 /**
- * Encodes a new pin for the response to its pin request. A pin created by `pin update` is copied from a stored pin, so
- * its empty fields are encoded as in a stored pin.
+ * Encodes a newly submitted pin, for the response to the request that created it. The `pin update` command copies a
+ * stored pin, so the empty fields of such a copy are encoded like those of a stored pin.
  */
 export const submittedPinJson = (pin: Pin): string =>
   pinJson(pin, pin.pinUpdate === undefined || pin.pinUpdate === pin.cid ? SUBMITTED : STORED)

@@ -31,7 +31,10 @@ const typeOfName: ReadonlyMap<string, PinType> = new Map(
 )
 export const pinTypeOf = (name: string): PinType | undefined => typeOfName.get(name)
 
-/** Depth of a pin in the DAG: -1 everything (recursive), 0 the block alone (direct), n levels. */
+/**
+ * How deep a pin reaches into the DAG. -1 pins the whole DAG (recursive), 0 pins only the root block (direct), and a
+ * positive number pins that many levels below the root.
+ */
 export type PinDepth = number
 export const depthOfMode = (mode: PinMode): PinDepth => (mode === 'direct' ? 0 : -1)
 export const modeOfDepth = (depth: PinDepth): PinMode => (depth === 0 ? 'direct' : 'recursive')

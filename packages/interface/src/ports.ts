@@ -56,8 +56,9 @@ export type StateChange =
   | { readonly type: 'replaced'; readonly index: number }
 
 /**
- * Computes the pin to write from the latest pinset, or returns undefined to write nothing. Called before each attempt:
- * while the write waits for a leader, other writes may change the pin, and a stale decision would undo them.
+ * Computes the pin to write from the latest pinset, or returns undefined to write nothing. It is called again before
+ * each write attempt. Other requests may change the pin while this write waits for a leader, and a result computed
+ * earlier would undo their changes.
  */
 export type DecidePin = (options: AbortOptions) => Promise<Pin | undefined>
 
@@ -114,9 +115,9 @@ export interface PinCallOptions extends AbortOptions {
 
 export interface PinLocalOptions extends AbortOptions {
   /**
-   * When the pins were requested, in monotonic milliseconds. The connector must find out which CIDs are already pinned
-   * recursively, and may reuse a list of IPFS pins that it read after this time. If this option is omitted, the
-   * connector looks up each CID in IPFS, which is slower.
+   * When the pins were requested, in monotonic milliseconds. The connector has to find out which CIDs are already
+   * pinned recursively. For that, it may reuse a listing of the IPFS pins, provided that the listing was made after
+   * this time. If this option is omitted, the connector looks up each CID in IPFS, which is slower.
    */
   readonly wantedAt?: number
   /** Number of further pins that are queued for subsequent requests. */
@@ -144,7 +145,7 @@ export interface ReadBack {
   /** Number of blocks that are still missing or corrupt. `why` describes the first such block. */
   bad: number
   why: string
-  /** Set if a stored block is corrupt. Unlike a missing block, this is a fault even while pinning is incomplete. */
+  /** Set if a stored block is corrupt. Corruption is a fault even during pinning, when missing blocks are normal. */
   hasCorruptBlock?: true
   /**
    * Why a block's hash could not be verified or its links could not be followed. Missing if all blocks were checked.
@@ -158,7 +159,7 @@ export interface ReadBack {
  */
 export type PinOwner = 'cluster' | 'user' | 'unnamed'
 
-/** A temporarily pinned DAG node. It protects the blocks that it links to from GC until they have their own pins. */
+/** A temporarily pinned DAG node. Its links protect other blocks from GC until those blocks have their own pins. */
 export interface HoldNode {
   readonly cid: CidText
   readonly links: readonly CidText[]
@@ -166,9 +167,9 @@ export interface HoldNode {
 
 export interface BlockPutOptions extends AbortOptions {
   /**
-   * If IPFS runs automatic garbage collection, the blocks are protected by temporary pins on "hold nodes", which link
-   * to them. This callback receives the hold nodes before they are pinned. The caller must `unpin` them later, but not
-   * before `requestEnded` resolves, because IPFS may still pin them until then.
+   * If IPFS runs automatic GC, the new blocks are protected by "hold nodes": temporarily pinned DAG nodes that link to
+   * the blocks. This callback receives the hold nodes before they are pinned. The caller must `unpin` the hold nodes,
+   * but only after `requestEnded` resolves, because IPFS may still be pinning them until then.
    */
   readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
 }
@@ -202,7 +203,7 @@ export interface IpfsConnector extends Startable {
    * the CID is not pinned. A connector omits this method if only the cluster can create pins in its IPFS node.
    */
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
-  /** Lists the IPFS pins named as the cluster's own, or none if IPFS lacks pin names. Needs the `ownerOf` method. */
+  /** Lists the IPFS pins whose name marks them as cluster pins. Empty if IPFS has no pin names. Requires `ownerOf`. */
   namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Direct and recursive pins (not indirect ones). */
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
@@ -270,7 +271,7 @@ export interface AllocationRequest {
 export interface Allocator {
   /** The metrics that a peer must have to be chosen, most important first. */
   readonly metricNames: readonly string[]
-  /** All peers, the preferred ones first. `priority` peers come before all others. */
+  /** Returns all candidate peers in order of preference. The peers listed in `request.priority` come first. */
   order(request: AllocationRequest): readonly PeerId[]
 }
 
@@ -340,11 +341,12 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin>
   pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin>
   /**
-   * Replaces the pin of `from` with `pin`. Does not wait for the content: the old pin is removed once enough peers hold
-   * the new one. The new pin gets at least as many replicas as the old pin, and as any existing pin of the new CID.
+   * Replaces the pin of the CID `from` with `pin`. The call returns without waiting for the new content to be fetched.
+   * The old pin is removed later, once enough peers hold the new one. The new pin gets at least as many replicas as the
+   * old pin had. If the new CID is already pinned, its number of replicas is not reduced either.
    */
   replace?(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin>
-  /** Returns what `pin` would return, including the allocations, or throws the same error. Changes nothing. */
+  /** A dry run of the `pin` method. It returns the same result, including the allocations, or throws the same error. */
   pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin>
   pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin>
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin>

@@ -29,15 +29,16 @@ const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
 ])
 
 /**
- * Whether enough peers hold a pin. If the pin can no longer reach that number of peers, `fault` explains why. A pin
- * with replication factor -1 must be held by all reachable peers.
+ * Reports whether enough peers hold a pin. If the required number of replicas can no longer be reached, `fault`
+ * explains why. A pin with replication factor -1 must be held by all reachable peers.
  */
 export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
   const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)
   const reachable = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
   const needed = isEverywhere(pin) ? reachable.length : Math.min(pin.replicationFactorMin, pin.allocations.length)
-  // A peer that has not received the new pin yet may report an older pin of the same CID, such as a direct one, so
-  // check the timestamp. Timestamps are compared in seconds because peers store no finer precision.
+  // Check the timestamp too. A peer that has not received the new pin yet may still report an older pin of the same
+  // CID, such as a direct pin. Timestamps are compared in whole seconds, because that is the precision that peers
+  // store.
   const since = (pin.timestamp ?? 0n) / SECOND
   const holders = reachable.filter(
     ({ status, timestamp = 0n }) => status === TrackerStatus.pinned && timestamp / SECOND >= since,

@@ -7,15 +7,15 @@ export interface ReplicaCount {
   /** Number of reachable members whose IPFS node holds the pin. */
   readonly confirmed: number
   /**
-   * The minimum replication factor, or the number of members for factor -1. Peers that are offline for maintenance are
-   * deducted.
+   * The number of replicas that the pin needs: its minimum replication factor, or the number of members if the factor
+   * is -1. Peers that are offline for maintenance are subtracted from this number.
    */
   readonly required: number
 }
 
 export const isUnderReplicated = ({ confirmed, required }: ReplicaCount): boolean => confirmed < required
 
-/** Counts over the whole pinset. */
+/** The numbers of under-replicated and unavailable pins in the whole pinset. */
 export interface ReplicaHealth {
   /** Pins with fewer confirmed replicas than required. Includes the unavailable ones. */
   readonly underReplicated: number

@@ -68,7 +68,10 @@ export interface Tracing {
    * `traceparent` is the header that continues a trace of the client (W3C Trace Context).
    */
   request(traceparent: string | undefined, run: (end: (name: string, fields: LogFields) => void) => void): void
-  /** Runs a child span of `parent`, or else of the current span. Without either, the work runs untraced. */
+  /**
+   * Runs the work in a new span. Its parent span is `parent` if given, and otherwise the current span. If there is no
+   * parent span, the work is not traced.
+   */
   step<T>(
     name: string,
     run: () => Promise<T>,

@@ -80,8 +80,8 @@ export interface GlobalPinInfo {
   metadata: Readonly<Record<string, string>>
   peerMap: ReadonlyMap<PeerId, PeerPinStatus>
   /**
-   * The replica count. Always set in the cluster-wide status of a single pin; in a listing, only for under-replicated
-   * pins.
+   * The replica count. The cluster-wide status of a single pin always includes it. A listing of many pins includes it
+   * only for the under-replicated ones.
    */
   replicas?: ReplicaCount
   /** The content size in bytes, if known. */

@@ -8,8 +8,9 @@ const saveAs = (what: string): SyntaxError => new SyntaxError(`${what}: save it 
 export const notUtf8 = (): SyntaxError => saveAs('the text is in a legacy encoding such as Windows-1252')
 
 /**
- * Detects the encoding from the byte order mark that Windows writes, or from a zero in every second byte. Throws on
- * UTF-32, which `TextDecoder` does not support, and on archives, which would be mistaken for a legacy encoding.
+ * Detects the text encoding. UTF-16 is recognized by the byte order mark that Windows writes, or by a zero in every
+ * second byte. Throws on UTF-32, because `TextDecoder` does not support it. Also throws on compressed archives, which
+ * would otherwise be mistaken for text in a legacy encoding.
  */
 function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((a === 0x1f && b === 0x8b) || (a === 0x50 && b === 0x4b && c === 3 && d === 4))

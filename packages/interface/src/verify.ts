@@ -23,8 +23,9 @@ export interface PinsetCheck {
   /** Number of faults beyond those listed in `faults`. */
   more: number
   /**
-   * The pins in which no fault was found, but some blocks could not be checked: their count, and a few examples with
-   * reasons. Missing if there are no such pins, or if the checked peer runs a release that does not report them.
+   * The pins that showed no fault but had blocks that could not be checked. The value gives their count and a few
+   * examples with reasons. It is missing if there are no such pins, or if the checked peer runs a release that does not
+   * report them.
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */

@@ -26,7 +26,7 @@ const blockOf = (data: Uint8Array): Block => {
 const blocksOf = (count: number, size: number): Block[] =>
   Array.from({ length: count }, () => blockOf(randomBytes(size)))
 
-/** Returns the wall-clock time of `run` and the CPU time that this process used meanwhile. */
+/** Calls `run`, and returns the elapsed wall-clock time and the CPU time that this process used during the call. */
 const timed = async (run: () => Promise<unknown>): Promise<{ ms: number; cpuMs: number }> => {
   const [start, cpu] = [performance.now(), process.cpuUsage()]
   await run()

@@ -20,14 +20,14 @@ export const ipfsHttpConfig = z.strictObject({
   connect_swarms_delay: goDuration
     .prefault('30s')
     .describe(
-      'How often this peer connects its IPFS node to those of the other peers, so that it can find their content. ' +
+      'How often this peer connects its IPFS node to the IPFS nodes of the other peers, so that content on those nodes can be found. ' +
         'With a longer interval, lost connections are restored later. `0s`: never.',
     ),
   ipfs_request_timeout: goDuration
     .prefault('5m0s')
     .describe(
-      'Timeout for an IPFS response, or for the next chunk of a streamed list. A longer timeout detects a hung node ' +
-        'later; a shorter one makes requests to a busy node fail. `0s`: no limit.',
+      'Timeout for an IPFS response, or for the next chunk of a streamed list. With a longer timeout, a hung node is detected ' +
+        'later. With a shorter timeout, requests to a busy node may fail. `0s`: no limit.',
     ),
   pin_timeout: goDuration
     .prefault('2m0s')
@@ -49,7 +49,9 @@ export const ipfsHttpConfig = z.strictObject({
   unpin_disable: z
     .boolean()
     .default(false)
-    .describe('Keep pins in IPFS after they are removed from the pinset, until this is set back to `false`.'),
+    .describe(
+      'If `true`, pins stay in IPFS after they are removed from the pinset. They are unpinned once this setting is `false` again.',
+    ),
   authorization: z
     .string()
     .default('')

@@ -24,8 +24,8 @@ const blockOf = (codec: number, data: Uint8Array): Block => ({
 })
 
 /**
- * Builds the DAG that an add produces with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. The content is derived from
- * `name`, so files with different names share no blocks.
+ * Builds the DAG that adding a file would produce with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. The content is
+ * derived from `name`, so files with different names share no blocks.
  */
 export function dagOf(name: string, chunks: number): Dag {
   const pieces = Array.from({ length: chunks }, (_, i) => Buffer.alloc(CHUNK_BYTES, `${name}/${i} `))

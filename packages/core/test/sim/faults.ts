@@ -5,7 +5,10 @@ import { MINUTE, SECOND, type World } from './world.ts'
 
 const DURATIONS_MS = [SECOND, 10 * SECOND, 45 * SECOND, 2 * MINUTE, 5 * MINUTE, 15 * MINUTE]
 
-/** Injects faults. Except for the death of a machine, every fault ends by itself or with `endAll`. */
+/**
+ * Injects faults into the simulation. The death of a machine is permanent. Every other fault ends by itself, or when
+ * `endAll` is called.
+ */
 export class Faults {
   /** When set, no new faults or commands start. */
   isCalm = false
@@ -49,7 +52,7 @@ export class Faults {
     this.#later(() => host.start())
   }
 
-  /** Restarts IPFS with an empty repository. The outage is long enough for the peer to notice. */
+  /** Restarts IPFS with an empty repository. IPFS stays down long enough for the cluster peer to notice the outage. */
   replaceDisk(host: Host, counter: Counter): void {
     if (!host.ipfs.isUp || this.isCalm) return
     this.#world.note(counter, `! ${host.name} loses its IPFS disk`)

@@ -24,8 +24,8 @@ import type { World } from './world.ts'
 /** The multihash prefix of an Ed25519 peer ID, up to the key bytes. */
 const ID_PREFIX = [0, 36, 8, 1, 18, 32]
 /**
- * How long a peer needs to persist the fact that it has read a damaged block. If the peer or its IPFS goes down sooner,
- * the peer may forget the damage.
+ * The time that a peer needs to save a record of a damaged block after reading that block. If the peer or its IPFS node
+ * goes down within this time, the peer may forget the damage.
  */
 const RECORDING_MS = 1_000
 
@@ -138,8 +138,8 @@ export class Host {
     const { clock, now } = this.#world
     for (const [cid, at] of detectedAt) {
       if (at <= now - RECORDING_MS) continue
-      // The peer may or may not have persisted the damage in time. Both are valid, so check what it has actually
-      // recorded.
+      // The peer may or may not have saved its record of the damage before the outage. Both outcomes are valid, so look
+      // in the peer's ledger to find out whether the peer still knows about the damage.
       clock.schedule(RECORDING_MS, async () => {
         if (!isDamagedMark(await this.#stores.ledger.get(cid))) detectedAt.delete(cid)
       })

@@ -27,7 +27,10 @@ export class IpfsNode {
   foreignBytes = 0
   usedBytes = 0
   isUp = true
-  /** Counts outages, so that a request can detect one that started and ended while it was waiting. */
+  /**
+   * The number of IPFS outages so far. A request compares this counter before and after waiting, to detect an outage
+   * that started and ended in between.
+   */
   outages = 0
 
   constructor(spec: IpfsSpec) {

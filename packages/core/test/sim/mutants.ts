@@ -14,7 +14,7 @@ export interface Mutant {
   readonly edits: readonly Edit[]
   /** The bug must violate at least one of these invariants. */
   readonly violates: readonly Invariant[]
-  /** A seed that triggered the bug when seeds were last searched for one. */
+  /** A simulation seed that triggered this bug. It was found by the most recent search for such seeds. */
   readonly seed: number
 }
 

@@ -25,7 +25,10 @@ type Subscriber = (data: Uint8Array, from: PeerId) => void
 
 /** The links between machines. Raft, RPC, gossip and IPFS all use the same ones. */
 export class Network {
-  /** Open RPC calls. They are closed when a link is cut or a process exits. */
+  /**
+   * The RPC calls that are in progress. Such a call is closed when its network link is cut, or when the process at
+   * either end exits.
+   */
   readonly connections = new Set<Connection>()
   readonly #raft = new MemoryNetwork()
   readonly #endpoints = new Map<PeerId, Endpoint>()

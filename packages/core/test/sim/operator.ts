@@ -26,7 +26,10 @@ const MEMBERS_MAX = 6
 /** The cluster may still consider a peer dead for this long after the peer was last unreachable. */
 const SUSPECT_MS = MINUTE
 
-/** A simulated operator, who sends commands to any peer, interrupts and repeats them, and trusts their responses. */
+/**
+ * A simulated operator. The operator sends commands to any peer, sometimes interrupts or repeats a command, and
+ * believes whatever the peers respond.
+ */
 export class Operator {
   readonly #world: World
   readonly #faults: Faults
@@ -37,8 +40,8 @@ export class Operator {
   constructor(world: World, faults: Faults) {
     this.#world = world
     this.#faults = faults
-    // Each simulation uses only a few of the replication factors. With all of them, some pin would always block a drain
-    // or a peer removal.
+    // Each simulation uses only a few of the possible replication factors. If it used all of them, there would always
+    // be a pin whose factor prevents a drain or a peer removal.
     this.#factors = Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
   }
 
@@ -193,7 +196,7 @@ export class Operator {
     else world.count('unsafeChecks')
   }
 
-  /** Pins content that was added to a member's IPFS node without a pin. */
+  /** Adds content to a member's IPFS node without pinning it there, and then pins that content through the cluster. */
   async #pinLocal({ ipfs, name }: Host): Promise<void> {
     const content = this.#newContent()
     if (!ipfs.isUp || ipfs.freeBytes < content.dag.size) return

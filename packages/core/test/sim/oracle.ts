@@ -4,14 +4,15 @@ import type { Host } from './host.ts'
 import type { World } from './world.ts'
 
 /**
- * The tolerance for races, since any response is stale by the time it is used. A peer's decision may rely on a replica
- * that was lost less than this long ago, and may miss a pin or replica that was created less than this long ago.
+ * The time window within which the checks tolerate races, since any response is stale by the time it is used. A peer
+ * may still count on a replica that was lost within this window. A peer may also overlook a pin or replica that was
+ * created within this window.
  */
 const RACE_MS = 15_000
 /**
- * The tolerance for pins that are written while a peer is being removed. A removal that does not wait for replicas
- * cannot warn about a pin written after its last replica check. On a slow link, that gap lasts three round trips: the
- * replica check, the leader's quorum check, and the commit.
+ * The time window within which a new pin may be overlooked by a peer removal. If the removal does not wait for
+ * replicas, it cannot warn about a pin that is written between its last replica check and its commit. On a slow link,
+ * that gap lasts three round trips: one each for the replica check, the leader's quorum check, and the commit.
  */
 const REMOVAL_RACE_MS = 1_500
 
@@ -24,11 +25,11 @@ export interface Content {
    */
   pinnedAt: number | undefined
   /**
-   * Maps each minimum replication factor that the pin may have had to the time at which it was certainly no longer in
-   * effect, because a later write had replaced it. Factor -1 counts as 1.
+   * The minimum replication factors that the pin may have had. For each factor, `until` is the time by which a later
+   * write had certainly replaced it. Factor -1 counts as 1.
    */
   readonly minimums: { readonly min: number; until: number }[]
-  /** An add was acknowledged, but no IPFS node has pinned the blocks yet. */
+  /** True if the cluster has acknowledged adding this content, but no IPFS node has pinned the blocks yet. */
   isOnlyUploaded: boolean
   /** When an injected fault last destroyed or corrupted a replica of this content. */
   hitAt: number
@@ -36,7 +37,7 @@ export interface Content {
   isBusy: boolean
 }
 
-/** The data loss that the commands to remove one peer have warned the operator about. */
+/** The data loss that the operator was warned about while removing one peer. */
 interface Announcement {
   readonly since: number
   readonly named: Set<CidText>
@@ -47,8 +48,8 @@ interface Announcement {
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
   /**
-   * The peers that were removed with the Go-compatible API call, whose response cannot warn about data loss. Each peer
-   * maps to a function that returns whether its removal was allowed to lose data.
+   * The peers that were removed with the Go-compatible API call, whose response cannot warn about data loss. For each
+   * peer, the map holds a function that tells whether data loss was acceptable in that removal.
    */
   readonly silentRemovals = new Map<Host, () => boolean>()
   readonly #world: World
@@ -97,7 +98,8 @@ export class Oracle {
     const world = this.#world
     for (const content of this.pinned) {
       const { cid, blocks } = content.dag
-      // Blocks that exist only on a removed peer still count here. Their loss is checked when that peer is wiped.
+      // A block counts as existing even if only a removed peer has it. The loss of such blocks is checked later, when
+      // the disk of that peer is wiped.
       const exists = () => blocks.every((block) => world.hosts.some(({ ipfs }) => ipfs.isIntact(block.cid)))
       if (!content.isOnlyUploaded || exists()) continue
       content.isOnlyUploaded = false
@@ -152,8 +154,8 @@ export class Oracle {
   wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
-    // Accept the warnings for any removed peer. With two concurrent removals, the first may have warned about a loss
-    // that only the second completes.
+    // Accept a loss that was announced by the removal of any peer, not just this one. When two peers are removed
+    // concurrently, the first removal may warn about content that is only lost with the second peer.
     const named = [...this.#announcements].flatMap(([other, each]) => (world.isMember(other) ? [] : [each.named]))
     const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
       announcement !== undefined &&
@@ -169,8 +171,8 @@ export class Oracle {
 
   /**
    * Checks a finished drain or removal of `host` that started at `since`. The other peers must hold the minimum number
-   * of replicas of every pin, with at most `short` exceptions. `isLenient` is for Go's removal call, which succeeds
-   * even if fewer peers than that minimum remain, provided that all remaining peers hold the pin.
+   * of replicas of every pin, except for at most `short` pins. Set `isLenient` for the Go-compatible removal call. That
+   * call also succeeds if too few peers remain for a pin's minimum, provided that all remaining peers hold the pin.
    */
   afterHandover(kind: 'drain' | 'removal', host: Host, since: number, { short = 0, isLenient = false }): void {
     const others = this.#others(host)
@@ -199,7 +201,7 @@ export class Oracle {
     return this.#world.members.filter((other) => other !== host)
   }
 
-  /** Describes each pin on `host` of which `others` hold too few replicas. */
+  /** Returns a description of each pin that `host` has and that has too few replicas on the peers in `others`. */
   #lacking(host: Host, minimumOf: (content: Content) => number, others: readonly Host[]): readonly string[] {
     const settledAt = this.#world.now - RACE_MS
     return this.pinned.flatMap((content) => {

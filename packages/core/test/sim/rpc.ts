@@ -7,14 +7,20 @@ import { peerMethods } from '../../src/rpc/methods.ts'
 import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import type { Connection, Endpoint, Network } from './network.ts'
 
-/** A dial to an exited process is refused immediately. Across a cut link, it times out after this long. */
+/**
+ * How long a dial across a cut network link waits before it times out. A dial to a process that has exited is refused
+ * immediately instead.
+ */
 const DIAL_TIMEOUT_MS = 5_000
 
 type Name = keyof typeof peerMethods
 type Items = AsyncIterable<unknown> | Iterable<unknown>
 type Handler<A, R> = (arg: A, context: CallContext) => R
 
-/** The RPC client of a process. Calls use the real codecs, access rules, handlers and error mapping, but not libp2p. */
+/**
+ * Creates the RPC client of a simulated process. It uses the real codecs, access rules, handlers and error mapping, but
+ * it does not use libp2p.
+ */
 export function rpcClient(network: Network, caller: Endpoint): PeerClient {
   async function call(peer: PeerId, name: Name, arg: unknown, options: CallOptions = {}): Promise<unknown> {
     using call = await Call.open(network, caller, peer, name, options)

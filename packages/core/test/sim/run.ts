@@ -13,7 +13,10 @@ export interface Outcome {
   readonly virtualMs: number
 }
 
-/** Simulates one seed: rounds of commands and faults, each followed by an audit, and then the recovery. */
+/**
+ * Runs the simulation for one seed. It consists of several rounds of commands and faults, with an audit after each
+ * round. At the end, the cluster is left to recover.
+ */
 export async function simulate(seed: number, onLine?: (line: string) => void): Promise<Outcome> {
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
@@ -24,13 +27,14 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
 }
 
 async function play(world: World): Promise<void> {
-  // The sequence of actions has its own random generator, which reseeds the world's generator at each step. So a timing
-  // change in the cluster's code leaves most of a simulation unchanged, and recorded seeds keep triggering the same
-  // bugs.
+  // Choose the actions with a separate random generator, and reseed the world's generator from it at each step. A
+  // timing change in the cluster's code then leaves most of a simulation unchanged, so recorded seeds keep triggering
+  // the same bugs.
   const random = new SeededRandom(world.random.int(0, 2 ** 31))
   const faults = new Faults(world)
   const operator = new Operator(world, faults)
-  // Each run omits some actions and stresses others (swarm testing), to reach states that an even mix rarely does.
+  // Each run omits some actions and makes others more frequent (swarm testing). This reaches states that are rare when
+  // every run uses the same mix of actions.
   const mix = (actions: readonly Action[], scale: number) =>
     actions.flatMap(([weight, act]) => Array.from({ length: weight * scale * random.pick([0, 1, 1, 3]) }, () => act))
   const actions = [() => operator.add(), ...mix(operator.actions, 2), ...mix(faults.actions, random.pick([0, 1, 2, 4]))]

@@ -2,7 +2,10 @@ import { getEventListeners } from 'node:events'
 import type { Clock, Timer } from '@cluster/interface'
 
 const START_MS = Date.UTC(2026, 0, 1)
-/** More tasks than this at one instant indicate a busy loop, which would stop virtual time. */
+/**
+ * Maximum number of tasks at one instant of virtual time. Exceeding it indicates a busy loop, which would keep virtual
+ * time from advancing.
+ */
 const TASKS_PER_INSTANT_MAX = 200_000
 
 class Task implements Timer {
@@ -57,9 +60,10 @@ export class ProcessClock implements Clock {
 
 const realSetImmediate = globalThis.setImmediate
 let immediates: (() => void)[] | undefined
-// Route `setImmediate` through virtual time. The cluster's code and the memory-level package yield with it, and its
-// order relative to virtual timers must not depend on the real event loop. memory-level captures the function at load
-// time, so this module has to be loaded first.
+// Replace `setImmediate` with a version that runs in virtual time. The cluster's code and the memory-level package both
+// call `setImmediate`, and the order of those callbacks and the virtual timers must not depend on the real event loop.
+// memory-level saves a reference to the function when it is loaded, so this module has to be loaded before
+// memory-level.
 Object.assign(globalThis, {
   setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
 })
@@ -115,8 +119,8 @@ export class Scheduler {
     outcome.then(end, end)
     try {
       for (let instant = 0, tasks = 0; ; ) {
-        // Wait until all microtasks have run. `nextTick` achieves that from a microtask, without the cost of an
-        // event-loop iteration.
+        // Wait until all microtasks have run. When `nextTick` is called from a microtask, its callback runs after all
+        // other microtasks. This is cheaper than waiting for an event-loop iteration.
         await new Promise((resolve) => process.nextTick(resolve))
         if (isDone) return await outcome
         const run = queue.shift() ?? this.#next()

@@ -65,7 +65,10 @@ export class World {
   readonly #blocks = new Map<CidText, Block>()
   readonly #names = new Map<string, string>()
   #membersIndex = 0
-  /** When each peerset change first appeared in a log. Without a quorum, it may be committed minutes later. */
+  /**
+   * The time at which each peerset change first appeared in a raft log. If there is no quorum, the change may be
+   * committed minutes after that time.
+   */
   readonly #proposedAt = new Map<number, number>()
 
   constructor(seed: number, onLine?: (line: string) => void) {

@@ -31,7 +31,10 @@ const pinAt = (index: number, n: number): Pin => ({
   timestamp: BigInt(1_800_000_000 + index) * 1_000_000_000n,
 })
 const pinned = (index: number, n: number): Entry => pinEntry(index, pinAt(index, n))
-/** A random log of pins, overwrites, unpins and entries that are not commands, over a few CIDs. */
+/**
+ * Builds a random raft log that involves only a few CIDs. Its entries pin, overwrite or unpin a CID, and some entries
+ * are not commands at all.
+ */
 const randomLog = (random: SeededRandom, first: number, count: number): Entry[] =>
   Array.from({ length: count }, (_, i) => {
     const [index, n] = [first + i, random.int(0, 30)]

@@ -32,7 +32,10 @@ const randomStep = (random: SeededRandom, index: number): Step => {
   return { entry: pinEntry(index, pin), cid, pin }
 }
 
-/** The expected state: the last write of each CID, with no fields from any other write. */
+/**
+ * Computes the expected pinset. Each pin is exactly what the last write for its CID contained, and inherits no fields
+ * from earlier writes.
+ */
 const fold = (steps: readonly Step[]): readonly Pin[] => {
   const pins = new Map<CidText, Pin>()
   for (const { cid, pin } of steps) {

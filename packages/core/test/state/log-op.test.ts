@@ -5,7 +5,10 @@ import { pinFromJson } from '../../src/state/read-pin-json.ts'
 import { traceOf } from '../../src/state/trace-context.ts'
 import { fromHex, toHex, vectors } from '../golden-vectors.ts'
 
-/** Parses Go's JSON of a submitted pin, which unlike a stored one includes the mode and the user allocations. */
+/**
+ * Parses a newly submitted pin from the JSON that Go peers write for it. Unlike a stored pin, a submitted pin includes
+ * the mode and the user allocations.
+ */
 const submitted = (json: unknown): Pin => {
   const { user_allocations: userAllocations } = json as { user_allocations: string[] | null }
   return { ...pinFromJson(json), userAllocations: userAllocations ?? [] }

@@ -13,7 +13,8 @@ const pinsOf = (text: string): readonly Pin[] => {
 }
 
 /**
- * Formats pins the way `exportState` of old Go releases encodes the types of api/types.go: as an indented JSON array.
+ * Formats pins as an indented JSON array, like the `exportState` function of old Go releases. The pin types are those
+ * of api/types.go.
  */
 const exported = (pins: readonly object[]): string => `${JSON.stringify(pins, undefined, 4)}\n`
 

@@ -57,7 +57,8 @@ describe('snapshots', () => {
         expect(isDamage(err)).toBe(true)
       }
     }
-    // Only four lengths are valid snapshots: those that end where one of the three entries starts, and the full length.
+    // A truncated snapshot is only valid if it is cut exactly at the start of one of its three entries. With the
+    // complete snapshot, that makes four valid lengths.
     expect(ends.size).toBe(4)
   })
 

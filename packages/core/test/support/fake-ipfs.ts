@@ -26,11 +26,11 @@ export class FakeIpfs implements IpfsConnector {
   /** The start and end of every call that changes pins, in order. */
   readonly journal: string[] = []
   readonly paths = new Map<string, CidText>()
-  /** Pins of these CIDs hang, as if no provider had the content. */
+  /** Requests to pin these CIDs hang, as if no provider had the content. */
   readonly stuck = new Set<CidText>()
   readonly failingPins = new Map<CidText, Error>()
   readonly failingUnpins = new Map<CidText, Error>()
-  /** The progress callbacks of stuck pins, for the test to call. */
+  /** The progress callback of each hanging pin request. A test can call it to simulate progress. */
   readonly progress = new Map<CidText, (progress: PinProgress) => void>()
   away = false
   /** If set, all calls hang until they are aborted. */
@@ -92,7 +92,7 @@ export class FakeIpfs implements IpfsConnector {
     }
   }
 
-  /** One batched request that pins locally stored content sequentially. */
+  /** Simulates one batched request, which pins several locally stored CIDs one after another. */
   protected async pinTogether(cids: readonly CidText[], { signal }: AbortOptions): Promise<void> {
     this.journal.push(`pin ${cids.join(' ')}`)
     for (const cid of cids) this.#begin(cid)
@@ -113,7 +113,10 @@ export class FakeIpfs implements IpfsConnector {
     }
   }
 
-  /** Completes the aborted pins anyway, as when an abort races with completion. */
+  /**
+   * Completes the pin requests that were aborted. This simulates an abort that reaches IPFS too late to stop the
+   * request.
+   */
   arriveLate(): void {
     for (const [cid, kind] of this.#late) this.pinned.set(cid, kind)
     this.#late.clear()

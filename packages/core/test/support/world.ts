@@ -89,8 +89,8 @@ export class World {
   /** Peers that are cut off from all others. */
   readonly down = new Set<PeerId>()
   /**
-   * The peers that lag behind. Each maps to the committed changes that it has not applied, until it is told to catch
-   * up.
+   * The peers that lag behind, each with the committed changes that it has not applied yet. A peer applies these
+   * changes when the test tells it to catch up.
    */
   readonly lagging = new Map<PeerId, ((state: MemoryState) => void)[]>()
   readonly log: string[] = []

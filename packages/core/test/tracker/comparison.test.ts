@@ -4,8 +4,9 @@ import { Site } from './site.ts'
 it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {
   const site = await Site.start()
   const cid = site.local('new')
-  // The tracker lists the pinset twice at startup. The first listing finds it empty. Delay the second listing, which
-  // starts after the tracker has read its ledger of cluster-made pins.
+  // Delay the second of the two pinset listings that the tracker makes at startup. The first listing finds an empty
+  // pinset. The second starts after the tracker has read its ledger, which records the pins that the cluster created in
+  // IPFS.
   const list = site.state.list.bind(site.state)
   const slow = Promise.withResolvers<void>()
   let lists = 0

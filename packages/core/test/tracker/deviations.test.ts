@@ -242,8 +242,8 @@ describe('the deviations are incomplete', () => {
     site.ipfs.failingList = new Error('no list')
     site.ipfs.away = false
     await site.pass(2_000)
-    // Install a snapshot. On its own, that would not require asking IPFS for its pins, but the comparison with IPFS
-    // that is due after the outage must stay pending.
+    // Install a snapshot. A snapshot alone does not make the tracker list the pins in IPFS. After the outage, however,
+    // the tracker still has to compare the pinset with IPFS, and the snapshot must not cancel that comparison.
     site.state.replace([pinOf(cid)])
     await site.pass(0)
     expect(site.tracker.hasCompared).toBe(false)

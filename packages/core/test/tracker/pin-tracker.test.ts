@@ -50,8 +50,8 @@ const start = async (config: Partial<TrackerConfig> = {}): Promise<void> => {
 const collect = async (lists: AsyncIterable<readonly PinInfo[]>) => (await Array.fromAsync(lists)).flat()
 const statusOf = async (cid: string) => (await tracker.status(cid)).status
 /**
- * Pins content that has no provider, so that IPFS keeps searching for it. Removes the tracker's initial offline attempt
- * from `ipfs.journal`, which then starts with the network search.
+ * Pins content that has no provider, so that IPFS keeps searching for it. The tracker first tries to pin from local
+ * blocks only. That attempt is removed from `ipfs.journal`, so that the journal starts with the network search.
  */
 const search = async (cid: string) => {
   ipfs.stuck.add(cid)
@@ -361,7 +361,7 @@ describe('failures', () => {
     const lastProgressAt = clock.now()
     await clock.advance(20_000)
     ipfs.failingPins.set(a, failure('no'))
-    // Garbage collection aborts the run, and the next attempt fails.
+    // Pausing the tracker for garbage collection aborts the running pin attempt. The next attempt then fails.
     const paused = tracker.pause({ untilIdle: true })
     await clock.advance(41_000)
     const resume = await paused
@@ -658,7 +658,7 @@ describe('concurrency', () => {
     await clock.advance(100_000)
     expect(ipfs.pinned.has(b)).toBe(false)
     expect((await tracker.explain(a)).operation).toMatchObject({ stalled: false, blocks: undefined })
-    // The pin without progress reports eventually counts as stalled too, so `b` does not wait forever.
+    // Pin `a` reports no progress, so it eventually counts as stalled. Pin `b` therefore does not wait for it forever.
     await clock.advance(21_000)
     expect(ipfs.pinned.has(b)).toBe(true)
   })
@@ -900,7 +900,7 @@ describe('restart', () => {
     await settle()
     await tracker.stop()
     ipfs.heal()
-    // The daemon completed the unpin, and the CID was pinned again in the cluster while this peer was down.
+    // While this peer was down, the IPFS daemon completed the unpin, and then the CID was pinned again in the cluster.
     ipfs.pinned.delete(a)
     state.pin(pinOf(a))
     await start()

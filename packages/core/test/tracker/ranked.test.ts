@@ -16,7 +16,8 @@ it('a ranked queue has the same ends as a sorted list under any sequence of oper
     else {
       const sorted = [...ranks].sort(([, a], [, b]) => a - b).map(([each]) => each)
       expect(queue.positionOf(key) ?? -1).toBe(sorted.indexOf(key))
-      // Take from the newest end only rarely, so that removed entries pile up in the heap for that end.
+      // Take the newest entry only rarely. The queue has one heap for each end, and this lets removed entries pile up
+      // in the heap for the newest end.
       const [end, wanted] = roll < 0.999 ? (['oldest', sorted[0]] as const) : (['newest', sorted.at(-1)] as const)
       expect(queue.take(end)).toBe(wanted)
       ranks.delete(wanted ?? -1)

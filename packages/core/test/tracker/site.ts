@@ -10,7 +10,10 @@ import { MemoryState } from '../support/memory-state.ts'
 
 export const PIN_TIMEOUT_MS = 120_000
 
-/** A fake IPFS node that can fetch some of the content it lacks, and whose block lookups take time. */
+/**
+ * A fake IPFS node that can fetch some of its missing content from the network. Looking up a block in this node takes
+ * time.
+ */
 class FetchingIpfs extends BatchingIpfs {
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly fetchable = new Set<CidText>()
@@ -98,7 +101,10 @@ export class Site {
     this.state.pin({ ...pinOf(cid), allocations })
   }
 
-  /** Advances time in steps, running the event loop after each so that the work it started can proceed. */
+  /**
+   * Advances virtual time in steps. After each step the event loop runs, so that any work triggered by that step can
+   * proceed.
+   */
   async pass(ms: number, stepMs = 1_000): Promise<void> {
     for (let at = 0; at === 0 || at < ms; at += stepMs) {
       await this.clock.advance(Math.min(stepMs, ms - at))

@@ -75,7 +75,10 @@ const DropZone = () => {
   )
 }
 
-/** Files are sent in order, so the progress of each file follows from the total of sent bytes. */
+/**
+ * Lists the files of an upload with their progress. Files are sent in order, so each file's progress can be computed
+ * from the total number of bytes sent.
+ */
 const Files = ({ files, sent }: UploadState) => {
   let before = 0
   return (

@@ -14,7 +14,7 @@ export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
   change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
 const MAX_CHANGES = 50
-/** Number of changes from before the page was opened that are also shown. */
+/** How many earlier pinset changes are shown, in addition to those that happen while the page is open. */
 const BACKFILL = 12
 const RETRY_MS = 2_000
 
@@ -52,8 +52,8 @@ export async function followChanges(): Promise<never> {
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         const seenAt = change.index > openedAt ? Date.now() : undefined
-        // Hide `replaced` events from before the page was opened. They only mean that the peer no longer has older
-        // changes.
+        // Hide a `replaced` event that dates from before the page was opened. Such an event only means that the peer
+        // has discarded its older pinset changes.
         if (change.type !== 'replaced' || seenAt !== undefined)
           changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
         if (seenAt !== undefined) for (const listener of listeners) listener(change)

@@ -20,7 +20,7 @@ const PATHS = {
 } as const
 export type IconName = keyof typeof PATHS
 
-/** A decorative icon. The adjacent text carries the meaning, so it is hidden from screen readers. */
+/** A decorative icon. It is hidden from screen readers, because the text next to it has the same meaning. */
 export const Icon = ({ name }: { name: IconName }) => (
   <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
     <path d={PATHS[name]} />

@@ -3,7 +3,10 @@ import { peerName } from './format.ts'
 
 const isLocal = (url: URL): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)
 
-/** The dashboards of the other peers. Loopback addresses are only used if this page was loaded from loopback, too. */
+/**
+ * Returns the dashboard URLs of the other peers. Loopback URLs are included only if this page was itself loaded from a
+ * loopback address.
+ */
 export const dashboardsOf = (
   { peers }: { readonly peers: readonly Pick<PeerOverview, 'peer' | 'peername' | 'dashboards'>[] },
   self: PeerId | undefined,

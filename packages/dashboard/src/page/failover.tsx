@@ -8,8 +8,8 @@ import { upload } from './upload.ts'
 const FAILOVER_DELAY_MS = 6_000
 
 /**
- * The worker that probes other peers. It is loaded at startup, because by the time it is needed, the peer that serves
- * its script is already unreachable.
+ * The web worker that checks which other peers are reachable. It is loaded at startup, because its script can no longer
+ * be loaded once the peer that serves this page is down.
  */
 const probe = new Worker('reach.js')
 
@@ -18,7 +18,10 @@ const hasUnsavedWork = (): boolean =>
   (upload.value !== undefined && upload.value.phase !== 'done') ||
   document.querySelector('dialog[open], .selection, .notice .action') !== null
 
-/** Links to the current view on other peers, and redirects automatically once the browser can reach one of them. */
+/**
+ * Shows links to the current view in the dashboards of other peers. Redirects automatically as soon as the browser can
+ * reach one of those dashboards.
+ */
 export const Failover = ({ overview, self }: { overview: ClusterOverview; self: PeerId | undefined }) => {
   const others = dashboardsOf(overview, self, new URL(location.href))
   const urls = others.map(({ url }) => url).join(' ')

@@ -45,7 +45,8 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
       ...{ level: 'bad', title: t.unavailable(unavailable), fix: t.unavailableFix },
       ...{ path: ['pins'], query: { state: 'unavailable' } },
     })
-  // `underReplicated` includes the unavailable pins, which are reported above. Warn only if there are others.
+  // The `underReplicated` count includes the unavailable pins, which are already reported above. Warn only if some
+  // under-replicated pins are still available.
   if (underReplicated > unavailable)
     found.push({
       ...{ level: 'warn', title: t.underReplicated(underReplicated), fix: t.underReplicatedFix },

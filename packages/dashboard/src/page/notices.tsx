@@ -11,7 +11,10 @@ export interface Notice {
 }
 
 const PLAIN_MS = 6_000
-/** How long a notice with a button stays: long enough to read it and reach the button by keyboard. */
+/**
+ * How long a notice with a button stays visible. The user needs time to read the notice and to reach the button by
+ * keyboard.
+ */
 const ACTION_MS = 120_000
 const MAX_NOTICES = 4
 

@@ -8,7 +8,10 @@ const t = texts.pinActions
 /** Maximum number of concurrent requests. */
 const CONCURRENCY = 8
 
-/** The request options that recreate a pin. Its current allocations are preferred. */
+/**
+ * Returns the request options that recreate a pin. They name the pin's currently allocated peers as the preferred
+ * peers.
+ */
 export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   name: pin.name,
   mode: pin.mode,
@@ -39,7 +42,10 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
   return done
 }
 
-/** Calls `onDone` for each step of a bulk change that changed a pin, and shows a notice about any failures. */
+/**
+ * Reads the results of a bulk request. Calls `onDone` for each pin that was changed, and shows a notice about any
+ * failures.
+ */
 async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: RestoredPin) => void): Promise<void> {
   const errors: string[] = []
   for await (const step of steps) {

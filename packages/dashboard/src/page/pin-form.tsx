@@ -127,11 +127,11 @@ const PlanText = ({ plan, hasContent, overview }: { plan: Plan; hasContent: bool
   return <p class="plan">{allocations.length === 0 ? t.planAll : t.plan(allocations.map(nameOf).sort().join(', '))}</p>
 }
 
-/** Whether two reads of a pin have the same fields. */
+/** Whether two versions of a pin have equal values in all fields. */
 const isSame = (a: Pin, b: Pin): boolean => JSON.stringify(a, asText) === JSON.stringify(b, asText)
 const asText = (_: string, value: unknown) => (typeof value === 'bigint' ? String(value) : value)
 
-/** The form that creates or changes a pin. It shows the planned result first. */
+/** The form for creating or editing a pin. It previews the pin's allocations before the user submits it. */
 export const PinForm = ({ pin, overview, onClose }: { pin?: Pin; overview: ClusterOverview; onClose: () => void }) => {
   // The form keeps the pin it was opened with, to detect concurrent changes.
   const [before, setBefore] = useState(pin)

@@ -106,8 +106,8 @@ export class PinSource {
   }
 
   /**
-   * Loads the first page. Other pages are loaded when their rows become visible, but that cannot trigger the first
-   * load, because the list has no rows yet.
+   * Loads the first page. Later pages are loaded when their rows become visible. The first page needs this explicit
+   * call, because an empty list has no rows that could become visible.
    */
   start(): void {
     void this.#load()
@@ -233,7 +233,8 @@ export class PinSource {
     const replicas = { isUnderReplicated: state === 'under-replicated', isUnavailable: state === 'unavailable' }
     const filter = state === 'error' ? FAILED : state === 'waiting' ? WAITING : 0
     for await (const info of this.#server.statusAll(filter, { ...options, ...replicas })) {
-      // With a status filter, `info` only includes the matching peers, so it is not cached.
+      // With a status filter, `info` lists only the peers that match the filter. Do not cache such an incomplete
+      // status.
       if (filter === 0) this.statuses.set(info.cid, info)
       yield { cid: info.cid, name: info.name, created: info.created, expireAt: undefined, size: info.size }
     }

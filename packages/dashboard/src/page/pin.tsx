@@ -85,8 +85,8 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
 )
 
 /**
- * The changes to a pin seen since the page was opened. If its creation is not among them, an entry for it is added,
- * dated by the pin's timestamp.
+ * Returns the changes to a pin that were seen since the page was opened. If the pin was created earlier, the result
+ * also has an entry for the creation, with the pin's timestamp as its time.
  */
 function historyOf(cid: string, pin: Pin | undefined): readonly SeenChange[] {
   const seen = changes.value.filter(

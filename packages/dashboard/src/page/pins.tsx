@@ -23,7 +23,9 @@ const DEBOUNCE_MS = 300
 /** Minimum interval between reloads, since a busy cluster changes many times a second. */
 const RELOAD_MS = 2_000
 const STATUS_POLL_MS = 4_000
-/** Every Nth status poll also refreshes the pins that are not in progress. The other polls skip those pins. */
+/**
+ * Most status polls only refresh the pins that are in progress. One in this many polls refreshes the other pins too.
+ */
 const FULL_POLL_EVERY = 5
 /** Maximum number of pins listed in the unpin confirmation. */
 const MAX_LISTED = 8

@@ -15,8 +15,8 @@ const t = texts.replicas
 /** Peers with these statuses do not have to hold the pin. */
 const NOT_ALLOCATED = TrackerStatus.remote | TrackerStatus.sharded | TrackerStatus.unpinned
 /**
- * The error statuses that a peer can report without listing all its IPFS pins. They determine both which rows are shown
- * in red and which pins the error filter matches.
+ * The error statuses that a peer can report without listing all its IPFS pins. A pin with one of these statuses is
+ * shown in red and matches the error filter.
  */
 export const FAILED = TrackerStatus.pinError | TrackerStatus.unpinError
 const IN_PROGRESS =

@@ -51,7 +51,7 @@ export const texts = {
     unknown: 'unknown',
     peers: 'Peers',
     storageOverTime: 'Free space over time',
-    storageNoData: 'Not enough data yet. History is recorded from when this peer starts; check back in a few minutes.',
+    storageNoData: 'Not enough data yet. Recording began when this peer started. Check back in a few minutes.',
     full: (when: string) => `At this rate, the first peer will be full in ${when}.`,
     notFull: 'At this rate, no peer will be full within a year.',
     changes: 'Recent changes',
@@ -180,7 +180,7 @@ export const texts = {
     min: 'Minimum',
     max: 'Maximum',
     expires: 'Expires',
-    expiresHint: 'Leave empty to never expire',
+    expiresHint: 'Leave empty if the pin should never expire',
     more: 'Metadata and origins',
     metadata: 'Metadata',
     metadataHint: 'One key=value pair per line',
@@ -242,7 +242,7 @@ export const texts = {
     copy: 'Copy command',
     addCommand: 'Install ipfs-cluster-service on the new machine and run:',
     addSecret: 'The command prompts for the cluster secret, which is cluster.secret in the service.json of any peer.',
-    addMore: 'The new peer appears here once it has joined. Later starts do not need --bootstrap.',
+    addMore: 'The new peer appears here once it has joined. You can omit --bootstrap when you restart that peer.',
   },
   peerPage: {
     copyId: 'Copy peer ID',
@@ -356,7 +356,8 @@ export const texts = {
       'The content of the pin may not be available on the network. Open the pin to see what it is waiting for.',
     full: (name: string) => `${name} is full`,
     space: (name: string, free: string) => `${name} has only ${free} free`,
-    spaceFix: 'Add a peer or disk space, or unpin content and run garbage collection. A full peer gets no new pins.',
+    spaceFix:
+      'Add disk space or another peer. Alternatively, unpin content and run garbage collection. A full peer gets no new pins.',
     show: 'Show',
   },
   alert: {

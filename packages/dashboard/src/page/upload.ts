@@ -39,7 +39,7 @@ export function startUpload(files: readonly SelectedFile[], name: string): void 
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
   const tops = new Set(files.map(pathOf))
   const form = new FormData()
-  // The server decodes the names, as it does for the other clients.
+  // Percent-encode the file names, because the server decodes the names that any client sends.
   for (const { path, file } of files) form.append('file', file, path.split('/').map(encodeURIComponent).join('/'))
   const query = new URLSearchParams({ 'cid-version': '1', 'wrap-with-directory': String(tops.size > 1) })
   const [top = ''] = tops
@@ -68,7 +68,7 @@ export function startUpload(files: readonly SelectedFile[], name: string): void 
   xhr.send(form)
 }
 
-/** The last line of the response is either the root or an error. */
+/** Parses the response to an upload. Its last line contains either the root CID or an error. */
 function outcomeOf(answer: string): Partial<UploadState> {
   try {
     const json = parseJson(answer.trimEnd().split('\n').at(-1) ?? '')

@@ -1,7 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-/** The maximum element height that browsers support. In a taller list, the scroll position is scaled. */
+/**
+ * The maximum element height that browsers support. A taller list gets an element of this height, and the scroll
+ * position is scaled to the list's full height.
+ */
 const HEIGHT_MAX = 16_000_000
 const OVERSCAN = 4
 

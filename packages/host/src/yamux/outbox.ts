@@ -34,8 +34,8 @@ export class Outbox {
     const { type, flags, stream } = frame
     // The connection is about to close, so flush everything.
     if (type === GO_AWAY) this.#sendAll()
-    // A reset (RST) discards the stream's queued frames, unless they include a close (FIN). Data that was written
-    // before a close is still delivered.
+    // When a stream is reset (RST), discard its queued frames. Keep them if one of them closes the stream (FIN),
+    // because data that was written before a close must still be delivered.
     if (flags & RST && !this.#waiting.get(stream)?.some((each) => each.flags & FIN)) this.drop(stream)
     if (type === WINDOW_UPDATE && flags === 0) this.#deps.send(frame.bytes)
     else this.#sendOrQueue(frame)

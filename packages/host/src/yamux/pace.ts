@@ -6,7 +6,7 @@ export interface PaceDeps {
   ping(): Promise<number>
   /** Round-trip time of the last ping, including yamux keep-alives. -1 before the first response. */
   latestRoundTrip(): number
-  /** Called when the limit on bytes in flight may allow sending again. */
+  /** Called when sending may be possible again, because the bytes in flight may have dropped below their limit. */
   onRoom(): void
   log(format: string, ...values: unknown[]): void
 }
@@ -30,13 +30,13 @@ const LIMIT_MAX = 64 * 2 ** 20
  */
 const RATE_MIN = 16
 /**
- * Congestion is judged by the fastest of this many recent round trips. On a congested link all of them are slow. If
- * only some are slow, the remote machine was just busy.
+ * How many recent round trips are used to detect congestion. Only the fastest of them counts, because congestion makes
+ * all of them slow. If only some are slow, the remote machine was just busy.
  */
 const RTT_SAMPLES = 4
 /**
- * Each stream may send this many bytes of short messages, such as heartbeats, per round trip, even when the connection
- * has reached its limit on bytes in flight.
+ * How many bytes of short messages, such as heartbeats, each stream may send per round trip. This allowance applies
+ * even when the connection has reached its limit on bytes in flight.
  */
 const SHORT_BYTES = 4_096
 /**
@@ -60,7 +60,7 @@ export class Pace {
   #isMeasuring = false
   #measuredAt = Number.NEGATIVE_INFINITY
   readonly #latest: number[] = []
-  /** The shortest round-trip time so far in milliseconds, taken as that of an idle link. */
+  /** The shortest round-trip time measured so far, in milliseconds. It serves as the estimate for an idle link. */
   shortest = Number.POSITIVE_INFINITY
 
   constructor(deps: PaceDeps) {

@@ -31,8 +31,8 @@ const convert = (text: CidText): typeof last => {
 }
 
 /**
- * Decodes a CID that exceeds the usual length limit, as an identity CID can, since it embeds its data. Only base32 is
- * accepted here: it is the canonical form, and decodes in linear time, so it needs no limit.
+ * Decodes a CID that exceeds the usual length limit. An identity CID can be that long, since it embeds its data. Only
+ * base32, the canonical form, is accepted here. It needs no length limit, because it decodes in linear time.
  */
 const longCidBytes = (text: string): Uint8Array | undefined => {
   if (text.length <= CHARACTERS_MAX || !text.startsWith('b')) return undefined
@@ -118,7 +118,10 @@ const BASE58_CODES = Buffer.from(BASE58)
 const NONE = 255
 const BASE58_VALUES = new Uint8Array(128).fill(NONE)
 for (let i = 0; i < BASE58.length; i++) BASE58_VALUES[BASE58.charCodeAt(i)] = i
-/** Five base58 digits are computed at a time: 58^5 times a 16-bit number is still a safe integer. */
+/**
+ * Number of base58 digits that are computed at a time. With five digits, the intermediate values (58^5 times a 16-bit
+ * number) are still safe integers.
+ */
 const DIGITS = 5
 const GROUP = 58 ** DIGITS
 const LIMBS = V0_LENGTH / 2

@@ -9,8 +9,8 @@ import { CHARACTERS_MAX, checkLength, parseCid } from './read-cid.ts'
 const CACHE_SIZE = 4_096
 
 /**
- * Real IDs and addresses are a few dozen bytes long. The limits bound the cost of base58, which is quadratic in the
- * length: 60 KB would block the event loop for half a minute.
+ * Size limits for peer IDs and multiaddresses. Real ones are only a few dozen bytes long. The limits are needed because
+ * base58 conversion takes quadratic time: an input of 60 KB would block the event loop for half a minute.
  */
 const PEER_ID_BYTES_MAX = 128
 const MULTIADDR_BYTES_MAX = 1_024

@@ -27,8 +27,8 @@ const baseByPrefix: ReadonlyMap<string, MultibaseCodec<string>['decoder']> = new
 )
 
 /**
- * Longer than any real CID, peer ID or multiaddress. Decoding base58 and base36 takes quadratic time: the 16 KB that
- * fit in a URL would block the event loop for seconds.
+ * Maximum length of a CID, peer ID or multiaddress as text. Real ones are much shorter. The limit is needed because
+ * decoding base58 and base36 takes quadratic time. A URL can carry 16 KB, which would block the event loop for seconds.
  */
 export const CHARACTERS_MAX = 1_024
 
@@ -49,8 +49,8 @@ const decode = (text: string): CID => {
   const decoder = baseByPrefix.get(text.charAt(0))
   if (decoder === undefined) throw new TypeError('selected encoding not supported')
   try {
-    // The library caches the string it parsed and returns that as the canonical form, even if it contains uppercase
-    // letters or `=`. Decoding the bytes again avoids this.
+    // Decode the CID again from its bytes. The multiformats library caches the parsed string and would return it as the
+    // canonical form, even if that string contains uppercase letters or `=`.
     return CID.decode(CID.parse(text, decoder).bytes)
   } catch (cause) {
     throw new TypeError(`${JSON.stringify(text.slice(0, SHOWN_MAX))} is not a CID`, { cause })

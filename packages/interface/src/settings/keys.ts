@@ -2,7 +2,8 @@ import * as z from 'zod'
 import { goDuration } from '../duration-codec.ts'
 
 /**
- * Metadata of a configuration key. Used to write and display service.json, by `doctor`, and to generate the reference.
+ * Metadata of a configuration key. It is used to write and display service.json, and to generate the configuration
+ * reference. The `doctor` command also reads it.
  */
 export interface FieldMeta {
   /** What the key does, and what a larger or smaller value changes. */
@@ -29,8 +30,8 @@ export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly str
   schema.describe(sentences.join(' '))
 
 /**
- * Returns `schema` with the description copied from the schema `key`. The service uses this when it overrides the
- * schema of a setting that another package defines.
+ * Returns `schema` with the description of another schema, `key`. The service needs this when it overrides the schema
+ * of a setting that is defined in another package.
  */
 export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
 

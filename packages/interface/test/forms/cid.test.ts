@@ -1,4 +1,5 @@
-// Imported by path, since @cluster/testkit depends on this package.
+// The testkit helpers are imported by file path. This package cannot depend on @cluster/testkit, because testkit
+// depends on this package.
 
 import { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
 import { base32upper } from 'multiformats/bases/base32'

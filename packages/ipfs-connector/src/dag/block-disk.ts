@@ -10,7 +10,7 @@ export interface CidBlock {
 /** `corrupt`: the node itself detected a hash mismatch. `unreadable`: the disk returned an I/O error. */
 export type ReadFailure = 'missing' | 'corrupt' | 'unreadable'
 
-/** Blocks that are still bad after intact copies were written. */
+/** The blocks that are still missing or corrupt after an attempt to replace them with intact copies. */
 export interface ReplaceFailure {
   readonly cids: readonly CID[]
   readonly why: string
@@ -25,7 +25,10 @@ export interface BlockDisk {
   replace(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined>
   /** Makes the node fetch a missing block from the network and store it. */
   fetch(cid: CID, signal: AbortSignal): Promise<unknown>
-  /** Returns operator instructions for deleting a corrupt block. Omitted by nodes that treat such blocks as missing. */
+  /**
+   * Returns instructions that tell the operator how to delete a corrupt block. This method is omitted if the IPFS node
+   * treats corrupt blocks as missing.
+   */
   howToRemove?(cid: CID): string
 }
 

@@ -40,7 +40,9 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   }
 }
 
-/** Large directory blocks are decoded in slices of this size, each of which blocks the event loop for about 3 ms. */
+/**
+ * Large directory blocks are decoded in slices of this size. Decoding one slice occupies the event loop for about 3 ms.
+ */
 const SLICE_BYTES = 32 * 1024
 
 /**
@@ -82,7 +84,10 @@ const cborLink = (value: object): CID | undefined =>
 const jsonLink = (value: object): CID | undefined =>
   '/' in value && typeof value['/'] === 'string' && Object.keys(value).length === 1 ? parseCid(value['/']) : undefined
 
-/** DAG-JOSE is DAG-CBOR in which a signature's payload is an untagged CID. */
+/**
+ * Returns the links in a DAG-JOSE block. DAG-JOSE is encoded as DAG-CBOR, but the payload of a signature is a CID
+ * without the CBOR tag that marks a link.
+ */
 function joseLinks(data: Uint8Array): CID[] {
   const value: unknown = dagCbor.decode(data)
   const links = linksIn(value, cborLink)

@@ -7,7 +7,8 @@ import { hasKnownHash, isDataOf } from './hashes.ts'
 /** Stop fetching from the network after this long without a new block. */
 const FETCH_TIMEOUT_MS = 30_000
 /**
- * Replacement blocks are stored in batches of this size, because a write takes Kubo seconds even for a single block.
+ * Replacement blocks are stored in batches of this size, because Kubo needs seconds for each write request, even if the
+ * request has only one block.
  */
 const BATCH_BYTES = 32 * 1024 * 1024
 const BATCH_BLOCKS = 4_096

@@ -11,8 +11,9 @@ export interface Walk {
   depth: number
   signal: AbortSignal
   /**
-   * Called once per block. Returns the block's data to follow its links, or `undefined` to skip them. The data is not
-   * needed if `isLeaf` is set. `signal` also aborts when another visit fails.
+   * Called once per block. The callback returns the block's data if the walk should follow the block's links, or
+   * `undefined` if not. If `isLeaf` is set, the data is not needed. `signal` is also aborted when the visit of another
+   * block fails.
    */
   visit: (cid: CID, key: BlockKey, isLeaf: boolean, signal: AbortSignal) => Promise<Uint8Array | undefined>
   /** Returns the links to follow. By default all are followed, and an undecodable block fails the walk. */
@@ -25,8 +26,8 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
   const signal = AbortSignal.any([walk.signal, failed.signal])
   const pending = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
   /**
-   * The depth already visited below each block. Keyed by codec first, because the same bytes may have links under one
-   * codec and none under another.
+   * For each block, the depth to which the DAG below it has already been visited. The outer map is keyed by codec,
+   * because the same bytes may have links under one codec and none under another.
    */
   const reached = new Map<number, Map<BlockKey, number>>()
   const running = new Set<Promise<void>>()

@@ -51,9 +51,9 @@ export interface EmbeddedConnectorOptions {
   clock?: Clock
   /** Default: nothing is logged. */
   log?: Logger
-  /** Called after every `informer_trigger_interval` pins and adds, because the metrics have changed. */
+  /** Signals that the metrics have changed. Called once per `informer_trigger_interval` pin or add operations. */
   onManyChanges?: () => void
-  /** Called when corruption is found at run time. `pinLs` then omits every pin until it is pinned again. */
+  /** Called when corruption is found at run time. After that, `pinLs` omits each CID until that CID is pinned again. */
   onDoubt?: () => void
 }
 
@@ -278,7 +278,8 @@ export class EmbeddedConnector implements IpfsConnector {
     }
     if (empty) throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
     await store()
-    // Fsync before the add is acknowledged. Pinning also fsyncs, but may run much later, after a power loss.
+    // Call fsync before acknowledging the added blocks. Pinning calls fsync too, but pinning may happen much later, and
+    // the power could fail before then.
     await repo.sync()
     this.#changed()
   }
@@ -295,7 +296,7 @@ export class EmbeddedConnector implements IpfsConnector {
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
-  /** Refetches a corrupt block, and marks all pins as suspect until verified, since more data may be corrupt. */
+  /** Refetches a corrupt block. More data may be corrupt, so all pins are marked as suspect until they are verified. */
   #onCorruption(why: string, cid: CID | undefined): void {
     // `#node` is undefined while the repository opens. In that case the repository marks the pins as suspect itself,
     // and they are verified after startup.

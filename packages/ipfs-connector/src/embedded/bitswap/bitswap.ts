@@ -52,7 +52,7 @@ export class Bitswap {
     return this.#fetcher.fetch(cid, signal)
   }
 
-  /** Delivers a newly stored block to local fetches and remote nodes that are waiting for it. */
+  /** Delivers a newly stored block to everything that is waiting for it: local `fetch` calls and remote nodes. */
   announce({ key, data }: StoredBlock): void {
     this.#fetcher.offer(key, data)
     for (const { responder } of this.#partners.values()) responder.offer(key)
@@ -77,7 +77,7 @@ export class Bitswap {
     const { repo, onServe, clock, logger } = this.#options
     const onError = (err: unknown) => logger.debug('block exchange failed', { peer: String(peer), err })
     const deps = { clock, onError }
-    // Wants and blocks use separate streams, to avoid head-of-line blocking.
+    // Send wantlist messages and blocks on separate streams, to avoid head-of-line blocking.
     const newSender = () => sender(() => this.#newestConnection(peer), deps)
     const responder = new Responder({ repo, send: newSender(), onServe, onError })
     return { source: new Source(newSender(), clock), responder, deps }

@@ -4,7 +4,10 @@ import { type BlockKey, keyOf } from '../../dag/block-key.ts'
 import type { Message } from './message.ts'
 import type { Source, Wanted } from './source.ts'
 
-/** Backoff for resending a want. Messages can be lost, and overloaded nodes drop wants. */
+/**
+ * Backoff for resending a block request (a "want"). Resending is needed because messages can be lost, and an overloaded
+ * node may drop requests.
+ */
 const MIN_RETRY_MS = 1_000
 const MAX_RETRY_MS = 30_000
 /**
@@ -18,8 +21,8 @@ interface PendingFetch extends Wanted {
   readonly holders: Set<Source>
   readonly found: (data: Uint8Array) => void
   /**
-   * The remote node that was sent the want-block request. If that node lacks the block, it sends the block as soon as
-   * it gets it.
+   * The remote node that received the want-block request. If that node does not have the block yet, it will send the
+   * block once the block becomes available there.
    */
   chosen?: Source | undefined
   timer?: ReturnType<Clock['schedule']>
@@ -106,8 +109,8 @@ export class Fetcher {
   #repeatAfter(ms: number, pending: PendingFetch): void {
     pending.timer = this.#clock.schedule(ms, () => {
       for (const source of this.#sources) resend(source, pending)
-      // Resend the wants first, and only then switch to another remote node. Switching queues a cancel for the previous
-      // node, and a want that is resent afterwards would overwrite that cancel.
+      // Resend the requests before switching to another remote node. Switching queues a cancellation for the previous
+      // node, and a request that is resent afterwards would overwrite that cancellation.
       choose(betterHolder(pending), pending)
       this.#repeatAfter(Math.min(2 * ms, MAX_RETRY_MS), pending)
     })
@@ -135,8 +138,8 @@ function resend(source: Source, pending: PendingFetch): void {
 }
 
 /**
- * Returns a faster remote node to request the block from, or undefined to keep waiting for the `chosen` node. The other
- * node is returned once the wait has lasted more than twice its estimated latency.
+ * Returns a faster remote node to request the block from, or undefined to keep waiting for the `chosen` node. Another
+ * node is preferred once the wait for `chosen` has lasted more than twice the other node's estimated latency.
  */
 function betterHolder({ key, chosen, holders }: PendingFetch): Source | undefined {
   if (chosen === undefined || (chosen.next === key && isInTransit(chosen, key))) return undefined

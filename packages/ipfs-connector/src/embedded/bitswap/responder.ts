@@ -37,8 +37,8 @@ export class Responder {
   /** A want is kept until it is cancelled or answered. */
   readonly #wants = new Map<BlockKey, Want>()
   /**
-   * The wants that still need a lookup in the repository. The other entries of `#wants` were not found, and wait for
-   * their block to be stored.
+   * The wantlist entries whose blocks have not been looked up in the repository yet. For all other entries in `#wants`,
+   * the lookup found nothing. Those entries are answered when their block is stored.
    */
   readonly #due = new Map<BlockKey, Want>()
   #isResponding = false
@@ -122,8 +122,9 @@ export class Responder {
       blocks: responses.flatMap(({ want: { cid }, data }) => (data === undefined ? [] : { cid, data })),
       presences: responses.flatMap(({ want: { cid }, data, has }) => (data === undefined ? { cid, has } : [])),
     })
-    // Forget the answered wants, including any that the remote node repeated while the response was being sent.
-    // Answering those again would send duplicate blocks, which delay all other blocks on a slow link.
+    // Remove the wantlist entries that were answered, even if the remote node repeated them while the response was
+    // being sent. Answering them again would send duplicate blocks. On a slow link, those duplicates would delay all
+    // other blocks.
     for (const response of responses) if (response.has && isWanted(response)) this.#forget(response.key)
   }
 }

@@ -7,7 +7,7 @@ import type { Send } from './streams.ts'
 
 /** Maximum wants per message. Helia keeps at most this many wants for each remote node. */
 const WANTS_PER_MESSAGE = 1_024
-/** A remote node no longer counts as sending blocks once no block data has arrived from it for this long. */
+/** If no block data has arrived from a remote node for this long, the node is considered to have stopped sending. */
 const IDLE_MS = 1_000
 
 export interface Wanted {
@@ -25,8 +25,8 @@ export class Source {
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
   /**
-   * The wants that were sent to the remote node. Cancels are queued only for these wants, which keeps the send queue
-   * bounded even if the remote node stops reading.
+   * The blocks that were requested from the remote node. A cancellation is queued only for a block in this set. That
+   * keeps the send queue bounded even if the remote node stops reading.
    */
   readonly #sent = new Set<BlockKey>()
   /** When each outstanding block was requested, oldest first. */

@@ -8,8 +8,8 @@ import { decodeMessage, encodeMessage, MESSAGE_BYTES, type Message } from './mes
 export const PROTOCOL = '/ipfs/bitswap/1.2.0'
 
 /**
- * Timeout for one message. A 4 MiB message takes minutes on a slow link. If the remote node is down, libp2p's pings
- * detect that sooner.
+ * Timeout for one message. It is long because a 4 MiB message takes minutes on a slow link. If the remote node is down,
+ * libp2p's pings detect that before this timeout expires.
  */
 const MESSAGE_TIMEOUT_MS = 600_000
 
@@ -55,7 +55,9 @@ async function write(stream: Stream, bytes: Uint8Array, signal: AbortSignal): Pr
 
 export interface Receiver {
   onMessage: (message: Message) => void
-  /** Called for bytes that do not complete a message. On a slow link they are the only sign that a block is coming. */
+  /**
+   * Called when only part of a message has arrived. On a slow link, this is the only sign that a block is on its way.
+   */
   onPartialData: () => void
 }
 
