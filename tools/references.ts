@@ -44,7 +44,10 @@ class Targets {
   readonly #texts: ReadonlyMap<string, string>
   /** All files and their parent directories. */
   readonly #paths = new Set<string>()
-  /** Files by each suffix of their path, since prose may omit leading directories that are clear from context. */
+  /**
+   * Maps each suffix of a path to the files that match it. Documents and comments may omit leading directories that are
+   * clear from context.
+   */
   readonly #bySuffix = new Map<string, string[]>()
 
   constructor(texts: ReadonlyMap<string, string>, files: readonly string[]) {

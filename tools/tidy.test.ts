@@ -46,7 +46,7 @@ const REFLECTING = [
   'apps/service/src/peer/late-api.ts',
   // Exposes our modules to plugins under a symbol that we define.
   'packages/cli/src/plugins.ts',
-  // Overrides some methods of one of our own port interfaces.
+  // Overrides some methods of an object that implements one of our own interfaces.
   'packages/core/src/with-methods.ts',
   // Looks up a user-supplied key path in parsed JSON.
   'packages/ipfs-connector/src/config-value.ts',

@@ -12,8 +12,8 @@ export interface BundleOptions {
   /** Packages that are not bundled: native ones, and those loaded on demand. */
   external?: readonly string[]
   /**
-   * Modules emitted as separate files next to the program: worker threads, and `import()` targets that should not even
-   * be read from disk unless they are used.
+   * Modules to emit as separate files next to the program. Use this for worker threads, and for dynamically imported
+   * modules that should not be read from disk until they are used.
    */
   separate?: readonly string[]
 }
@@ -21,8 +21,8 @@ export interface BundleOptions {
 const nameOf = (file: string): string => `${basename(file, '.ts')}.cjs`
 
 /**
- * Wraps the program in a single function for `loader.cjs`, and escapes it to ASCII. esbuild leaves non-ASCII characters
- * in regular expressions, and just one makes V8 keep the whole source at two bytes per character.
+ * Wraps the program in a single function for `loader.cjs`, and escapes all non-ASCII characters. esbuild leaves such
+ * characters in regular expressions, and a single one makes V8 store the whole source with two bytes per character.
  */
 const asFunction = (source: string): string =>
   `(function(exports,require,module,__filename,__dirname){${source.replace(
@@ -50,12 +50,13 @@ const separateModules = (files: readonly string[]): Plugin => ({
 })
 
 /**
- * Bundles a command-line program and its workspace sources into one minified CommonJS file, the format that starts
- * fastest with a code cache. `import()` targets are included but only evaluated on demand, except for those listed in
- * `separate`, which get their own files.
+ * Bundles a command-line program and its workspace sources into one minified CommonJS file. CommonJS starts fastest
+ * with a code cache. Dynamically imported modules are included in the bundle, but only evaluated on demand. The modules
+ * listed in `separate` get their own files instead.
  */
 export async function bundleProgram({ entry, folder, external = [], separate = [] }: BundleOptions): Promise<void> {
-  // Delete old code caches. V8 only compares the source length to detect a stale cache, so it could accept one.
+  // Delete old code caches. V8 could mistake a stale cache for a valid one, because it only compares the length of the
+  // source.
   for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
   const options = {
     metafile: true,

@@ -9,7 +9,7 @@ export const LAZILY = 'const lazily=load=>{let m;return new Proxy({},{get:(_,nam
 
 /** Matches the `require` statements in oclif's files. */
 const MODULE = /const (\w+) = (require\("[^"]+"\)|__importDefault\(require\("[^"]+"\)\));/g
-/** Match the imports and the entries of a program's command table. */
+/** These two patterns match the imports and the entries in a program's command table. */
 const COMMAND = /^import \{ (\w+) \} from ('\.\/(?!base-command)[^']+')$/gm
 const LISTED = /^( {2}(?:\w+|'[^']+')): (\w+),$/gm
 

@@ -21,7 +21,10 @@ export async function noticeOf(folder: string): Promise<string> {
   ].join('\n\n')
 }
 
-/** Writes the licences of all bundled packages, as most of those licences require. */
+/**
+ * Writes the licence texts of all bundled packages to a file. Most of these licences require their text to be
+ * distributed with the code.
+ */
 export async function writeNotices(files: readonly string[], folder: string): Promise<void> {
   const packages = new Set(files.flatMap((file) => PACKAGE.exec(file)?.[0] ?? []))
   const notices = await Promise.all([...packages].map(noticeOf))

@@ -1,6 +1,6 @@
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
 
-/** The subset of OpenAPI that the page uses. */
+/** The subset of OpenAPI that is needed to generate the REST reference page. */
 interface Schema {
   $ref?: string
   type?: string | readonly string[]

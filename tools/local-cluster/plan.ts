@@ -15,7 +15,10 @@ export interface PeerPlan {
 
 export const PEERS_MAX = 9
 
-/** Peer 0 uses IPFS Cluster's default ports; each further peer adds 100. */
+/**
+ * Plans the directory and ports of each peer. Peer 0 uses IPFS Cluster's default ports, and each further peer's ports
+ * are 100 higher than those of the previous peer.
+ */
 export function planPeers(count: number, dataFolder: string, portOffset: number): PeerPlan[] {
   return Array.from({ length: count }, (_, index) => {
     const shift = portOffset + 100 * index
@@ -40,8 +43,9 @@ export function countPeers(dataFolder: string): number {
 export const isInitialised = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'service.json'))
 
 /**
- * Returns the member that a new peer should join through: the first peer with raft state, or else peer 0, which
- * bootstraps the cluster. This is decided on every start, so an interrupted or failed first start simply resumes.
+ * Returns the member through which `peer` should join, or undefined if `peer` need not join. That member is the first
+ * peer with raft state. If no peer has state, it is peer 0, which bootstraps the cluster. The choice is made again on
+ * every start, so a setup that was interrupted or failed simply resumes.
  */
 export function memberToJoin(peer: PeerPlan, all: readonly PeerPlan[]): PeerPlan | undefined {
   const hasState = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'raft'))

@@ -28,8 +28,9 @@ const LIBRARIES = {
 }
 
 /**
- * Builds one Linux executable that acts as either program, depending on the name it is invoked with. Unlike a script it
- * needs no shell, and it falls back to the bundled libraries on systems that lack them.
+ * Builds one Linux executable that acts as ipfs-cluster-service or ipfs-cluster-ctl, depending on the name it is
+ * invoked with. Unlike a launcher script, it needs no shell. If the system lacks a shared library that Node needs, the
+ * executable uses the bundled copy.
  */
 export async function writeExecutable(node: string, bin: string, platform: string): Promise<void> {
   const runPath = platform === 'linux-arm64' ? LIBRARIES['linux-arm64'] : LIBRARIES['linux-x64']

@@ -58,8 +58,8 @@ describe('the README examples run against the installed packages', async () => {
     }))
   })
   const isWhole = ({ name, language, code }: { name: string; language: string; code: string }) =>
-    // Skip the REST API snippets, which are fragments of the example programs tested below, and the Kubo example, which
-    // has its own test.
+    // Skip the REST API snippets, because they are fragments of the example programs that are tested below. Also skip
+    // the Kubo example, which has its own test.
     !(/^(rest-api|dashboard)/.test(name) && language === 'ts') && !code.includes('kuboAddress')
 
   it.concurrent.each((await Promise.all(examples)).flat().filter(isWhole))(

@@ -46,8 +46,8 @@ execFileSync('turbo', ['run', 'build', '--output-logs=errors-only'], { cwd: ROOT
 // of the build.
 for (const name of ['ctl', 'service'])
   execFileSync('pnpm', ['run', 'prepack'], { cwd: join(ROOT, 'apps', name), stdio: ['ignore', 'ignore', 'inherit'] })
-// Write the artifacts to a staging directory first, so that unrelated files in the output directory are kept and get no
-// checksum.
+// Write the artifacts to a staging directory first. This way, unrelated files in the output directory are neither
+// deleted nor included in the checksums.
 const staging = await mkdtemp(join(tmpdir(), 'release-files-'))
 try {
   await packPackages(ROOT, staging)

@@ -65,8 +65,8 @@ export async function copyPrograms(root: string, to: string): Promise<void> {
 }
 
 /**
- * Resolves a package's transitive dependencies to their pnpm directories, by name. Throws if two versions of a package
- * are needed, since they could not share a flat node_modules.
+ * Finds a package's transitive dependencies, and maps the name of each to the directory where pnpm installed it. Throws
+ * if two versions of a package are needed, since they could not share a flat node_modules.
  */
 export async function packagesOf(folder: string, found = new Map<string, string>()): Promise<Map<string, string>> {
   const { dependencies = {} } = await manifestOf(folder)

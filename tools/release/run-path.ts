@@ -27,8 +27,9 @@ const segmentsOf = (elf: Buffer): readonly Segment[] =>
   })
 
 /**
- * Sets the library search path (RUNPATH) of a 64-bit Linux executable. A loaded segment must already contain the
- * NUL-terminated path, because linkers leave room for extra dynamic entries but not for their strings.
+ * Sets the library search path (RUNPATH) of a 64-bit Linux executable. The path must already exist as a NUL-terminated
+ * string in one of the executable's loaded segments. Linkers leave room for extra entries in the dynamic section, but
+ * not for new strings.
  */
 export function setRunPath(elf: Buffer, path: string): void {
   const segments = segmentsOf(elf)

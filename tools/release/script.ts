@@ -22,7 +22,10 @@ flags=
 exec "$home/${node}" $flags "$home/apps/\${name#ipfs-cluster-}/bin/$name.cjs" "$@"
 `
 
-/** Writes a launcher script for both programs, on platforms where a modified Node binary would need re-signing. */
+/**
+ * Writes one launcher script that serves both programs. It is used instead of an executable on platforms where a
+ * modified Node binary would have to be signed again.
+ */
 export async function writeScript(node: string, target: string, home: string): Promise<void> {
   const to = 'bin/node'
   await mkdir(dirname(join(target, home, to)), { recursive: true })

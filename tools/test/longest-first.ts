@@ -2,8 +2,8 @@ import { basename } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /**
- * The slowest test files, for a fresh clone that has no recorded timings. Starting one of these files last would leave
- * the other CPUs idle.
+ * The slowest test files. This list is used when no timings have been recorded yet, as in a fresh clone. Starting one
+ * of these files last would leave the other CPUs idle.
  */
 const long: readonly string[] = [
   'networks.test.ts',

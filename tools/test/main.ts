@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * The test command: lint, type check and build, then all tests from cheapest to most expensive, and a one-line summary.
- * Tests that need Go (real Kubo, Go raft peers) are skipped with a notice if `go` is not installed.
+ * The test command. It lints, type-checks and builds the code, runs all tests from cheapest to most expensive, and
+ * prints a one-line summary. If `go` is not installed, the tests that need it (real Kubo, Go raft peers) are skipped
+ * with a notice.
  */
 
 interface Counts {
@@ -38,7 +39,7 @@ const failuresOf = ({ testResults }: Report): readonly string[] =>
     .filter(({ status }) => status === 'failed')
     .flatMap(({ name, message, assertionResults }) => {
       const tests = assertionResults.filter(({ status }) => status === 'failed')
-      // A failing hook has no associated test.
+      // If the file failed but none of its tests did, a hook has failed. Report the file's error message instead.
       if (tests.length === 0) return [`${name}\n${message}`]
       return tests.map(({ fullName, failureMessages }) => `${name}: ${fullName}\n${failureMessages.join('\n')}`)
     })

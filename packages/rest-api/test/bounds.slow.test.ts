@@ -39,7 +39,8 @@ describe('an endless request body does not block the response', () => {
       socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
-      // Write routes check their body for misplaced options, so they reject a body that is too long to check.
+      // Routes that change the cluster read the body, to detect options that belong in the query. They therefore reject
+      // a body that is too long.
       expect(response).toMatch(
         route.method !== 'GET' || name.startsWith('plan') ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /,
       )

@@ -4,7 +4,7 @@ import type { Route } from '../src/contract/route.ts'
 import { ROUTES, type RouteName } from '../src/contract/routes.ts'
 import type { RawResponse } from './raw-request.ts'
 
-/** The parts of an OpenAPI document that responses are validated against. */
+/** The parts of an OpenAPI document that are used to validate responses. */
 interface Response {
   headers?: Record<string, { schema: { type: string } }>
   content?: Record<string, { schema: object }>
@@ -50,7 +50,7 @@ const LISTS = new Set(
   ),
 )
 
-/** The JSON values of a body. */
+/** Splits a response body into the values to validate, according to its content type. */
 const valuesOf = (name: string, type: string, body: string): unknown[] => {
   if (type === 'application/octet-stream') return [body]
   if (type === 'text/event-stream') return [...body.matchAll(/^data: (.*)$/gm)].map(([, data = '']) => JSON.parse(data))

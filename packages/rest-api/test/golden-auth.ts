@@ -1,4 +1,7 @@
-/** The API settings of the Go peer that was recorded with authentication enabled. All its API sections share them. */
+/**
+ * The authentication settings that the Go peer used when its responses were recorded. The peer had the same settings
+ * for all of its APIs.
+ */
 export const RECORDED_AUTH = {
   basic_auth_credentials: { alice: 'secret1', bob: 'secret2', empty: '' },
   headers: { 'X-Golden': ['v1', 'v2'] },

@@ -1,7 +1,9 @@
 import type { Recording } from './recorded-api.ts'
 
 export interface Difference {
-  /** The first column of the row in docs/compatibility.md that explains the difference. */
+  /**
+   * Identifies the table row in docs/compatibility.md that explains the difference, by the text in its first column.
+   */
   row: string
   response: Partial<Recording['response']>
 }
@@ -14,7 +16,7 @@ const rejectedOption = (message: string): Difference => ({
   response: { body: `${JSON.stringify({ code: 400, message })}\n` },
 })
 
-/** An error whose message adds an explanation to Go's. */
+/** Describes an error response whose message is Go's message plus an explanation. */
 const explained = (message: string): Difference => ({
   ...rejectedOption(message),
   row: 'Invalid value of a parameter',
@@ -39,7 +41,7 @@ const NOT_A_TIME =
   'parsing time "tomorrow" as "2006-01-02T15:04:05Z07:00": cannot parse "tomorrow" as "2006": expected a time such as 2030-12-31T23:59:59Z'
 const NO_PEERS = 'is not a number of peers, such as 2, or -1 for all'
 
-/** The recorded Go responses that this server deliberately differs from, by recording name. */
+/** The cases in which this server deliberately responds differently from Go, keyed by the name of the recording. */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
   ['badopt-expire-at', rejectedOption(`expire-at cannot be parsed: ${NOT_A_TIME}`)],
   [

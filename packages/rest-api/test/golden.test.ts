@@ -17,7 +17,7 @@ const recordings: Recording[] = JSON.parse(readFileSync(new URL('golden/rest.jso
 const folder = mkdtempSync(join(tmpdir(), 'golden-'))
 const socket = join(folder, 'api.sock')
 const LISTEN = { http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/0', `/unix${socket}`] }
-/** The `restapi` settings of the Go peer that was recorded with authentication enabled. */
+/** The `restapi` settings that the Go peer used for the recordings with authentication enabled. */
 const AUTH = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...RECORDED_AUTH }
 
 /** The fake API for the recording that is being replayed. */

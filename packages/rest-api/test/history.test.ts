@@ -25,7 +25,10 @@ const UNPIN: BulkChange = { type: 'unpin', cid: CID }
 const UNPIN_LINE = `{"type":"unpin","cid":"${CID}"}\n`
 const end = (changes: unknown) => `${JSON.stringify({ type: 'end', changes })}\n`
 
-/** A peer that, as `ClusterApi` requires, applies a bulk change only once its input has ended without an error. */
+/**
+ * Creates a fake peer that applies a bulk change only after the input has ended without an error, as `ClusterApi`
+ * requires.
+ */
 async function bulkPeer() {
   const applied: { changes: BulkChange[]; options: unknown }[] = []
   const started = Promise.withResolvers<void>()

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { createAuthentication } from '../src/http/authentication.ts'
 import { LoginGuard } from '../src/http/login-guard.ts'
 
-/** A guard with a `login` function that returns 200, 401, or the seconds to wait. */
+/**
+ * Creates a login guard and a `login` helper. The helper returns 200, 401, or `wait N` if the client must wait N
+ * seconds.
+ */
 function guarded() {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()

@@ -1,4 +1,7 @@
-/** Yields one chunk filled with each letter, reusing a single buffer as a file reader may. */
+/**
+ * For each letter, yields a chunk filled with that letter. All chunks share one buffer, as the chunks of a file reader
+ * may.
+ */
 export async function* inOneBuffer(letters: string, pieceBytes: number): AsyncIterable<Uint8Array> {
   const buffer = Buffer.alloc(pieceBytes)
   for (const letter of letters) yield buffer.fill(letter)

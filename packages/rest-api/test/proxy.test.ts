@@ -70,7 +70,8 @@ describe('a forwarded request', () => {
   )
 
   test('lets the client finish sending a body that the daemon rejects', async () => {
-    // Written to the raw socket, because Node's server would close the connection while the body is in flight.
+    // The fake daemon writes this response to the raw socket, because Node's HTTP server would close the connection
+    // while the request body is in flight.
     const refusal = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno'
     const { port, stopListening } = await startProxy((req) => void req.socket.write(refusal))
     const body = Buffer.alloc(32 * 1024 * 1024)

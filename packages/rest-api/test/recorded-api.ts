@@ -87,7 +87,10 @@ async function* afterUpload(source: AsyncIterable<unknown>, result: AsyncIterabl
   yield* result
 }
 
-/** A fake ClusterApi whose methods all return the Go cluster's result from a recording. */
+/**
+ * Creates a fake ClusterApi from a recording. Every method returns the result that the Go cluster gave in that
+ * recording.
+ */
 export const recordedApi = (recording: Recording): ClusterApi => {
   const codec: Codec<unknown> | undefined = (() => {
     const answer = routeOf(recording.request)?.answer

@@ -101,8 +101,9 @@ export const clusterBehind = ({ response }: Recording): ClusterApi => {
 const VARY = 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers'
 
 /**
- * A fake daemon that responds to preflights and `version` with Kubo's headers, and otherwise replays the recording. For
- * an intercepted `dag/put` or `block/put`, it returns the recorded lines.
+ * Creates a fake IPFS daemon. It answers CORS preflight and `version` requests with Kubo's headers, and replays the
+ * recording for other requests. If the proxy intercepts `dag/put` or `block/put`, the daemon returns the lines of the
+ * recorded response body.
  */
 export const daemonBehind = (current: () => Recording) =>
   createServer((req, res) => {

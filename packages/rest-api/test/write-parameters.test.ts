@@ -86,7 +86,7 @@ test.each(WRITES)('$method $path never ignores a dry run', async (route) => {
     )
   if (route.body === undefined)
     for (const body of ['dry_run=true', '{"dryRun":true}']) expect(await ask('', body), body).toMatch(/^400 .*dry/)
-  // Purge routes reject all parameters with their own message.
+  // Skip the purge routes, which accept no parameters at all and have their own error message.
   if (route !== ROUTES.purge && route !== ROUTES.purgeAll)
     expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
 })

@@ -22,7 +22,10 @@ const logger: Logger = {
   child: () => logger,
 }
 
-/** One table defines names, types and access for both sides. Either side can be a Go peer with the same methods. */
+/**
+ * This table defines each method's name, types and access level, for both the client and the server. Either of them can
+ * be a Go peer that has the same methods.
+ */
 const methods = defineMethods({
   'Calculator.Sum': unary({ arg: array(int()), reply: int(), access: 'open' }),
   'Calculator.Squares': streaming({ arg: int(), reply: int(), access: 'open' }),

@@ -6,8 +6,8 @@ import type { OutgoingCall } from './outgoing-call.ts'
 import { NOT_FOUND, remoteError } from './remote-error.ts'
 
 /**
- * A peer that runs an earlier release rejects batches. After such a rejection, calls to that peer are sent one by one
- * for this long. Batching is then tried again, in case the peer was upgraded.
+ * How long to send calls one by one to a peer that has rejected a batch, as peers of earlier releases do. After this
+ * time, batching is tried again, in case the peer was upgraded.
  */
 const RETRY_BATCHES_MS = 60_000
 
@@ -19,7 +19,7 @@ interface Target<A = unknown, R = unknown> {
 type Call = BatchedCall<unknown, unknown>
 type Open = (peer: PeerId, name: string, options: AbortOptions) => Promise<OutgoingCall>
 
-/** Batches calls that share a peer and a method. */
+/** Groups calls into batches if they go to the same peer and the same method. */
 export class BatchSender {
   readonly #clock: Clock
   readonly #open: Open
@@ -102,8 +102,8 @@ function encodedIfSmall(method: Target['method'], arg: unknown): Uint8Array | un
     const encoded = method.arg.encode(arg)
     return encoded.length <= BATCHED_BYTES_MAX ? encoded : undefined
   } catch {
-    // An argument that cannot be encoded is left out of the batch. Its call is sent alone, which reports the encoding
-    // error.
+    // Leave an argument that cannot be encoded out of the batch. Its call is then sent separately, and fails with the
+    // encoding error.
     return undefined
   }
 }

@@ -36,8 +36,8 @@ export class RpcClient<M extends Methods> {
   /** Whether a peer is known to be a TypeScript peer, and so has methods that Go peers lack. */
   readonly isOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? false
   /**
-   * Unary calls, calls that stream replies (`list`) and calls that stream arguments (`upload`) have separate
-   * concurrency limits, so that long streams cannot block unary calls.
+   * Each kind of call has its own concurrency limit, so that long streams cannot block unary calls. The kinds are
+   * `unary`, `list` (the replies are streamed) and `upload` (the arguments are streamed).
    */
   readonly #slots = {
     unary: new Slots(GO_CONCURRENCY.unary, this.isOurs),

@@ -11,7 +11,7 @@ import {
 import { closed, defineMethods, streaming, unary } from './methods.ts'
 import { requiredCid, requiredPeerId } from './scalars.ts'
 
-/** The protocol between cluster peers. Its version is independent of the program's. */
+/** The id of the RPC protocol between cluster peers. The protocol version is independent of the program version. */
 export const CLUSTER_RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
 /**

@@ -121,7 +121,10 @@ const pinInfoFields: FieldsFor<PinInfo> = {
   ...pinStatusFields,
 }
 export const pinInfoCodec: Codec<PinInfo> = struct('ugorji', pinInfoFields)
-/** A delta-encoded list, which is compact because the statuses of one peer share most of their values. */
+/**
+ * The codec for a list of pin statuses. It uses delta encoding, which saves space because the statuses from one peer
+ * have most of their values in common.
+ */
 export const pinInfoListCodec: Codec<readonly PinInfo[]> = deltaList(pinInfoFields)
 
 const ipfsIdFields: FieldsFor<IpfsId> = {

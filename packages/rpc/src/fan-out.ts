@@ -82,7 +82,7 @@ export async function* streamAll<M extends Methods, K extends StreamingName<M>>(
     }
     options.signal?.throwIfAborted()
   } finally {
-    // Cancel all calls. Calls that are blocked on handing over a reply are resumed, so that they notice the
+    // Cancel all calls. Some may be paused until the consumer reads their reply, so resume them to let them notice the
     // cancellation.
     ended.abort(new Error('the caller stopped reading replies'))
     resume()

@@ -4,8 +4,8 @@ import { type Codec, field, int, optional, struct, text } from '@cluster/msgpack
 export const serviceIdCodec = struct('ugorji', { service: field('Name', text()), method: field('Method', text()) })
 
 /**
- * A variant of `protocol` that only TypeScript peers support: the stream is reused after a unary call. This halves the
- * latency, since opening a stream takes as long as the call itself.
+ * Returns the id of a variant of `protocol` in which a stream stays open for reuse after a unary call. Only TypeScript
+ * peers support this variant. Reuse halves the latency, since opening a stream takes as long as the call itself.
  */
 export const keptProtocol = (protocol: string): string => `${protocol}/kept`
 

@@ -36,8 +36,8 @@ export interface StreamingMethod<A, R> {
 }
 
 /**
- * A method of Go peers that must not be called remotely. It is listed so that callers get "not allowed" rather than
- * "does not exist".
+ * A method that Go peers have, but that must not be called remotely. It is listed in the method table so that callers
+ * get "not allowed" rather than "does not exist".
  */
 export interface ClosedMethod {
   readonly kind: 'closed'

@@ -16,13 +16,17 @@ interface Attempt {
   error: string
 }
 
-/** Opens streams with libp2p. Throws PEER_UNREACHABLE with the error of each address. */
+/**
+ * Returns a function that opens streams with libp2p. If a peer cannot be reached, that function throws
+ * PEER_UNREACHABLE, which lists the error for each address that was tried.
+ */
 export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
   const { libp2p } = deps
   /**
    * The connections on which a stream has been opened successfully. Until the remote peer is ready, a new connection
-   * accepts only ten streams and resets the rest. So only one stream is opened at first, and other calls to that peer
-   * wait for the promise stored in the `first` map. If opening fails, that promise resolves with the error.
+   * accepts only ten streams and resets the rest. Therefore only the first call to a peer opens a stream right away.
+   * Other calls wait for that attempt, whose promise is stored in the `first` map. If the attempt fails, the promise
+   * resolves with the error.
    */
   const proven = new WeakSet<Connection>()
   const first = new Map<PeerId, Promise<unknown>>()

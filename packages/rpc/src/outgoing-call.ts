@@ -188,7 +188,10 @@ export class OutgoingCall {
     }
   }
 
-  /** Waits for the next reply, and returns it with any others already received. Empty at the end of the stream. */
+  /**
+   * Waits for the next reply, and returns it together with any further replies that have already arrived. Returns an
+   * empty array at the end of the stream.
+   */
   async #nextReplies<A, R>(method: StreamingMethod<A, R>): Promise<readonly R[]> {
     const reader = this.#reader
     const read = async (): Promise<R[]> => {
@@ -233,8 +236,9 @@ export class OutgoingCall {
       for await (const arg of args) {
         if (this.#stream.writeStatus !== 'writable') return
         if (this.#writer.send((writer) => method.arg.write(writer, arg))) continue
-        // Wait for the peer to read the arguments, without a timeout: it may be waiting for its IPFS daemon to finish
-        // garbage collection. If the peer is down, libp2p's pings close the connection.
+        // Wait for the remote peer to read the arguments. There is no timeout, because that peer may be waiting for its
+        // IPFS daemon to finish garbage collection. If the peer is down, libp2p closes the connection after a failed
+        // ping.
         await this.#writer.drained()
       }
       await this.#writer.close()
@@ -267,7 +271,7 @@ export class OutgoingCall {
     }
   }
 
-  /** Returns the stream to the pool. False if it cannot be reused. */
+  /** Puts the stream back into the pool. Returns false if the stream cannot be reused. */
   #keep(): boolean {
     const { pool, protocol } = this.#deps
     if (pool === undefined || this.#stream.protocol !== keptProtocol(protocol)) return false

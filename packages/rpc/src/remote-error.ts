@@ -36,8 +36,8 @@ const GO_TEXTS: Readonly<Record<string, () => ClusterError>> = {
 }
 
 /**
- * Errors of Go's `Consensus.*` methods for a write that raft did not confirm. Go retries and only returns the last
- * error, so an earlier attempt may have succeeded and the outcome is unknown.
+ * The error messages that Go's `Consensus.*` methods return when raft has not confirmed a write. They mean that the
+ * outcome is unknown: Go retries the write and returns only the last error, so an earlier attempt may have succeeded.
  */
 const GO_UNKNOWN_OUTCOMES: ReadonlySet<string> = new Set([
   'this actor is not the leader',
@@ -70,7 +70,9 @@ export const remoteError = (method: string, header: Failure): ClusterError => {
   return new ClusterError('RPC_FAILED', { why: header.error })
 }
 
-/** Decodes the ClusterError that a TypeScript peer sent. Undefined if this version does not know its code. */
+/**
+ * Decodes the ClusterError that a TypeScript peer sent. Returns undefined if the error code is unknown to this release.
+ */
 const decodeClusterError = ({ code, data }: Failure): ClusterError | undefined => {
   if (!isErrorCode(code)) return undefined
   try {

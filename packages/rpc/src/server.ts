@@ -28,8 +28,8 @@ type UnaryHandler = (arg: unknown, context: CallContext) => Promise<unknown>
 type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => AsyncIterable<unknown>
 
 /**
- * An RPC server. It serves one call per stream as Go does (docs/go/rpc.md#streams), or consecutive calls on a stream
- * that uses the reusable protocol variant (`keptProtocol`).
+ * An RPC server. Like Go, it serves one call per stream (docs/go/rpc.md#streams). If a stream uses the protocol variant
+ * from `keptProtocol`, it can carry several calls in a row.
  */
 export class RpcServer<M extends Methods> {
   readonly #deps: Required<RpcServerDeps<M>>
@@ -145,8 +145,8 @@ interface CallStream {
 }
 
 /**
- * An incoming call whose header has been read. `unary`, `batch` and `streaming` return true if the stream can be
- * reused.
+ * An incoming call whose header has been read. The methods `unary`, `batch` and `streaming` serve the call, and return
+ * true if its stream can be reused.
  */
 class Call {
   readonly #io: CallStream

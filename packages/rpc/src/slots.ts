@@ -1,14 +1,15 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 
 /**
- * Maximum concurrent calls of each kind to one Go peer. The sum must not exceed 64: Go's resource manager allows that
- * many streams per protocol and peer (a few more on machines with lots of memory), and resets the rest.
+ * Maximum concurrent calls of each kind to one Go peer. The sum must not exceed 64, because Go's resource manager
+ * allows only 64 streams per protocol and peer, and resets any further streams. (It allows a few more on machines with
+ * lots of memory.)
  */
 export const GO_CONCURRENCY = { unary: 24, list: 16, upload: 24 } as const
 /**
  * Maximum concurrent calls of each kind (unary, list, upload) to one TypeScript peer. A high limit improves write
- * throughput: the raft leader commits pending writes in one batch, and this limit caps how many writes a follower can
- * forward for that batch.
+ * throughput. The raft leader commits all pending writes in one batch, and a follower cannot forward more writes per
+ * batch than this limit allows.
  */
 export const TS_CONCURRENCY = 256
 const WAITING_MAX = 4_096

@@ -51,7 +51,10 @@ export class StreamPool {
     return undefined
   }
 
-  /** Returns a stream to the pool. If the result is false, the caller must close the stream. */
+  /**
+   * Puts a stream back into the pool. Returns false if the pool does not accept the stream, which the caller must then
+   * close.
+   */
   put(peer: PeerId, channel: Channel): boolean {
     const channels = this.#idle.get(peer) ?? []
     if (!channel.isUsable || channels.length >= TS_CONCURRENCY) return false

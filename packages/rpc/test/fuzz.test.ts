@@ -48,8 +48,8 @@ const SEEDS = 150
 /** Maximum size of one value in these tests. */
 const VALUE_MAX = 100_000
 /**
- * How much larger than its encoding a decoded value may be. Values grow because an omitted key, or a 4-byte time,
- * becomes a named field.
+ * Limits how much larger a decoded value may be than its encoding. Values grow because decoding creates a named field
+ * even for an omitted key or a 4-byte timestamp.
  */
 const ROOM = 1_000
 const BUFFERS_MAX = 64 << 20

@@ -103,7 +103,10 @@ const leavesOfOurs = (value: unknown): unknown[] => {
   return Object.values(value).flatMap(leavesOfOurs)
 }
 
-/** Whether a recorded value is free of the empty strings, lists and maps that Go writes but could omit. */
+/**
+ * Whether a recorded value contains no empty strings, lists or maps. Go writes such empty values, although they could
+ * be omitted.
+ */
 const isSparse = (value: unknown): boolean => {
   if (value === '' || (Array.isArray(value) && value.length === 0)) return false
   if (typeof value !== 'object' || value === null) return true

@@ -4,8 +4,8 @@ import type { Clock } from '@cluster/interface'
 export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)))
 
 /**
- * Waits for `work`, or throws the signal's reason if it fires first. `work` keeps running, since other callers may
- * await it.
+ * Waits for `work`. If the signal aborts first, throws the signal's reason. `work` then keeps running, since other
+ * callers may await it.
  */
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work
@@ -41,9 +41,8 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
     }
   } finally {
     signal.removeEventListener('abort', onAbort)
-    // Close the source without awaiting it: a generator only returns after producing its current value, and it may hang
-    // there. Errors during its cleanup are ignored, because the caller already has the abort reason or has left the
-    // loop.
+    // Close the source, but do not wait for it to close: a generator must first produce its pending value, which may
+    // never happen. Ignore errors from closing, because the caller already has the abort reason or has left the loop.
     if (!ended) void Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }

@@ -39,9 +39,9 @@ export async function* withTrailer(
 }
 
 /**
- * Passes the bytes of a backup through and returns its trailer. At the end, throws BACKUP_DAMAGED (naming `file`) if
- * the backup is truncated or modified. Different line endings, blank lines, a byte order mark and UTF-16 are tolerated,
- * because editors, git and terminals introduce them.
+ * Yields the bytes of a backup unchanged, and returns the backup's trailer. If the backup is truncated or modified,
+ * throws BACKUP_DAMAGED at the end, with `file` in the message. Different line endings, blank lines, a byte order mark
+ * and UTF-16 are tolerated, because editors, git and terminals introduce them.
  */
 export async function* checked(
   backup: AsyncIterable<Uint8Array>,
@@ -74,7 +74,7 @@ export async function* checked(
 class LineSum {
   readonly #hash = createHash('sha256')
   #beforeLast = this.#hash.copy()
-  /** The start of the latest line. */
+  /** The leading part of the most recent line. */
   #last = ''
   #lastLength = 0
   #isFirst = true

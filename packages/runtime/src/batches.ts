@@ -9,13 +9,15 @@ export interface BatchedCall<A, R> {
 
 /**
  * A function that executes a batch, and settles each call as soon as its outcome is known. If the function throws, the
- * unsettled calls are rejected with that error. The signal fires when all callers that were still waiting have aborted.
+ * unsettled calls are rejected with that error. The signal aborts once every unsettled call has been aborted by its
+ * caller.
  */
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 
 /**
- * Batches the calls made in one event-loop iteration so that they share one message. No call waits for a timer or an
- * earlier batch. A batch starts after its last call was made, so a caller never gets a result that predates its call.
+ * Groups the calls that are made in one event-loop iteration into a batch, so that they share one message. No call
+ * waits for a timer or an earlier batch. A batch starts only after all of its calls have been made, so a result is
+ * never older than the call that asked for it.
  */
 export class Batches<A, R> {
   readonly #max: number

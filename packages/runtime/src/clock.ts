@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@cluster/interface'
 /** Node fires a timer immediately if its delay is larger than this. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
-/** The clock of this machine. Its timers do not keep the process running, and can be set to years. */
+/** The clock of this machine. Its timers do not keep the process running, and support delays of several years. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),

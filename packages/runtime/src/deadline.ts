@@ -10,8 +10,8 @@ export interface DeadlineOptions {
 
 /**
  * A signal that fires after `ms` (0: no timeout) or when an outer signal fires. Call `end` when the signal is no longer
- * needed. The class avoids `AbortSignal.any` for speed: every cluster write has a deadline, and that function would use
- * more CPU per write than raft does.
+ * needed. The class does not use `AbortSignal.any`, which is too slow: every cluster write has a deadline, and
+ * `AbortSignal.any` would use more CPU per write than raft does.
  */
 export class Deadline implements Disposable {
   readonly #clock: Clock

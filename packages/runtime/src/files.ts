@@ -89,7 +89,7 @@ async function writeThrough(
   }
 }
 
-/** Fsync interval in characters or bytes, which keeps the final fsync short. */
+/** How many characters or bytes are written between two fsyncs. Syncing periodically keeps the final fsync short. */
 const SYNC_EVERY = 32 * 1024 * 1024
 
 /**

@@ -24,8 +24,8 @@ export interface Rereadable extends AsyncDisposable {
 }
 
 /**
- * Opens a file, a pipe or the standard input (`-`). A pipe is spooled to a temporary file while it is first read. That
- * file is unlinked before it gets any data, so it is private and disappears however the process ends. Throws
+ * Opens a file, a pipe or the standard input (`-`). A pipe is copied to a temporary file during the first read. That
+ * file is unlinked before any data is written, so it stays private and disappears even if the process crashes. Throws
  * BAD_REQUEST.
  */
 export async function openRereadable(path: string, stdin: () => Readable = () => process.stdin): Promise<Rereadable> {

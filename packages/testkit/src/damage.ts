@@ -18,8 +18,8 @@ const CLAIMS: readonly (readonly number[])[] = [
 ]
 
 /**
- * Corrupts a valid message from a random offset on. The tail is truncated, overwritten, made to declare a huge value,
- * replaced with the tail of another message, or extended.
+ * Corrupts the tail of a valid message, starting at a random offset. The tail is truncated, overwritten, extended,
+ * replaced with the tail of another message, or changed to declare a huge value.
  */
 export function withDamagedTail(random: SeededRandom, valid: Uint8Array, others: readonly Uint8Array[]): Uint8Array {
   const at = random.int(0, Math.max(0, valid.length - 1))

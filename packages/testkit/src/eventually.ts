@@ -4,8 +4,8 @@ export interface EventuallyOptions {
 }
 
 /**
- * Polls until `check` neither throws nor returns `false`, and returns its value. On timeout, throws the last error, so
- * the test shows which condition was not met.
+ * Polls `check` for as long as it throws or returns `false`, and then returns its result. On timeout, throws the last
+ * error, so that the test shows which condition was not met.
  */
 export async function eventually<T>(check: () => T | Promise<T>, options: EventuallyOptions = {}): Promise<T> {
   const { timeoutMs = 5_000, intervalMs = 20 } = options

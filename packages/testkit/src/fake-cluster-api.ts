@@ -63,7 +63,7 @@ export class FakeClusterApi implements ClusterApi {
   readonly calls: string[] = []
   readonly adds: RecordedAdd[] = []
   readonly pinset = new Map<CidText, SizedPin>()
-  /** Replica counts, shown in statuses and used by list filters. */
+  /** The replica count of each pin. It appears in the pin's status, and is used to filter pin listings. */
   readonly replicas = new Map<CidText, ReplicaCount>()
   /** Statuses by CID and peer. The default is `pinned`. */
   readonly statuses = new Map<CidText, Map<PeerId, PeerPinStatus>>()
@@ -205,7 +205,10 @@ export class FakeClusterApi implements ClusterApi {
     return cid
   }
 
-  /** Pins `pin`, and marks the pin of `from` as being replaced by it. The old pin stays in the pinset. */
+  /**
+   * Adds `pin` to the pinset, and records that it replaces the pin with the CID `from`. The old pin stays in the
+   * pinset.
+   */
   async replace(from: CidText, pin: Pin): Promise<Pin> {
     this.#called('replace', from, pin.cid)
     const old = this.#stored(from)

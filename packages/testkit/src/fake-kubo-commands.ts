@@ -19,7 +19,8 @@ export interface FakeCall {
 const HASHES: Readonly<Record<number, string>> = { 18: 'sha256', 19: 'sha512' }
 
 /**
- * Implements Kubo's RPC commands. Each yields objects or bytes. If it throws before any output, the response is a 500.
+ * Implements Kubo's RPC commands. Each command yields objects or bytes. If a command throws before it has yielded
+ * anything, the response has status 500.
  */
 export class FakeKuboCommands {
   readonly #kubo: FakeKubo
@@ -286,7 +287,10 @@ const fails = (message: string): Output => ({
 /** Output lines are buffered up to this many bytes and sent together, as Kubo's buffered writer does. */
 const BUFFER = 32 * 1024
 
-/** Writes output like Kubo: one object per line, and errors as a 500 or, once output has started, as a trailer. */
+/**
+ * Writes a command's output as Kubo does, with one object per line. An error is sent as a 500 response, or in an HTTP
+ * trailer if output has already started.
+ */
 class ResponseWriter {
   readonly #call: FakeCall
   #objects = 0

@@ -45,7 +45,9 @@ export class FakeRepo {
     return this.#blocks.size
   }
 
-  /** Stores a block. An existing corrupt block is overwritten, as in Kubo when the block's key is not in its cache. */
+  /**
+   * Stores a block, overwriting any corrupt copy of it. Kubo does the same when the block's key is not in its cache.
+   */
   put(cid: CID, data: Uint8Array): void {
     const key = keyOf(cid)
     this.size += BigInt(data.length - (this.#blocks.get(key)?.data.length ?? 0))

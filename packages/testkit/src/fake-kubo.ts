@@ -25,8 +25,8 @@ export type FakeContent =
 
 export interface FakeKuboOptions {
   /**
-   * If true, every block is available immediately. Otherwise only the blocks of this fake node and of connected ones
-   * are.
+   * If true, every block is available immediately. Otherwise, a block is available only if this fake node or a
+   * connected node has it.
    */
   everythingExists?: boolean
   /** Interval between pin progress reports. Kubo uses 500 ms. */

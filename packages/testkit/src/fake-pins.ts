@@ -20,7 +20,7 @@ export function updated(pin: Pin, source: Pin): Pin {
   }
 }
 
-/** Allocates a pin to the first members. The default replication factor is -1. */
+/** Allocates a pin to the first peers in `members`. If the pin has no replication factor, -1 (all peers) is used. */
 export function allocated(pin: Pin, members: readonly PeerInfo[]): Pin {
   const factors = pin.replicationFactorMin === 0 ? { replicationFactorMin: -1, replicationFactorMax: -1 } : {}
   const result = { ...pin, ...factors }

@@ -1,8 +1,8 @@
 import { createServer, type Server } from 'node:net'
 
 /**
- * The lowest port to hand out. All ports stay below the ephemeral range (32768 and up), in which the OS could give a
- * port to another socket before the peer listens on it.
+ * The lowest port to hand out. All ports stay below the ephemeral range (32768 and up). Within that range, the OS could
+ * give a port to another socket before the peer listens on it.
  */
 const LOWEST = 10_240
 const BLOCK_SIZE = 64
@@ -12,8 +12,8 @@ const BLOCKS = (32_768 - LOWEST) / BLOCK_SIZE
 const unused: number[] = []
 
 /**
- * Returns a free loopback port. No other caller, in any process, gets the same port while this process runs, so it is
- * still free for a peer that starts late or restarts.
+ * Returns a free loopback port. While this process runs, no other caller in any process gets the same port. The port
+ * therefore stays free for a peer that starts late or restarts.
  */
 export async function freePort(): Promise<number> {
   for (;;) {
@@ -36,8 +36,8 @@ export async function freePorts(count: number): Promise<number[]> {
 }
 
 /**
- * Reserves a block of ports for this process by listening on the block's first port. The OS releases that lock when the
- * process exits.
+ * Reserves a block of ports for this process. Listening on the block's first port serves as a lock, which the OS
+ * releases when the process exits.
  */
 async function reserveBlock(): Promise<number[]> {
   const start = Math.floor(Math.random() * BLOCKS)

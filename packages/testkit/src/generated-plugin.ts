@@ -3,7 +3,10 @@ import { dirname, join } from 'node:path'
 import { transformSync } from 'esbuild'
 
 const EXAMPLE = join(import.meta.dirname, '../../../examples/cluster-plugin-hello')
-/** The @oclif/core version that generated plugins depend on. Our programs use a newer one. */
+/**
+ * The directory of the @oclif/core version that is used by plugins from oclif's generator. Our programs use a newer
+ * version.
+ */
 const OCLIF = join(import.meta.dirname, '../node_modules/oclif-core-4')
 
 /** Installs the oclif-generated example plugin into a plugin directory, as npm would. */

@@ -11,8 +11,8 @@ interface MisusableStream {
 }
 
 /**
- * Sends bytes in two randomly split chunks, then randomly closes the stream, resets it or leaves it open. With
- * `mayPause`, it sometimes does not read the response.
+ * Splits the bytes at a random offset and sends both chunks. Then, at random, closes the stream, resets it or leaves it
+ * open. If `mayPause` is set, the response is sometimes left unread.
  */
 export async function misuse(
   stream: MisusableStream,

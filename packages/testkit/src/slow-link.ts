@@ -54,7 +54,7 @@ export class SlowLink implements AsyncDisposable {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Forwards the connection's end or error with the same latency as its data. */
+  /** Forwards data from one socket to the other. A close or an error is forwarded with the same latency as the data. */
   async #forward(from: Socket, to: Socket): Promise<void> {
     const { delayMs = 0 } = this.#options
     try {

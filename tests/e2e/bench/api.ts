@@ -15,9 +15,9 @@ import { cpuMs, memoryMb } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * Benchmarks the REST API of three peers (reads, pins, and listing a large pinset) against baselines measured in the
- * same run. If GO_CLUSTER_SERVICE points to Go's `ipfs-cluster-service`, runs alternate with a Go cluster. Needs a
- * build.
+ * Benchmarks the REST API of three peers: reading, pinning, and listing a large pinset. Results are compared with
+ * baselines measured in the same run. If GO_CLUSTER_SERVICE points to Go's `ipfs-cluster-service`, the benchmark
+ * alternates between our cluster and a Go cluster. Needs a build.
  * `node --conditions=@cluster/source tests/e2e/bench/api.ts [--seconds N] [--pins N,N] [--only reads,pins,lists]`.
  */
 const { values } = parseArgs({
@@ -111,8 +111,8 @@ async function sequentially(clusters: readonly BenchCluster[], run: (cluster: Be
 const ROUNDS = 5
 
 /**
- * Alternates short rounds and returns each cluster's median, so that background noise affects all clusters equally.
- * Only suitable for loads that leave no background work behind.
+ * Measures the clusters in turn in short rounds, so that background noise affects them equally. Returns each cluster's
+ * median. Only suitable for loads that leave no background work behind.
  */
 async function interleaved(clusters: readonly BenchCluster[], run: (cluster: BenchCluster) => Promise<Measured>) {
   const results = clusters.map((cluster) => ({ cluster, rounds: [] as Measured[] }))

@@ -7,7 +7,9 @@ import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
 import { cpuMs, type Measured } from './process-stats.ts'
 
 const PEERS = 3
-/** Timeout for importing a state and starting with it: long enough for a million pins on a busy machine. */
+/**
+ * Timeout for importing a pinset and then starting the peer. It is long enough for a million pins on a busy machine.
+ */
 const STATE_TIMEOUT_MS = 900_000
 
 export interface BenchPeer extends Measured {
@@ -25,7 +27,9 @@ export interface BenchCluster extends AsyncDisposable {
 }
 
 export interface ClusterOptions {
-  /** A state file to import at startup. Its pins are allocated to non-members, so they cause no IPFS work. */
+  /**
+   * A state file to import at startup. Its pins are allocated to peers outside the cluster, so they cause no IPFS work.
+   */
   readonly state?: string
 }
 

@@ -175,7 +175,10 @@ async function reads(clusters: readonly BenchCluster[]): Promise<void> {
   }
 }
 
-/** Compares one peer of each implementation, sharing a Kubo, with `ipfs add`. Each run adds fresh content. */
+/**
+ * Compares adding through one peer of each implementation against plain `ipfs add`. The peers share one Kubo daemon.
+ * Each run adds fresh content.
+ */
 async function adds(): Promise<void> {
   const missing = await kuboMissing()
   if (missing !== undefined) return console.error(`skipping adds: ${missing}`)

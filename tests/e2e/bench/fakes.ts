@@ -2,13 +2,14 @@ import { FakeKubo } from '@cluster/testkit'
 import { cidOf } from '../src/pins.ts'
 
 /**
- * Runs fake Kubos in a separate process, so that their CPU time is not counted as the load generator's. Usage:
- * `fakes.ts COUNT PRELOADED`.
+ * Runs fake Kubos in a separate process, so that their CPU time is not attributed to the load generator.
+ * Usage: `fakes.ts COUNT PRELOADED`.
  */
 const [, , count, preloaded] = process.argv
 const fakes = await Promise.all(Array.from({ length: Number(count) }, () => FakeKubo.start({ everythingExists: true })))
 for (let n = 0; n < Number(preloaded); n++) {
-  // Flatten the string: V8 stores one that was built character by character as a rope of nearly 2 kB.
+  // Copy the CID through a Buffer to get a flat string. The original was built character by character, so V8 stores it
+  // as a tree of fragments that takes nearly 2 kB.
   const cid = Buffer.from(cidOf(`pin ${n}`)).toString()
   for (const { repo } of fakes) repo.pins.set(cid, 'recursive')
 }

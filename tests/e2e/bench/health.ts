@@ -9,11 +9,12 @@ import { cpuMs, seconds } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * The CPU time of counting replicas in a healthy cluster, for a pinset and for a tenth of it.
+ * Measures the CPU time needed to count replicas in a healthy cluster, with N pins and with a tenth as many.
  * `node --conditions=@cluster/source tests/e2e/bench/health.ts [--pins N] [--peers N]`. Needs a build.
  *
- * Each peer counts once per ping interval. `GET /health/replicas` makes the same count, but always asks every member, so
- * its cost on all peers together is an upper bound for that of one peer.
+ * Each peer counts replicas once per ping interval. `GET /health/replicas` does the same, but always queries every
+ * member. The CPU time that this request costs on all peers together is therefore an upper bound for one peer's
+ * periodic count.
  */
 const { values } = parseArgs({
   options: { pins: { type: 'string', default: '1000000' }, peers: { type: 'string', default: '3' } },
@@ -40,8 +41,9 @@ async function measure(pins: number): Promise<void> {
   reached('the state is imported, and all peers are ready')
   const isHealthy = async (url = peers[0]?.restUrl) =>
     /"under_replicated":0\b/.test(await (await fetch(`${url}/health/replicas`)).text())
-  // Poll /health/replicas, which counts replicas on demand. The cached count in /health/ready can be stale for long:
-  // during startup a count scans all pins, and the next count is delayed by 20 times that duration.
+  // Poll /health/replicas, which counts replicas on demand. The cached count in /health/ready can stay stale for a long
+  // time. During startup, counting requires a scan of all pins, and the peer then waits 20 times as long as the scan
+  // took before it counts again.
   for (const { restUrl } of peers)
     await eventually(() => isHealthy(restUrl), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
   reached('no pin is under-replicated')

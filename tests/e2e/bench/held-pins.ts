@@ -16,7 +16,10 @@ export const READS = {
   'GET /pins/CID': (n: number) => `/pins/${HELD_CIDS[n % HELD]}`,
 } satisfies Record<string, (n: number) => string>
 
-/** Creates the pins that the reads use and exercises all paths, so that the first measurement is warm. */
+/**
+ * Creates the pins that the read benchmarks request. Also exercises all paths, so that the peers are warmed up for the
+ * first measurement.
+ */
 export async function warmUp(cluster: BenchCluster): Promise<void> {
   const { restUrl: url } = await cluster.leader()
   await load({ url, method: 'POST', connections: 16, count: HELD, path: (n) => `/pins/${HELD_CIDS[n % HELD]}` })

@@ -75,7 +75,7 @@ function isComplete(response: string): boolean {
 }
 
 /**
- * Reads a streamed response with one item per line to the end. Returns the duration, the line count and the time to
+ * Reads a whole streamed response that has one item per line. Returns the duration, the line count and the time to
  * first byte.
  */
 export async function list(url: string): Promise<{ seconds: number; lines: number; firstByteMs: number }> {

@@ -25,8 +25,8 @@ own.enable()
 const text = ({ p99, max }: Pick<Delays, 'p99' | 'max'>) => `p99 ${p99.toFixed(0)} ms, max ${max.toFixed(0)} ms`
 
 /**
- * Summarizes the event-loop stalls of the monitored peers since the last call. Also reports those of this mostly idle
- * process, as a baseline for the machine's scheduling noise.
+ * Summarizes the event-loop stalls of the monitored peers since the last call. Also reports the stalls of the benchmark
+ * process itself. That process is mostly idle, so its stalls show the machine's scheduling noise.
  */
 export async function loopDelays(peers: readonly Peer[]): Promise<string> {
   const all = await Promise.all(peers.map(delaysOf))

@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 
 /**
- * Preloaded into a daemon. On each SIGUSR2, writes the longest event-loop stall since the previous signal, in
- * milliseconds: as wall-clock time, as wall-clock time excluding waits for a core, and as CPU time. Linux only.
+ * This module is preloaded into a daemon. On each SIGUSR2, it writes the longest event-loop stall since the previous
+ * signal. The stall is given in milliseconds in three ways: wall-clock time, wall-clock time without the time spent
+ * waiting for a core, and CPU time. Linux only.
  */
 const delays = monitorEventLoopDelay({ resolution: 1 })
 delays.enable()
@@ -21,8 +22,8 @@ function times(): { cpu: number; stall: number; faults: number } {
   const { user, system } = process.threadCpuUsage()
   const faults = process.resourceUsage().minorPageFault
   const now = performance.now()
-  // Retry if the thread had to wait for a core after `waited` was read, because `now` would then include a wait that
-  // `waited` lacks.
+  // Retry if the thread had to wait for a core between reading `waited` and reading `now`. That wait would be counted
+  // in `now` but not in `waited`.
   return waitedMs() === waited ? { cpu: (user + system) / 1e3, stall: now - waited, faults } : times()
 }
 

@@ -53,7 +53,8 @@ using fakes = kubo === undefined ? await startFakeKubos(PEERS) : undefined
 await using cluster = await TestCluster.create()
 for (const api of kubo === undefined ? (fakes?.apis ?? []) : [kubo.api]) {
   const added = await cluster.addPeer({ ipfs: { kubo: api }, env: watched })
-  // Without a real Kubo, the pins are allocated to a non-member and must not be taken over.
+  // Without a real Kubo, the pins are allocated to a peer outside the cluster. Disable repinning, so that they are not
+  // reallocated to the members.
   await added.configure({ 'cluster.disable_repinning': true })
 }
 const { peers } = cluster
@@ -85,7 +86,8 @@ async function measure(): Promise<void> {
 
 console.log('The peer shares the cores with its clients and with IPFS:')
 await measure()
-// On Linux, priority is per thread. `ctl` inherits this process's priority.
+// Lower the priority of every thread, because Linux sets priorities per thread. `ctl` inherits the priority of this
+// process.
 for (const pid of [process.pid, (kubo ?? fakes)?.pid])
   for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')

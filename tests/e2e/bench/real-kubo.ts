@@ -11,8 +11,8 @@ import { loopDelays, watched } from './loop-delays.ts'
 import { seconds, timed } from './process-stats.ts'
 
 /**
- * Benchmarks one peer with a real Kubo: pinning local content, and `ctl add` against `ipfs add` for content of the same
- * size.
+ * Benchmarks one peer with a real Kubo. It measures the pinning of content that Kubo already has, and compares `ctl
+ * add` with `ipfs add` for content of the same size.
  * `node --conditions=@cluster/source tests/e2e/bench/real-kubo.ts [--pins N] [--megabytes N] [--files N]`. Needs a
  * build and Go.
  */
@@ -68,9 +68,9 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
 }
 
 /**
- * Gives `ipfs add` and `ctl add` the same starting conditions: flushes earlier writes and pre-faults the memory that
- * the page cache will use. A virtual machine must reacquire long-unused memory page by page, which takes seconds per
- * GiB.
+ * Gives `ipfs add` and `ctl add` the same starting conditions. Flushes earlier writes to disk, and touches the memory
+ * that the page cache will use. A virtual machine must get long-unused memory back from its host page by page, which
+ * takes seconds per GiB.
  */
 async function settle(folder: string): Promise<void> {
   const file = join(folder, 'settle')

@@ -8,8 +8,8 @@ import { postAll } from './load.ts'
 import { timed } from './process-stats.ts'
 
 /**
- * Three peers with real Kubo: how much longer adds, pins and repairs take while unretrievable pins are queued
- * (docs/performance.md#unretrievable-pins). Needs a build and Go.
+ * Measures how much slower adding, pinning and repairing become while pins with unretrievable content are queued
+ * (docs/performance.md#unretrievable-pins). Uses three peers with real Kubo daemons. Needs a build and Go.
  * `node --conditions=@cluster/source tests/e2e/bench/starvation.ts [--queued N] [--rounds N]`.
  */
 const { values } = parseArgs({
@@ -55,8 +55,8 @@ async function untilPinned(sites: readonly Site[], cids: readonly string[]): Pro
 }
 
 /**
- * Waits until every peer has determined that the queued pins need a search of the IPFS network. Samples the whole
- * queue, because the pins in its middle are classified last.
+ * Waits until every peer has determined that it must search the IPFS network for the content of the queued pins. The
+ * pins to poll are sampled from the whole queue, because the peers examine the middle of the queue last.
  */
 async function untilClassified(sites: Sites, queued: readonly string[]): Promise<void> {
   for (const cid of queued.filter((_, i) => i % Math.ceil(queued.length / SAMPLES) === 0)) {
@@ -86,7 +86,7 @@ async function pinFromMember(sites: Sites): Promise<number> {
   return ms
 }
 
-/** Times the repair of a crashed follower's pins, from the crash until a third peer holds them. */
+/** Crashes a follower, and measures the time until a third peer holds the pins that the follower held. */
 async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: number; fetchMs: number }> {
   const { leader } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/health/ready`)).text())
   const [source, failing, target] = sites.toSorted(

@@ -6,8 +6,8 @@ import { cidOf } from '../src/pins.ts'
 const LINES_PER_WRITE = 5_000
 
 /**
- * Writes a state export with the given number of pins (`cidOf('pin N')`), in CID order. They are allocated to every
- * peer, or only to `holder`.
+ * Writes a state export with the given number of pins, sorted by CID. Pin number N has the CID `cidOf('pin N')`. The
+ * pins are allocated to `holder` if it is given, and otherwise to every peer.
  */
 export async function writeState(file: string, pins: number, holder?: string): Promise<void> {
   const digests = Array.from({ length: pins }, (_, n) => ({

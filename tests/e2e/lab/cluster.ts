@@ -83,8 +83,8 @@ export class LabCluster implements AsyncDisposable {
   }
 
   /**
-   * Like `addContained`, but the container's ports are published under different numbers, which the peer and its IPFS
-   * node announce.
+   * Like `addContained`, but the published port numbers differ from those inside the container. The peer and its IPFS
+   * node announce the published ports.
    */
   async addAnnounced(address: string): Promise<LabPeer> {
     const [ip] = address.split('/')

@@ -47,10 +47,10 @@ export class Host {
     this.addresses = addresses
   }
 
-  /** Adds an interface to a network that drops everything. */
+  /** Adds a network interface that silently drops every packet sent through it. */
   async addBlackHole(address: string): Promise<void> {
-    // Not every kernel has dummy interfaces. With ARP off, this veth accepts all packets, and nothing reads them at the
-    // other end.
+    // Use a veth pair, because not every kernel supports dummy interfaces. With ARP off, the veth accepts all packets,
+    // and nothing reads them at the other end.
     const steps = ['link add vpn0 arp off type veth peer name vpn0-far', 'link set vpn0-far up', 'link set vpn0 up']
     for (const each of [...steps, `addr add ${address} dev vpn0`]) await this.namespace.run('ip', ...each.split(' '))
   }

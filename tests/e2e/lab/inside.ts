@@ -1,6 +1,7 @@
 /**
- * Runs inside one lab host's namespaces and keeps them alive: the kernel removes them with their last process. Forwards
- * connections from a test's server outside to a port on this host, and serves the host's DNS.
+ * This process runs inside the namespaces of one lab host. It keeps them alive, because the kernel removes a namespace
+ * when its last process exits. It also serves the host's DNS, and forwards connections from outside the namespace to
+ * ports on this host.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,8 +11,8 @@ import { join } from 'node:path'
 import { serveNames } from './dns.ts'
 
 /**
- * A message from the test to this process: either DNS names with their addresses, or a local port to forward
- * connections to. A port comes with the handle of the server that accepts those connections.
+ * A message from the test to this process. It contains either DNS names with their addresses, or a local port. A port
+ * is sent together with a server handle, and this process forwards that server's connections to the port.
  */
 export type ToInside = { readonly names: Readonly<Record<string, string>> } | { readonly port: number }
 

@@ -106,7 +106,10 @@ export async function withoutElection(peers: readonly LabPeer[], work: () => Pro
   expect(elections, logged.sort().join('\n')).toEqual([])
 }
 
-/** Three peers join, share a file and keep working while the first one is down. Then the first one returns. */
+/**
+ * Checks that three peers can form a cluster, share a file and keep working while the first peer is down. Then restarts
+ * the first peer.
+ */
 export async function expectClusterToWork(network: Network, options: LabOptions, context: TestContext): Promise<void> {
   await using cluster = await LabCluster.create(options)
   const { peers } = cluster

@@ -10,13 +10,13 @@ declare module 'vitest' {
 /** How many times `pnpm lab` runs each test. */
 const TIMES = Number(process.env.LAB_TIMES ?? 1)
 
-/** Defines a lab test. It is skipped if `obstacle` gives a reason. */
+/** Defines a lab test. If `obstacle` is set, the test is skipped, with `obstacle` as the reason. */
 export function row(title: string, obstacle: string | undefined, run: (context: TestContext) => Promise<void>): void {
   if (obstacle !== undefined) console.log(`not tested, because ${obstacle}: ${title}`)
   for (let i = 0; i < TIMES; i++) it.skipIf(obstacle !== undefined)(title, run)
 }
 
-/** Runs a step, records its duration for `pnpm lab`, and returns it in milliseconds. */
+/** Runs a step, and returns its duration in milliseconds. Also records the duration for the report of `pnpm lab`. */
 export async function step({ task }: TestContext, name: string, work: () => Promise<unknown>): Promise<number> {
   const started = performance.now()
   await work()

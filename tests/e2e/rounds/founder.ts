@@ -2,8 +2,8 @@ import { joinedCluster, removeAndReturn } from './joined-cluster.ts'
 import type { Scenario } from './run-rounds.ts'
 
 /**
- * The number of pins written while the initial peer is alone. This exceeds the entries that a leader sends in one
- * message, so the first batch that a new member receives dates entirely from the single-peer cluster.
+ * The number of pins that are written while the initial peer is alone. It is more than a leader can send in one
+ * message. The first message to a new member therefore contains only entries from when the cluster had a single peer.
  */
 const EARLY_PINS = 1_100
 

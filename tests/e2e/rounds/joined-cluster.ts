@@ -37,8 +37,8 @@ export async function join(cluster: WatchedCluster, joiner: Peer, through: Peer)
 }
 
 /**
- * Removes the member `gone` as described in docs/operations/starting.md, and rejoins it after the remaining peers have
- * committed more pins.
+ * Removes the member `gone` as described in docs/operations/starting.md. Lets that peer rejoin after the remaining
+ * peers have committed more pins.
  */
 export async function removeAndReturn(cluster: WatchedCluster, gone: Peer, by: Peer): Promise<void> {
   const wasRunning = gone.running

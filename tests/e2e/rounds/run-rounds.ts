@@ -11,7 +11,7 @@ import { WatchedCluster } from './watched-cluster.ts'
 export interface Stage {
   readonly test: TestCluster
   readonly random: SeededRandom
-  /** Creates a cluster without members, whose pins and elections are monitored until the scenario ends. */
+  /** Creates an empty cluster, and monitors its pins and elections until the scenario ends. */
   watch(name: string): WatchedCluster
 }
 

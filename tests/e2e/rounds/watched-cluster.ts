@@ -13,7 +13,7 @@ const TIMEOUT_MS = 60_000
 /** Tracks a cluster during a scenario: its members, acknowledged pins and leaders. */
 export class WatchedCluster {
   readonly #name: string
-  /** For each member, the offset in its log output at which it entered this cluster. */
+  /** For each member, the length that its log output had when it joined this cluster. */
   readonly #members = new Map<Peer, number>()
   readonly #acknowledged = new Set<string>()
   readonly #elections = new Elections()

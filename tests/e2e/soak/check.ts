@@ -22,7 +22,10 @@ export interface Fault {
 
 interface Settled {
   readonly pinset: readonly PinLine[]
-  /** Pins that IPFS lacks, which is acceptable because their content may no longer exist anywhere. */
+  /**
+   * The CIDs of pins whose content is missing from IPFS. This is not a violation, because their content may no longer
+   * exist anywhere.
+   */
   readonly unavailable: Set<string>
   readonly faults: readonly Fault[]
 }
@@ -93,7 +96,8 @@ async function collect([site]: readonly Site[]): Promise<Fault | undefined> {
 }
 
 /**
- * Finds incomplete pins. Each node must hold its allocations, and sharded content must be complete across all nodes.
+ * Finds pins with missing blocks. Each IPFS node must hold all blocks of the pins that are allocated to its peer. For
+ * sharded content, the nodes together must hold all blocks.
  */
 async function missingPins(
   soak: Soak,
@@ -130,7 +134,8 @@ async function missingPins(
     -1,
   )
   if (faults.length === 0) return []
-  // Shards and cluster DAGs left by killed adds can be unpinned automatically at any time.
+  // Ignore faults of shards and cluster DAGs that are no longer pinned. If an add was killed, the cluster may unpin its
+  // shards and cluster DAG at any time.
   const parts = new Set(pinset.filter(isPart).map(({ cid }) => cid))
   const left = new Set((await pinsetOf(soak.sites))?.map(({ cid }) => cid))
   return faults.filter(({ cid }) => left.has(cid) || !parts.has(cid))
@@ -164,8 +169,9 @@ async function missingUserPins({ sites, items }: Soak): Promise<readonly Fault[]
 }
 
 /**
- * Returns the pins that users created directly in Kubo. Cluster-made pins are recognized by their name. That name also
- * shows whether the cluster's pin replaced a user's direct pin, which then still counts as the user's.
+ * Returns the pins that users created in Kubo themselves. Pins that the cluster created are recognized by their name.
+ * The name also shows whether the cluster replaced a user's direct pin. If so, the direct pin still counts as a user's
+ * pin.
  */
 async function usersPins(kubo: Kubo): Promise<ReadonlyMap<string, UserPin>> {
   const pins = new Map<string, UserPin>()

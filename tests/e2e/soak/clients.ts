@@ -55,7 +55,7 @@ export class Client {
     await this.#change(item, `pin ${query}`, [until], send('POST', `${this.#url}/pins/${item.cid}?${query}`))
   }
 
-  /** Picks a random content, and unpins all CIDs that its add created. */
+  /** Picks a random test content, and unpins all CIDs that were created when it was added. */
   readonly unpin = async (): Promise<void> => {
     const item = this.#pick((one) => one.cid !== undefined && one.mayBePinned)
     if (item === undefined) return

@@ -9,8 +9,8 @@ import { cidOf } from '../src/pins.ts'
 /** The chunk size of both Kubo and the cluster. */
 const CHUNK = 262_144
 /**
- * The number of content families. Test contents in the same family start with the same bytes, and therefore share
- * blocks and shards.
+ * The number of groups into which the test contents are divided. Contents in the same group start with the same bytes,
+ * and therefore share blocks and shards.
  */
 const FAMILIES = 4
 const CHUNKS_MAX = 12

@@ -50,8 +50,8 @@ export async function restartKubos({ sites, random, slower, signal }: FaultOptio
 }
 
 /**
- * Repeatedly collects garbage on one peer or on all. Collections and adds block each other. The last collection is
- * cancelled when the run ends.
+ * Repeatedly runs garbage collection on one peer or on all peers. Garbage collection and add requests have to wait for
+ * each other. A collection that is in progress when the test ends is cancelled.
  */
 export async function collectGarbage({ sites, random, slower, signal }: FaultOptions): Promise<void> {
   while (await pause(random, slower, signal)) {

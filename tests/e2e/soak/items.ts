@@ -2,7 +2,10 @@ import type { Content } from './contents.ts'
 import { type Answer, PossibleStates } from './possible-states.ts'
 import type { Site } from './site.ts'
 
-/** Special values for "pinned until" (wall-clock milliseconds): forever, and not pinned. */
+/**
+ * Special values for the time until which a CID is pinned, which is normally in wall-clock milliseconds. `ALWAYS` means
+ * pinned forever, and `GONE` means not pinned.
+ */
 export const ALWAYS = Number.POSITIVE_INFINITY
 export const GONE = 0
 /** A pin that expires within this time may or may not exist. */
@@ -17,7 +20,7 @@ export class Item {
   cid: string | undefined
   /** The wall-clock time until which the cluster keeps this CID pinned: a timestamp, `ALWAYS` or `GONE`. */
   readonly pin = new PossibleStates<number>(GONE)
-  /** True if the content was added successfully or verified by a check, and has not been unpinned since. */
+  /** True if the CID has not been unpinned since its content was last added successfully or verified. */
   isSolid = false
   /** While this is true, other requests must not change the item. */
   isReserved = false

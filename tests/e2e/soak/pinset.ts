@@ -45,7 +45,10 @@ export async function pinsetOf(sites: readonly Site[]): Promise<readonly PinLine
 
 const GOOD = ['pinned', 'remote', 'sharded']
 
-/** Maps the CID of each pin that is not pinned in IPFS yet to the affected peer and the reason. */
+/**
+ * Finds the pins that are not yet pinned in IPFS. Maps each CID to a description of the affected peers and their
+ * errors.
+ */
 export async function unsettled({ peer }: Site): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
   for (const { cid, peer_map: peers } of await readLines<StatusLine>(peer, '/pins')) {

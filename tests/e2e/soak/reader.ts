@@ -7,8 +7,8 @@ import { read } from './requests.ts'
 import type { Site } from './site.ts'
 
 /**
- * The number of concurrent reads. The reads share one connection, so with a higher number they could all time out on a
- * busy machine.
+ * The number of concurrent reads. It is low because the reads share one connection, and too many of them could all time
+ * out on a busy machine.
  */
 const PARALLEL = 4
 /** A block that does not arrive within this time counts as missing. A busy machine can take many seconds per block. */

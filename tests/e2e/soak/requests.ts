@@ -42,7 +42,10 @@ export async function readLines<T>(peer: Peer, path: string): Promise<readonly T
   return lines.map((line): T => JSON.parse(line))
 }
 
-/** Makes a client disconnect `afterMs` after sending the fraction `part` of an upload. */
+/**
+ * Describes when a client interrupts an upload. The client sends the fraction `part` of the body, waits for `afterMs`,
+ * and disconnects.
+ */
 export interface Cut {
   readonly part: number
   readonly afterMs: number

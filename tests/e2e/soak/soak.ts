@@ -29,7 +29,7 @@ export interface SoakOptions {
   readonly log: (text: string) => void
 }
 
-/** The number of most recent test contents that the model remembers even after they are unpinned. */
+/** How many of the most recent test contents stay in the model even after they are unpinned. */
 const LATEST_MAX = 300
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5

@@ -6,7 +6,7 @@ import { type Reply, read, send, upload } from './requests.ts'
 import type { Site } from './site.ts'
 import type { Soak } from './soak.ts'
 
-/** How long a user waits for a pin, whose content may be unavailable. */
+/** How long a user waits for a pin to complete. A limit is needed because the content may be unavailable. */
 const PIN_LIMIT_MS = 5_000
 /** Time allowed for the cluster to cancel a pin. */
 const SETTLE_MS = 10_000
@@ -50,8 +50,8 @@ export class KuboUser {
   }
 
   /**
-   * Runs `ipfs pin rm`, but only for a CID that is not in the cluster's pinset, because Kubo keeps a single pin for
-   * both the user and the cluster.
+   * Runs `ipfs pin rm` on a CID that is not in the cluster's pinset. CIDs in the pinset are avoided, because the user
+   * and the cluster would share a single pin in Kubo.
    */
   async #unpin(): Promise<void> {
     const site = this.#site()
@@ -115,8 +115,9 @@ export class KuboUser {
 const SETTLED = ['pinned', 'remote', 'sharded', 'unpinned']
 
 /**
- * Returns the state of a CID on this site's peer, or undefined while the peer is working on the CID or is unreachable.
- * The pin status alone is not enough, because it does not show that a surplus replica is being dropped.
+ * Returns the state of a CID on this site's peer. Returns undefined if the peer is unreachable or is still working on
+ * the CID. The pin status alone is not enough to tell, because it does not show when the peer is unpinning a surplus
+ * replica.
  */
 async function settledStateOf({ peer }: Site, { cid }: Item): Promise<string | undefined> {
   const text = await read(peer, `/pins/${cid}/explain`).catch(() => '{"peers":[]}')

@@ -38,7 +38,7 @@ export class Auditor {
     this.#added.add(cid)
   }
 
-  /** Checks that every pin that a running peer reports as PINNED is in its IPFS. */
+  /** Checks each running peer: every pin that the peer reports as PINNED must be in the peer's IPFS node. */
   async check(): Promise<void> {
     for (const { peer, kubo } of this.#audited) {
       if (!peer.running) continue

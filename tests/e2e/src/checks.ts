@@ -14,7 +14,10 @@ export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   }
 }
 
-/** Prefixes an error's message with the test line that caused it, since a report may keep only the first lines. */
+/**
+ * Prefixes an error's message with the location in the test where the error was thrown. The stack trace is not enough,
+ * because a test report may keep only the first lines of an error.
+ */
 function summaryOf(err: unknown): string {
   if (!(err instanceof Error)) return String(err)
   const frames = err.stack?.split('\n').filter((line) => /^\s+at /.test(line)) ?? []

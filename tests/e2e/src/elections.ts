@@ -3,7 +3,8 @@ import { within } from './checks.ts'
 import type { Peer } from './peer.ts'
 
 /**
- * Peer setup for election tests: no IPFS, which elections do not need, and raft debug logging, which this file parses.
+ * The peer setup for election tests. It has no IPFS, since elections do not need it. It enables raft's debug log, which
+ * the helpers in this file parse.
  */
 export const PLAIN = {
   ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' },
@@ -15,8 +16,8 @@ const LINE = /\traft\t(became leader|new leader)\t(\{.*\})$/gm
 /** Tracks the leader of each term, as logged by the peers of one cluster. */
 export class Elections {
   /**
-   * For each term, how often a peer logged that it won the election. More than once violates raft's safety, even if it
-   * was the same peer.
+   * For each term, how many times an election win was logged. A count above one violates raft's safety, even if the
+   * same peer won each time.
    */
   readonly #won = new Map<number, number>()
   readonly #seen = new Map<number, Set<string>>()

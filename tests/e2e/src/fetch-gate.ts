@@ -6,8 +6,9 @@ import { pipeline } from 'node:stream'
 const FETCHING = /^POST \/api\/v0\/pin\/(add|update)\?(?!\S*offline=true)/m
 
 /**
- * A proxy between a peer and its Kubo's RPC API. While the gate is closed, it blocks pin requests that may make Kubo
- * fetch content from other nodes. All other requests pass, including uploads and their pins.
+ * A proxy between a peer and its Kubo's RPC API. While the gate is closed, the proxy holds back any pin request that
+ * may make Kubo fetch content from other nodes. It forwards all other requests, including those that upload content and
+ * pin it.
  */
 export class FetchGate implements AsyncDisposable {
   /** The number of requests blocked so far. */

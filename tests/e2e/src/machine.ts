@@ -1,13 +1,17 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-/** Start-to-exit time of a bare Node on the reference machine that time limits are calibrated for. */
+/**
+ * How long Node takes to start and exit on the reference machine. The time limits in tests are calibrated for that
+ * machine.
+ */
 const REFERENCE_MS = 30
 const STARTS = 9
 
 /**
- * Returns how much slower than the reference this machine currently is (at least 1). Shared hosts vary twofold from
- * minute to minute. The Node version is pinned, so starting it is the same work everywhere.
+ * Returns the factor by which this machine is currently slower than the reference machine (at least 1). The speed of a
+ * shared host can vary twofold from minute to minute. The factor is measured by starting Node, which is the same work
+ * everywhere because the Node version is fixed.
  */
 export async function slowness(): Promise<number> {
   const times: number[] = []

@@ -28,7 +28,7 @@ export interface PeerSetup {
   name: string
   folder: string
   ports: PeerPorts
-  /** If undefined, `init` generates one. */
+  /** The cluster secret. If it is undefined, `init` generates one. */
   secret: string | undefined
   /** `embedded`, or the API address of a Kubo. */
   ipfs: 'embedded' | { kubo: string }

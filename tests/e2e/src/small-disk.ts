@@ -32,9 +32,9 @@ export const getJson = async <T>(peer: Peer, path: string): Promise<T> =>
 export const statusOf = (peer: Peer, cid: string): Promise<PinStatus> => getJson(peer, `/pins/${cid}`)
 
 /**
- * Pins 30 MB on a peer with a 24 MB disk, and expects the pin to move to one of the other two peers, which have space.
- * Does so twice: with a root block that declares the content's size, and with one that does not. `usedBytes` measures
- * the usage of the small disk.
+ * Pins 30 MB on a peer with a 24 MB disk. Expects the pin to move to one of the other two peers, which have enough
+ * space. The check runs twice: once with a root block that declares the content's size, and once with a root block that
+ * does not. `usedBytes` measures the usage of the small disk.
  */
 export async function expectOversizedPinsToMove(cluster: TestCluster, usedBytes: () => Promise<number>): Promise<void> {
   const { peers } = cluster

@@ -66,8 +66,8 @@ it(
     await moreWrites(writer, others)
     await new Promise((resolve) => setTimeout(resolve, Math.max(0, FREEZE_MS - (performance.now() - stoppedAt))))
     const before = [...writer.acknowledged]
-    // Send a consistent read to the frozen leader, so that it is the first request it sees when it resumes. The old
-    // leader must not respond as if it were still the leader.
+    // Send a consistent read to the frozen leader, so that this read is the first request to be handled when the
+    // process resumes. The old leader must not respond as if it were still the leader.
     const { answer } = await requestPins(frozen)
     frozen.signal('SIGCONT')
     const { status, body } = await answer

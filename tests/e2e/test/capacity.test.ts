@@ -51,8 +51,8 @@ it('a single-replica add goes to the peer with enough space, even if the other p
     expect(response.status, text).toBe(200)
     return String(JSON.parse(text)[0].cid)
   }
-  // Pins are spread in proportion to free space, so allocating eight pins to the large peer makes the small peer the
-  // allocator's next choice.
+  // Allocate eight pins to the large peer. The allocator spreads pins in proportion to free space, so it will choose
+  // the small peer next.
   for (let i = 0; i < 8; i++) await addBlob(new Blob([`${i}`]), `&user-allocations=${large.id}`)
 
   const first = await noiseFile(cluster, 'with ctl', 20 * MB)

@@ -51,8 +51,8 @@ async function peerWithPins(cluster: TestCluster): Promise<Peer> {
   await peer.ready()
   const cids = Array.from({ length: 20 }, (_, n) => cidOf(`pin ${n}`))
   for (const cid of cids) await pin(peer, cid)
-  // Listing the pins ensures that they have reached the on-disk pin state. The peer later detects a truncated log by
-  // comparing the log with that state.
+  // List the pins, which ensures that they have been applied to the pinset database on disk. The peer later detects a
+  // truncated raft log by comparing the log with that database.
   await expectPins(peer, cids)
   await peer.kill()
   return peer

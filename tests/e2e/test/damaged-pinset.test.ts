@@ -8,7 +8,10 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin, unpin } from '../src/pins.ts'
 
-/** Flips a bit in the middle of the newest matching file. Writes in place, since LevelDB may have it mapped. */
+/**
+ * Flips a bit in the middle of the newest matching file. The file is modified in place, since LevelDB may have
+ * memory-mapped it.
+ */
 function flip(folder: string, kind: RegExp): void {
   const name = readdirSync(folder)
     .filter((name) => kind.test(name))
@@ -26,7 +29,8 @@ const levelOf = (state: string): string => join(state, readFileSync(join(state, 
 
 /** Ways to corrupt the state directory; `level` is the LevelDB inside it. */
 const DAMAGES: Readonly<Record<string, (state: string, level: string) => void>> = {
-  // This case must run first: after any case has caused a rebuild, LevelDB has all data in its log and no table files.
+  // This case must run first, because it needs a table file. Once any case has made the peer rebuild the database,
+  // LevelDB has all data in its log and no table files.
   'a wrong bit in a table': (_, level) => flip(level, /\.ldb$/),
   'a wrong bit in its log': (_, level) => flip(level, /\.log$/),
   'no manifest': (_, level) => {
@@ -82,8 +86,9 @@ it('a peer that detects a corrupt pin state at run time restarts itself and does
   expect(await peer.stop()).toBe(0)
   peer.start()
   await peer.ready()
-  // After an integrity check, the peer trusts its database files for a minute. The startup comparison of the pinset
-  // with IPFS runs within that minute, so let it finish before corrupting a file.
+  // Let the peer finish comparing its pinset with IPFS, which it does at startup, before corrupting a file. That
+  // comparison runs within a minute of the last integrity check, and during that minute the peer assumes that its
+  // database files are intact.
   await peer.ctlOk('recover')
   flip(levelOf(join(peer.setup.folder, 'raft/state')), /\.ldb$/)
 

@@ -166,7 +166,8 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   it('searches pins, unpins a selection, and undoes the unpin', async () => {
     await open('pins')
     await page.getByLabel('Search pins').fill('ONERROR')
-    // The search is debounced and replaces the list. The previous list also has one pin, so wait for the URL.
+    // Wait for the URL to change, because the search is debounced. The pin count cannot show that the results have
+    // arrived, since the previous list also has one pin.
     await page.waitForURL(/search=ONERROR/)
     await page.getByLabel('Select mine').waitFor()
     await see('1 pin')

@@ -101,7 +101,8 @@ it.each(['stop', 'kill'] as const)(
     const early = await pinSome(a, 'early', 3)
     for (const peer of cluster.peers) await expectPins(peer, early, '?consistent=true')
     await Promise.all([copy(a), copy(b), c.stop()])
-    // Each election raises the term, which makes c's log the most up to date.
+    // Restart the cluster twice. Each election raises the term, so c's log will be more up to date than the backups of
+    // a and b.
     await start(a, b, c)
     await stop(a, b, c)
     await start(a, b, c)

@@ -39,7 +39,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     for (const peer of peers) await peer.configure({ 'consensus.raft.init_peerset': ids })
     c.start()
     await within(10_000, peers, async () => expect(c.log).toContain('waiting'))
-    // A supervisor can already query the peer's health.
+    // The health endpoints already respond while the peer is waiting for the other peers.
     expect((await fetch(`${c.restUrl}/health/live`)).status).toBe(204)
     expect((await fetch(`${c.restUrl}/health/ready`)).status).toBe(503)
     a.start()

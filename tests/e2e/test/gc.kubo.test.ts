@@ -36,7 +36,10 @@ const collect = (peer: Peer) =>
     expect(stdout).not.toContain('ERROR')
   })
 
-/** Creates acknowledged adds that are not pinned yet, by killing Kubo once their blocks are stored. */
+/**
+ * Adds files and kills Kubo as soon as it has stored their blocks. The cluster acknowledges the files, but Kubo has not
+ * pinned them yet.
+ */
 async function addWithoutPins({ kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'>, query = ''): Promise<string[]> {
   const adding = addMany(peer, FILES, query)
   // Wait for the first pin in the pinset: an add stores all of its blocks before it writes any pin.
@@ -78,7 +81,8 @@ describe('garbage collection with a real Kubo', () => {
     await cluster.startFixed()
     const site = { kubo: first, peer: from }
     const cids = await addWithoutPins(site, `&replication=1&user-allocations=${from.id}`)
-    // While its IPFS is down, the peer reports no free space, so re-pinning moves the allocations away from it.
+    // While its IPFS daemon is down, the first peer reports no free space. Pinning a CID again therefore allocates it
+    // to the second peer.
     await within(30_000, cluster.peers, async () => {
       await pin(to, cids.at(-1) ?? '', '?replication=1')
       expect(await to.ctlOk('pin', 'ls', cids.at(-1) ?? '')).toContain(to.id)

@@ -8,7 +8,7 @@ const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 it('a peer starts with a legacy configuration file and environment variables, and accepts pasted values', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: 'embedded' })
-  // A configuration written by `init` in 0.11 to 0.14.4 and saved with Notepad.
+  // Simulate a configuration that was written by `init` of a version from 0.11 to 0.14.4, and then saved with Notepad.
   await peer.configure({ 'monitor.pubsubmon.failure_threshold': 3 })
   const file = join(peer.setup.folder, 'service.json')
   await writeFile(file, `\ufeff${(await readFile(file, 'utf8')).replaceAll('\n', '\r\n')}`, 'utf16le')

@@ -60,8 +60,8 @@ describe('a repeatedly retried join', () => {
       joiner.start({ args: ['--bootstrap', member.address] })
       await untilLogged(joiner, moment)
       await joiner.kill()
-      // The joiner records its intent to join in `raft.join`. If it was killed before writing that file, it does not
-      // know after a restart that it was joining.
+      // The joining peer creates the file `raft.join` to remember that it is joining. If the peer was killed before it
+      // wrote that file, it must be told again to join.
       const isKnown = existsSync(join(joiner.setup.folder, 'raft.join'))
       joiner.start({ args: isKnown || moment !== 'listening on' ? [] : ['--bootstrap', member.address] })
       await joiner.ready()
@@ -254,8 +254,8 @@ describe('removed and lost members', () => {
         () => joiner.exited(5_000),
       ),
     ])
-    // If the joiner's request was still in flight when it was removed, it is admitted again. If it had already received
-    // the response, it exits.
+    // There are two valid outcomes. If the join request was still in flight when the peer was removed, the peer is
+    // admitted again. If the peer had already received the response, it exits.
     expect(['ready', 0, 4], joiner.tail()).toContain(outcome)
     await expectGoodStart(outcome === 'ready' ? cluster.peers : [member, other])
   })

@@ -67,7 +67,7 @@ it('content added while `peers rm` is waiting ends up on a remaining peer', asyn
     added.push(cid)
     if ((await allocationsOf(staying.peer, cid)).includes(leaving.peer.id)) onLeaving.push(cid)
   }
-  // Also add through the departing peer, explicitly allocated to it.
+  // Also add a file through the departing peer, and explicitly allocate the file to that peer.
   added.push(await addText(leaving.peer, 'file', 'insisted', `&replication=1&user-allocations=${leaving.peer.id}`))
   expect(removal.isRunning).toBe(true)
 

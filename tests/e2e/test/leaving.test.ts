@@ -74,8 +74,8 @@ it('a move without enough space reports its pins and the reason, and waits; --fo
     for (const cid of large) expect(notice).toMatch(new RegExp(`${cid}.*(space|room)`))
     expect(missingIn([full], [fitting])).toEqual([])
   })
-  // Wait until the leaving peer has dropped the pin that could move. Before that, the new replica may be unconfirmed,
-  // and the --force warning would count that pin as at risk too.
+  // Wait until the leaving peer has unpinned the one pin that fits on the other peer. Until then, the new replica may
+  // be unconfirmed, and the --force warning would count that pin as at risk too.
   await within(45_000, cluster.peers, async () => expect(missingIn([leaving], [fitting])).toEqual([fitting]))
   expect(removal.isRunning).toBe(true)
   expect(missingIn([leaving], large)).toEqual([])

@@ -119,8 +119,8 @@ describe('a cluster formed by joining', () => {
   })
 
   it('readmits its initial peer after it lost its log, as a follower rather than a single-peer leader', async () => {
-    // Add latency, so that an election could happen between two of the leader's catch-up messages. The first message
-    // only has entries from when the initial peer was the sole member.
+    // Add latency, so that an election could happen while the leader is still sending its log to the rejoining peer.
+    // The leader's first message only has entries from when the initial peer was the sole member.
     await using test = await TestCluster.create({ delayMs: 50 })
     const { peers, cids } = await joined(test, 1_100)
     const [founder, second] = peers

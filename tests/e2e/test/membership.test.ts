@@ -107,8 +107,8 @@ describe('removing peers', () => {
     await off.kill()
     await a.ctlOk('peers', 'rm', off.id)
     await within(10_000, peers, () => expectGoodStart([a, b]))
-    // On the first start, the removed peer may learn of its removal from the leader, if the leader is still retrying
-    // that notification. Otherwise it learns by asking the other peers.
+    // The removed peer must find out that it was removed. On the first start, the leader may still be retrying its
+    // notification. Otherwise the peer finds out by asking the other peers.
     for (let start = 0; start < 2; start++) {
       off.start()
       expect(await off.exited(15_000)).toBe(7)

@@ -33,7 +33,7 @@ describe('a failed start explains the cause', () => {
     expect(ours).not.toBe(theirs)
     expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs is ${theirs})`)
     expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs is ${ours}`)
-    // The peers that accept the connections also log the mismatch, but not for every attempt.
+    // Each peer also logs the mismatch for incoming connections, but only once rather than for every attempt.
     for (const { log } of [a, b])
       expect(log.split('refused a peer from /ip4/127.0.0.1: the secrets differ')).toHaveLength(2)
   })
@@ -216,7 +216,8 @@ describe('a start succeeds despite', () => {
     const cid = cidOf('for later')
     await pin(a, cid)
     await expectPins(a, [cid])
-    // Only two components log that IPFS is unreachable: one with the fix, and one to say that this pin is waiting.
+    // Only two components log that IPFS is unreachable. One message explains how to fix the problem, and the other says
+    // that this pin is waiting.
     await within(10_000, [a], async () => {
       const told = [...a.log.matchAll(/^\S+\t\w+\t(\w+)\t.*IPFS is not reachable/gm)].map(([, facility]) => facility)
       expect(told.toSorted()).toEqual(['cluster', 'pintracker'])

@@ -134,8 +134,8 @@ describe('with real Kubo daemons', () => {
     await kubo.kill('SIGKILL')
     const cids = [...first, ...(await during), await add(40)]
     await kubo.restart()
-    // A restarted Kubo knows no other node until its cluster peer reconnects it. The timeout is shorter than
-    // `connect_swarms_delay`, to check that the peer reconnects it without that delay.
+    // After a restart, Kubo has no connections until its cluster peer connects it to the other IPFS nodes. The timeout
+    // below is shorter than `connect_swarms_delay`, to check that the peer does this without waiting for that delay.
     for (const cid of cids) await pinnedEverywhere(b, cid, cluster.peers, 25_000)
     const held = new Set((await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n'))
     expect(cids.filter((cid) => !held.has(cid))).toEqual([])

@@ -5,8 +5,8 @@ import { slowness } from '../src/machine.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
 /**
- * The number of restarts and joins to time until READY. READY means that the peer is a reachable member and has applied
- * everything committed before it started.
+ * How many restarts and joins are measured. Each is timed until the peer is READY, which means that it is a reachable
+ * member and has applied everything that was committed before it started.
  */
 const ROUNDS = Number(process.env.READY_ROUNDS ?? 4)
 const LIMIT_MS = 2_000
@@ -14,8 +14,9 @@ const WRITES_PER_SECOND = 200
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 /**
- * Checks that all times are within the limit, scaled by how much slower this machine is than a reference machine that
- * starts Node in 30 ms. Uses the higher of the slowness `before` the test and the slowness now.
+ * Checks that all times are within the limit. The limit is multiplied by this machine's slowdown relative to a
+ * reference machine that starts Node in 30 ms. The slowdown is measured before the test (`before`) and again now, and
+ * the higher value is used.
  */
 async function expectReadyInTime(what: string, times: readonly number[], before: number): Promise<void> {
   const sorted = [...times].sort((a, b) => a - b).map(Math.round)

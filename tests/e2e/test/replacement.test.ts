@@ -20,8 +20,8 @@ it('a pin replaced through the pinning service stays until IPFS has the new one,
   await peer.kill()
   peer.start()
   await peer.ready()
-  // Pin a marker CID that expires after the old version. Once the expiry sweep has unpinned the marker, it has also
-  // examined the old version.
+  // Pin a marker CID that expires later than the old pin. Once the periodic check for expired pins has unpinned the
+  // marker, that check has also examined the old pin.
   await pin(peer, last, `?expire-in=1s`)
   await within(20_000, [peer], async () => expect(await allocations(peer)).toEqual(new Set([old, next])))
   expect(kubo.repo.pins.has(old)).toBe(true)

@@ -49,7 +49,8 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
   await rejoin()
   await expectPins(needed, users)
 
-  // Cases 2 and 3: the peer is removed while it is down, or its state is cleaned up while it is still a member.
+  // Case 2: the peer is removed while it is down. Case 3: `state cleanup` is run on the peer while it is still a
+  // member.
   const remove = () => peer.stop().then(() => first.ctlOk('peers', 'rm', peer.id))
   for (const leave of [remove, cleanUp]) {
     const cid = await add(`unpinned after ${leave.name}`)

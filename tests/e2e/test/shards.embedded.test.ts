@@ -10,7 +10,7 @@ const CHUNK = 262_144
 /** One chunk per shard. */
 const QUERY = `shard=true&shard-size=${CHUNK + 100_000}&raw-leaves=true&name=big`
 
-/** Distinct chunks that are the same in every version of the content. */
+/** Returns chunk number `n`. Each number gives different bytes, and the same number always gives the same bytes. */
 const chunk = (n: number): Buffer => {
   const block = createHash('sha256').update(`chunk ${n}`).digest()
   return Buffer.concat(Array.from({ length: CHUNK / block.length }, () => block))
@@ -34,7 +34,7 @@ class Upload {
         response.on('error', reject).on('end', () => resolve(this.said))
       })
     })
-    // A test that aborts the upload does not await its result.
+    // Avoid an unhandled rejection, since a test that aborts the upload does not await the result.
     this.#ended.catch(() => undefined)
     this.#request.write(
       `--${this.#boundary}\r\nContent-Disposition: form-data; name="file"; filename="big"\r\n` +

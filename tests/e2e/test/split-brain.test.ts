@@ -63,8 +63,8 @@ async function runLine(line: string, peer: Peer, kept: Peer): Promise<void> {
 }
 
 /**
- * Bootstraps a cluster on one peer, then joins two more. Before they join, the initial peer is stopped and the `alone`
- * callback runs, so that it can access that peer's directory.
+ * Bootstraps a cluster on one peer, then lets two more peers join. Before they join, the initial peer is stopped and
+ * the `alone` callback runs. The callback can therefore access the initial peer's directory.
  */
 async function bootstrapped(cluster: TestCluster, alone: (initial: Peer) => Promise<void> = async () => {}) {
   const [initial, b, c] = await cluster.addPeers(3, NO_IPFS)
@@ -83,7 +83,10 @@ async function bootstrapped(cluster: TestCluster, alone: (initial: Peer) => Prom
   return { initial, b, c, pins: [...early, ...(await pinSome(b, 'together'))] }
 }
 
-/** Restores the initial peer from a copy taken while it was alone. Both sides have added pins since then. */
+/**
+ * Causes a split brain by restoring the initial peer from a backup that was taken while it was the only member. Both
+ * the restored peer and the other peers have added pins since that backup.
+ */
 async function restoreOldCopy(cluster: TestCluster, logSettings: Record<string, unknown> = {}) {
   const copy = `${cluster.folder}/copy`
   const { initial, b, c, pins } = await bootstrapped(cluster, async ({ setup }) => {

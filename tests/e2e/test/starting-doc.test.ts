@@ -29,8 +29,8 @@ it('the commands in starting.md work as documented', async () => {
     [
       /^ipfs-cluster-service daemon$/,
       async () => {
-        // The first `daemon` starts the first peer, and later ones restart both. fixed-peerset.test.ts covers the
-        // fixed peerset.
+        // The first `daemon` command in the document starts the first peer. Each later `daemon` command restarts both
+        // peers. Starting with a fixed peerset is tested in fixed-peerset.test.ts.
         const peers = daemons++ === 0 ? [first] : [first, second]
         for (const peer of peers) await stopped(peer)
         for (const peer of peers) peer.start()

@@ -15,7 +15,7 @@ it('unretrievable pins delay neither adds nor content that a member holds, and f
   const { peers } = cluster
   for (const each of peers) {
     await each.configure({
-      // With one slot, it takes 25 minutes until every search has had its first attempt.
+      // With only one pin operation at a time, it takes 25 minutes to try each unretrievable pin once.
       'pin_tracker.stateless.concurrent_pins': 1,
       'ipfs_connector.ipfshttp.connect_swarms_delay': '1s',
       'ipfs_connector.ipfshttp.pin_timeout': '6s',

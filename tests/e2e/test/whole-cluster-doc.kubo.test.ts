@@ -42,7 +42,7 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
   const env: Record<string, string> = {}
 
   const run = async ({ setup }: LabPeer, program: string, ...args: readonly string[]): Promise<string> => {
-    // Entering a host's mount namespace resets the working directory to its root.
+    // Set the working directory with `env -C`, because entering a host's mount namespace resets it to `/`.
     const enter = [...(setup.enter ?? []), 'env', '-C', workdir]
     const { code, stdout, stderr } = await runCommand(program, args, { env, enter })
     expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)

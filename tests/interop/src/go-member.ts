@@ -12,8 +12,8 @@ export interface GoOptions {
   /** Raft takes a snapshot after `threshold` entries and retains `trailing` entries. */
   readonly snapshots?: { readonly threshold: number; readonly trailing: number }
   /**
-   * Off by default. If set, the peer is given no addresses and uses mDNS instead, either dialing discovered peers or
-   * only recording them. The real Go service always dials.
+   * Enables mDNS discovery, which is off by default. The peer is then given no addresses of other peers. With `dial`,
+   * it connects to the peers that it discovers. With `look`, it only records them. The real Go service always connects.
    */
   readonly mdns?: 'look' | 'dial'
   /** The lab host to run on, using the default cluster port. Default: this machine, on loopback. */
@@ -23,7 +23,7 @@ export interface GoOptions {
 /** Any peer with an id and an address, Go or TypeScript. */
 export type InitialPeer = Pick<GoMember, 'id' | 'address'>
 
-/** A Go peer: either gopeer or the real Go service. */
+/** A Go peer: either the test program gopeer or the real Go service. */
 export interface GoMember extends RestPeer {
   readonly id: string
   /** The peer's multiaddress, ending in /p2p/ID. */

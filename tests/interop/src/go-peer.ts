@@ -26,7 +26,10 @@ interface Ready {
   control: string
 }
 
-/** Runs gopeer, which is built from the same modules as the Go service and controlled over HTTP. See ../gopeer. */
+/**
+ * Runs gopeer (see ../gopeer), a test program that is built from the same modules as the Go service. Tests control it
+ * over HTTP.
+ */
 export class GoPeer implements GoMember {
   readonly id: string
   readonly address: string

@@ -26,7 +26,10 @@ export class MixedCluster implements AsyncDisposable {
     this.#kubos = hasIpfs ? [] : undefined
   }
 
-  /** With `hasIpfs`, our peers get a fake Kubo that pins anything, so they can take over from a departing peer. */
+  /**
+   * If `hasIpfs` is set, each TypeScript peer gets a fake Kubo that pins any CID. These peers can then take over the
+   * pins of a peer that leaves.
+   */
   static async create({ hasIpfs = false } = {}): Promise<MixedCluster> {
     return new MixedCluster(await TestCluster.create(), hasIpfs)
   }
@@ -68,7 +71,7 @@ export class MixedCluster implements AsyncDisposable {
     return peers
   }
 
-  /** Bootstraps a cluster of gopeers, which expose raft controls. */
+  /** Bootstraps a cluster of gopeer test programs, which let a test control raft. */
   async bootstrapGoPeers(count: number): Promise<GoPeer[]> {
     return (await this.bootstrapGo('gopeer', count)).filter((peer) => peer instanceof GoPeer)
   }

@@ -11,8 +11,9 @@ needsGo()
 const MISSED_LEADER = 'heartbeat timeout reached'
 
 /**
- * Transfers leadership, but first waits for the target to catch up, because a Go leader abandons a transfer to a
- * lagging peer after a second. A peer that started late can lag for a while, as replication to it backs off.
+ * Waits for the target peer to catch up, and then transfers leadership to it. The wait is needed because a Go leader
+ * abandons the transfer after a second if the target lags. A peer that started late can lag for a while, because the
+ * leader backs off after failing to reach it.
  */
 async function moveLeadership(cluster: MixedCluster, from: GoPeer, to: GoPeer): Promise<void> {
   const { applied } = await from.raft()

@@ -28,7 +28,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     }
     const listing = await ours.ctlOk('health', 'metrics', 'ping')
     for (const { name } of group) expect(listing).toContain(name)
-    // Only the Go peers report free space.
+    // The pin must be allocated to a Go peer, because only the Go peers report free space.
     await pin(ours, cidOf('allocated'), { 'replication-min': '1', 'replication-max': '1' })
     await cluster.within(5_000, async () => {
       const allocated = (await pinset(ours)).get(cidOf('allocated'))?.allocations

@@ -9,8 +9,8 @@ import { call, pin, pinset, type RestPeer, unpin } from '../src/rest.ts'
 needsGo()
 
 /**
- * Test pins that together cover every stored option. A pin with options precedes one without, to expose fields that
- * leak from one pin into the next.
+ * The pins used in this test, which together cover every stored option. A pin with options comes before a pin without
+ * options, to reveal any field that leaks from one pin into the next.
  */
 const cases = (id: string) => ({
   full: {

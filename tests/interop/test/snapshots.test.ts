@@ -46,7 +46,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     if (!ours) throw new Error('one peer')
     for (const text of texts) await pin(ours, cidOf(text), { ...OPTIONS, name: text })
     await unpin(ours, cidOf('pin 0'))
-    // The peer only checks whether a snapshot is due when it applies an entry.
+    // Keep pinning while polling, because the peer takes a snapshot only right after it has applied a log entry.
     await cluster.within(10_000, async () => {
       await pin(ours, cidOf('more'))
       expect(await snapshotsOf(ours)).not.toEqual([])

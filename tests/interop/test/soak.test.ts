@@ -15,7 +15,7 @@ const SECONDS = Number(process.env.INTEROP_SOAK_S ?? 60)
 const SAMPLE_MS = 1_000
 /** The pinset stays at this size, so any growth in memory is a leak. */
 const PINS = 200
-/** After this many pins, every bounded structure has reached its limit. */
+/** After this many pins, every size-limited data structure in a peer is full. */
 const WARM_PINS = 3 * PINS
 /**
  * Allowed growth in the number of a Go peer's open streams. The margin covers calls in flight, but leaking one stream
@@ -24,9 +24,9 @@ const WARM_PINS = 3 * PINS
 const STREAMS_MORE = 30
 
 /**
- * Allowed growth in live memory between the end of the warm-up and the end of the load, whatever its duration. The log
- * tail and the pinset are full by then. Only the change history still grows, up to 32,768 entries of about 260 bytes
- * each.
+ * How much live memory may grow between the end of the warm-up and the end of the load, regardless of how long the load
+ * runs. After the warm-up, the retained raft log and the pinset have reached their final size. Only the change history
+ * still grows, up to 32,768 entries of about 260 bytes each.
  */
 const LIVE_MORE_MB = 4
 const CHANGES_MAX = 32_768
@@ -37,7 +37,10 @@ const SETTINGS = {
   'consensus.raft.snapshot_interval': '1s',
 }
 
-/** Pins round-robin across all peers, and unpins all but the latest `PINS`. Stops on the first failure. */
+/**
+ * A workload that sends pin requests to all peers in turn, and unpins everything except the latest `PINS` pins. It
+ * stops on the first failure.
+ */
 class Load {
   #next = 0
 
@@ -89,8 +92,8 @@ async function loaded(seconds: number, all: readonly RestPeer[], go: readonly Go
 }
 
 /**
- * Runs a load and expects no growth in open streams or memory after the first third, and no election in between. Writes
- * are paused while memory is measured.
+ * Runs a load, of which the first third is a warm-up. During the rest, there must be no election and no growth in open
+ * streams or memory. Writes are paused while memory is measured.
  */
 async function soak(
   cluster: MixedCluster,

@@ -10,8 +10,8 @@ const byAge = (a: Pin, b: Pin): number =>
   timeOf(a) === timeOf(b) ? (a.cid < b.cid ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1
 
 /**
- * Yields one page of the newest matching pins. The page starts after the pin that `cursor` (CID) and `before`
- * (timestamp) identify. Every page scans all pins.
+ * Yields one page of the newest matching pins. The page starts after the pin whose CID is `cursor` and whose timestamp
+ * is `before`. Each call scans the whole pinset.
  */
 export async function* newestFirst(
   chunks: AsyncIterable<readonly Pin[]>,
@@ -25,7 +25,7 @@ export async function* newestFirst(
   let kept: Pin[] = []
   for await (const chunk of chunks) {
     kept.push(...chunk.filter((pin) => matches({ ...selectablePin(pin), created: timeOf(pin) }) && isAfterCursor(pin)))
-    // Pruning in batches amortizes the sort, and keeps at most two pages in memory.
+    // Sort and trim the list only when it has grown to two pages. This keeps sorting cheap and memory use bounded.
     if (kept.length >= 2 * limit) kept = kept.sort(byAge).slice(0, limit)
   }
   yield kept.sort(byAge).slice(0, limit)

@@ -8,13 +8,16 @@ import type { RestRequest } from '../http/rest-request.ts'
 const BODY_LIMIT = 64 * 1024
 const FORM = 'application/x-www-form-urlencoded'
 
-/** Throws BAD_REQUEST if the body and the path name different CIDs, since the request is then ambiguous. */
+/** Throws BAD_REQUEST if the CID in the body differs from the CID in the path, since the request is then ambiguous. */
 function checkCid({ cid }: Readonly<Record<string, unknown>>, { params: { hash } }: RestRequest): void {
   if (typeof cid === 'string' && hash !== undefined && parseCidText(cid) !== parseCidText(hash))
     throw new ClusterError('BAD_REQUEST', { why: `the CID in the body differs from the one in the path: ${cid}` })
 }
 
-/** Reads options from the body, which may be a JSON object or a form, as `curl -d` sends it. Go ignores the body. */
+/**
+ * Reads pin options from the request body, which may be a JSON object or a URL-encoded form such as `curl -d` sends.
+ * The Go implementation ignores the body.
+ */
 async function optionsOfBody(request: RestRequest): Promise<Query> {
   const text = new TextDecoder().decode(await request.body(BODY_LIMIT)).trim()
   if (text.startsWith('{')) {

@@ -25,8 +25,8 @@ type AnyHandler = (request: RestRequest, signal: AbortSignal) => unknown
 type Params = Readonly<Record<string, string | undefined>>
 
 /**
- * Whether another route with the same method and first segment accepts IPFS paths, as `POST /pins/:namespace/*` does
- * for `POST /pins/:hash`.
+ * Whether there is another route that accepts IPFS paths and has the same method and first path segment. For example,
+ * this is true for `POST /pins/:hash`, because `POST /pins/:namespace/*` exists.
  */
 const takesPaths = ({ method, path }: Route): boolean => {
   const [, first] = path.split('/')
@@ -36,8 +36,8 @@ const takesPaths = ({ method, path }: Route): boolean => {
 }
 
 /**
- * Returns the fastify path patterns of a route. If a pattern replaces a parameter with a literal, such as `ipfs` for
- * `:namespace`, that parameter's value is returned with the pattern.
+ * Returns the fastify path patterns of a route. Some patterns have a literal in place of a parameter, such as `ipfs` in
+ * place of `:namespace`. Each such pattern is paired with the value of that parameter.
  */
 const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
   const { path } = route
@@ -95,7 +95,7 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath])
 const BODY_LIMIT = 64 * 1024
 
-/** Validates the parameters of a write route before its handler runs. */
+/** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
 const withValidation = (route: Route, respond: Responder): Responder => {
   if (route.method === 'GET') return respond
   const parameters = new WriteParameters(route.query)

@@ -28,7 +28,10 @@ const deferred = <T>(make: () => Promise<AsyncIterable<T>>): AsyncIterable<T> =>
 
 /** Reads from the local pinset, with the consistency that the request asks for. */
 export interface StateReads {
-  /** For a consistent read, waits for the read barrier first. Reports staleness in the response headers. */
+  /**
+   * Runs `read`, and sets response headers that say how stale the local pinset is. If the request asks for a consistent
+   * read, this method first waits for the read barrier.
+   */
   one<T>(request: RestRequest, read: () => Promise<T>): Promise<T>
   list<T>(request: RestRequest, read: () => AsyncIterable<T>): AsyncIterable<T>
 }

@@ -43,9 +43,9 @@ export const selectablePin = ({ cid, name, metadata, timestamp: created, allocat
 })
 
 /**
- * The statuses that most pins have on some peer. If a status filter includes one of these statuses, the pinset is
- * scanned and the status of each pin is queried. For any other filter, matches are rare and a scan could take hours, so
- * each peer is asked to list its matching pins instead.
+ * The statuses that most pins have on at least one peer. If a status filter includes one of these statuses, this peer
+ * scans the pinset and queries the status of each pin. For any other filter, matches are rare and a scan could take
+ * hours, so each peer is asked to list its matching pins instead.
  */
 const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
@@ -78,13 +78,16 @@ async function* smallest(
   let kept: GlobalPinInfo[] = []
   for await (const chunk of chunks) {
     kept.push(...chunk.filter((info) => (cursor === undefined || info.cid > cursor) && matches(info)))
-    // Pruning in batches amortizes the sort, and keeps at most two pages in memory.
+    // Sort and trim the list only when it has grown to two pages. This keeps sorting cheap and memory use bounded.
     if (kept.length >= 2 * limit) kept = kept.sort(byCid).slice(0, limit)
   }
   yield kept.sort(byCid).slice(0, limit)
 }
 
-/** Scans the pinset from the cursor and looks up each status, which keeps one page of a large pinset cheap. */
+/**
+ * Scans the pinset from the cursor, and looks up the status of each pin. This way, one page is cheap to produce even if
+ * the pinset is large.
+ */
 async function* statusesOf(
   api: ClusterApi,
   { filter, selection, replicas, ...options }: StatusRequest,
@@ -115,7 +118,10 @@ async function statusOf(
   }
 }
 
-/** Reduces a pin's status to the peers whose status matches the filter, as an unpaginated `GET /pins` does. */
+/**
+ * Removes the peers whose status does not match the filter from a pin's status report. `GET /pins` does the same when
+ * it is not paginated.
+ */
 function narrowed(info: GlobalPinInfo | undefined, filter: StatusFilter): readonly GlobalPinInfo[] {
   if (info === undefined) return []
   if (filter === 0) return [info]
