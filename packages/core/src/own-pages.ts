@@ -5,8 +5,8 @@
 export const withOwnPages = (bytes: number): ArrayBuffer => new ArrayBuffer(bytes, { maxByteLength: bytes })
 
 /**
- * Returns the memory of a buffer from `withOwnPages` to the OS immediately, by detaching the buffer. Merely shrinking
- * it would keep its address range, and V8 may later unmap all such ranges at once, which stalled the event loop for 18
- * ms after listing a million CIDs.
+ * Detaches a buffer that `withOwnPages` allocated, which returns its memory to the OS immediately. Merely shrinking the
+ * buffer would keep its address range reserved, and V8 may later unmap all such ranges at once. After a listing of a
+ * million CIDs, that unmapping stalled the event loop for 18 ms.
  */
 export const releasePages = (buffer: ArrayBuffer): void => void buffer.transferToFixedLength(0)

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import { type Pin, PinType } from '@cluster/interface'
 
 /**
- * The metadata key in which the pin of a shard or cluster DAG node records which roots and running adds need it. Go
- * peers preserve the key, but do not interpret it.
+ * A metadata key on the pins of shards and cluster DAG nodes. Its value says which roots and unfinished adds need the
+ * pin. Go peers preserve the key, but do not interpret it.
  */
 const KEY = 'shard-needed-by'
 const VERSION = 'version='
@@ -21,8 +21,8 @@ export interface Needs {
 }
 
 /**
- * Reads from the metadata of a shard or cluster DAG pin who needs it. A pin without that metadata was written by Go or
- * an earlier release, and is assumed to belong to a root.
+ * Returns which roots and unfinished adds need a shard or cluster DAG pin, according to its metadata. A pin without
+ * that metadata was written by Go or an earlier release, and is assumed to belong to a root.
  */
 export function needsOf(part: Pin | undefined): Needs {
   const tokens = part === undefined ? [] : tokensOf(part)
@@ -31,8 +31,9 @@ export function needsOf(part: Pin | undefined): Needs {
 }
 
 /**
- * Returns a copy of `part`, the pin of a shard or cluster DAG node, with metadata that records which roots and adds
- * need it. The metadata also holds the version of `stored`, the pin to be overwritten, for the compare-and-swap check.
+ * Returns a copy of `part`, the pin of a shard or cluster DAG node. The copy's metadata says which roots and unfinished
+ * adds need the pin. For the compare-and-swap check, it also contains the version of `stored`, the pin to be
+ * overwritten.
  */
 export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }: Needs): Pin => {
   const versions = [`${VERSION}${randomUUID()}`, `${FORMER}${versionOf(stored)}`]
@@ -43,9 +44,8 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
 }
 
 /**
- * Prepares the pin `changed` to overwrite `stored`. For a shard or cluster DAG node, it copies the metadata that says
- * which roots and adds need the pin. The write is then a compare-and-swap, which fails if `stored` was unpinned
- * meanwhile.
+ * Prepares the pin `changed` to overwrite `stored`. For a shard or cluster DAG node, this copies the `shard-needed-by`
+ * metadata from `stored`. The write then becomes a compare-and-swap, which fails if `stored` was unpinned meanwhile.
  */
 export const inPlaceOf = (stored: Pin, changed: Pin): Pin =>
   hasNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed
@@ -71,7 +71,10 @@ export const isPart = ({ type }: Pick<Pin, 'type'>): boolean => type === PinType
 
 export const hasNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
 
-/** Splits a pin's `shard-needed-by` value into tokens. Undefined if the key is missing or has a value set by a user. */
+/**
+ * Splits a pin's `shard-needed-by` metadata into tokens. Returns undefined if that key is missing, or if a user has set
+ * its value.
+ */
 function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {
   const text = metadata[KEY]
   return isPart({ type }) && text?.startsWith(VERSION) ? text.split(' ') : undefined

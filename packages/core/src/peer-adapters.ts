@@ -36,7 +36,7 @@ export interface PeerAdapters {
   logger: Logger
   raftStorage: RaftStorage
   raftTransport: RaftTransport
-  /** Filters the messages from other peers that reach raft. By default all are admitted. */
+  /** Decides whether a message from another peer is passed to raft. By default, all messages are. */
   admits?: (request: Request) => boolean
   stateStores: StateStores
   ledger: PinLedger & Startable
@@ -66,8 +66,8 @@ export interface PeerAdapters {
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
   /**
-   * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart forgets that history,
-   * and so ends the grace periods during which removed content stays in IPFS.
+   * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart loses that history. The
+   * restart then also ends all grace periods, during which removed content stays in IPFS.
    */
   history?: HistoryStores
   /**
@@ -87,6 +87,6 @@ export interface PeerSettings extends ConsensusSettings {
   tags: TagsConfig | undefined
   pinQueue: PinQueueConfig | undefined
   monitorCheckIntervalMs: number
-  /** Interval between checks of the connections between the IPFS nodes. 0 disables them. */
+  /** How often to check that the members' IPFS nodes are connected to each other. 0 disables the check. */
   connectSwarmsIntervalMs: number
 }

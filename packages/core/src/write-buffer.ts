@@ -15,8 +15,8 @@ export interface WriteBufferOptions<V> {
 const RESOLVED = Promise.resolve()
 
 /**
- * Buffers writes to a LevelDB, keyed by CID. Handing a batch to the writer thread takes longer than all the other work
- * for a small pin, so values are written in batches. The last value for a CID wins.
+ * Buffers writes to a LevelDB, keyed by CID. For a small pin, handing a write to LevelDB's thread takes longer than all
+ * the rest of the work, so values are written in batches. The last value for a CID wins.
  */
 export class WriteBuffer<V> {
   readonly #options: WriteBufferOptions<V>

@@ -10,8 +10,8 @@ export interface StoredEntry {
   readonly change: 'unpin' | 'overwrite'
   readonly operation: Operation
   /**
-   * When this peer recorded the entry, by its own clock, so that another peer's wrong clock cannot shorten the
-   * retention.
+   * When this peer recorded the entry. The time comes from this peer's own clock, so that a wrong clock on another peer
+   * cannot shorten the retention period.
    */
   readonly recordedAt: number
   /** The former pin, as the pinset stored it. */
@@ -52,8 +52,8 @@ export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decode
 export function entryOf(write: Write, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
-  // Writes from Go peers and earlier releases carry no operation details. Derive them from the log entry, so that every
-  // peer gets the same operation ID.
+  // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
+  // entry, so that every peer gets the same operation ID.
   const operation = parseOperation(write.operation ?? '') ?? {
     id: operationId(term, index, cid),
     command: pin === undefined ? 'unpin' : 'pin',

@@ -35,7 +35,10 @@ const Meta = z.object({
    * fetched from other peers.
    */
   gap: z.object({ after: z.number(), through: z.number() }).optional(),
-  /** The most recent bulk operations that have lost entries to the retention or size limit. */
+  /**
+   * The IDs of the most recent bulk operations whose history is incomplete, because the retention or size limit has
+   * dropped some of their entries.
+   */
   truncated: z.array(z.string()),
 })
 type Meta = z.infer<typeof Meta>
@@ -54,9 +57,9 @@ export interface EntryRange extends AbortOptions {
 }
 
 /**
- * The undo history: pins that were unpinned or overwritten, by log index, and the grace periods of bulk removals
- * (docs/operations/undo.md). `PinState` flushes the history before it writes its own changes, so any history entry lost
- * in a crash is recreated when raft replays the log.
+ * The undo history (docs/operations/undo.md). It stores the pins that were unpinned or overwritten, keyed by log index,
+ * and the grace periods of bulk removals. `PinState` flushes the history before writing the pinset to disk. So if a
+ * crash loses a history entry, raft replays the log entry and recreates it.
  */
 export class History implements StateJournal {
   readonly holds: Holds
@@ -102,13 +105,14 @@ export class History implements StateJournal {
   }
 
   /**
-   * Sets the listener that is called when a snapshot skips log entries, or when the set of CIDs held for undo changes.
+   * Sets the change listener. It is called when this peer skips log entries by installing a snapshot, and when a grace
+   * period starts or ends.
    */
   onChange(listener: () => void): void {
     this.#onChange = listener
   }
 
-  /** Distinguishes operations that this peer starts in the same millisecond. */
+  /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
   nextSerial(): number {
     return this.#serial++
   }
@@ -118,8 +122,8 @@ export class History implements StateJournal {
   }
 
   /**
-   * Whether IPFS must keep an unpinned CID so that the unpin can be undone. True for every CID while history entries
-   * are missing, because a missing entry could start a grace period for any CID.
+   * Whether IPFS must keep an unpinned CID so that the unpin can be undone. While history entries are missing, this is
+   * true for every CID, because a missing entry could start a grace period for any of them.
    */
   isHeld(cid: CidText): boolean {
     return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
@@ -146,9 +150,9 @@ export class History implements StateJournal {
   }
 
   opened(applied: number): void {
-    // Treat a brand-new history as missing all entries up to log index `applied`. An existing history is assumed to be
-    // complete. Its `through` index is saved only when an entry is written, so `through` can be lower than `applied`
-    // although nothing is missing.
+    // Treat a brand-new history as missing all entries up to log index `applied`. Assume that an existing history is
+    // complete, even if its `through` index is lower than `applied`: that index is saved only when a history entry is
+    // written.
     if (this.#meta.through === 0) this.skipped(0, applied)
   }
 
@@ -164,10 +168,11 @@ export class History implements StateJournal {
   record(write: Write, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
-    // Skip a log entry that is already recorded and that raft replays after a crash. Recording it again would restart a
-    // grace period that a purge may have ended since.
+    // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
+    // its grace period, which a purge may have ended in the meantime.
     if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
-    // Save the index on the first write, so that the history is not mistaken for a new one after a restart.
+    // On the first write, save the `through` index. Otherwise the history would be mistaken for a new one after a
+    // restart.
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
     if ((write.pin !== undefined || before !== undefined) && this.holds.end(cid, index)) this.#onChange()
@@ -245,7 +250,8 @@ export class History implements StateJournal {
 
   /**
    * Ends the grace period of the CIDs that `matches` selects, and yields those CIDs in chunks. Shards are handled last,
-   * because a shard must be kept while any root that may share it is still in its grace period.
+   * because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
+   * period.
    */
   async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
     const { holds } = this
@@ -321,7 +327,7 @@ export class History implements StateJournal {
         else batch.put(entryKey(index), value)
       }
       const written = this.holds.writeTo(batch)
-      // fsync, because the pin state and the log may be compacted independently of the history.
+      // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
       written()

@@ -35,7 +35,10 @@ function decode(value: Uint8Array): Hold {
  */
 export class Holds {
   readonly #level: Level
-  /** A superset of the CIDs that are in their grace period. It avoids a database lookup for most pins. */
+  /**
+   * A superset of the CIDs that are in their grace period. Checking this set first avoids a database lookup for most
+   * pins.
+   */
   readonly #known = new CidSet()
   /** The roots of sharded content that are in their grace period, with the log index of their unpin. */
   readonly #roots = new Map<CidText, number>()
@@ -69,8 +72,8 @@ export class Holds {
   }
 
   /**
-   * Whether this shard may belong to a root that is still in its grace period. That is possible for any root that was
-   * unpinned before the shard, because a shared shard is unpinned only with the last root that needs it.
+   * Whether this shard may belong to a root that is still in its grace period. Any root that was unpinned before the
+   * shard may own it, because a shared shard stays pinned until the last root that needs it is unpinned.
    */
   mayBeShared(hold: Pick<Hold, 'type' | 'index'>): boolean {
     return isPart(hold) && this.#roots.values().some((index) => index < hold.index)
@@ -81,7 +84,10 @@ export class Holds {
     if (type === PinType.meta) this.#roots.set(cid, index)
   }
 
-  /** Ends a CID's grace period, unless it was started by a log entry after `index`. Returns whether it was ended. */
+  /**
+   * Ends a CID's grace period, unless the period was started by a log entry after `index`. Returns whether it ended the
+   * period.
+   */
   end(cid: CidText, index: number): boolean {
     const hold = this.get(cid)
     if (hold === undefined || hold.index > index) return false

@@ -68,8 +68,8 @@ export class HistoryMaintenance implements Startable {
     const started = clock.monotonic()
     if (this.#hasChanged && started >= this.#pausedUntil) {
       await this.#measure(options)
-      // A long bulk removal keeps changing the content held for undo. Spend at most 10% of the time measuring that
-      // content.
+      // During a long bulk removal, the content that is kept for undo changes constantly. Spend at most 10% of the time
+      // measuring its size.
       this.#pausedUntil = clock.monotonic() + Math.max(9 * (clock.monotonic() - started), SOON_MS)
     }
     const next = this.#hasChanged ? this.#pausedUntil - clock.monotonic() : this.#nextExpiry - steadyClock.now()

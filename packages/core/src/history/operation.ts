@@ -12,7 +12,7 @@ export interface Operation {
   /** Unix milliseconds. */
   readonly time: number
   /**
-   * Whether IPFS keeps the content that this operation unpins for the grace period, so that the operation can be
+   * Whether the content that this operation unpins stays in IPFS for the grace period, so that the operation can be
    * undone.
    */
   readonly hasGrace: boolean
@@ -50,7 +50,7 @@ export function newOperation(
   return { id: operationId(self, time, history.nextSerial()), command, user: by?.user ?? '', time, hasGrace }
 }
 
-/** Serializes an operation as a log entry tag, truncating a user name that does not fit. */
+/** Serializes an operation as a log entry tag. The user name is truncated if the tag would be too long. */
 export function formatOperation({ id, command, time, hasGrace, user }: Operation): string {
   let text = `${id} ${command} ${time} ${Number(hasGrace)} `
   for (const character of user.toWellFormed()) {
@@ -72,7 +72,7 @@ export function parseOperation(text: string): Operation | undefined {
   }
 }
 
-/** Returns write options that tag the writes with a new operation. */
+/** Creates a new operation, and returns write options that mark each write as part of it. */
 export const asOperation = <T extends ChangeOptions>(
   deps: OperationDeps,
   command: string,

@@ -10,8 +10,8 @@ import { lacksHistory } from './sync.ts'
 const PURGE_TIMEOUT_MS = 3_600_000
 
 /**
- * Ends the undo grace period of one or all operations on every peer. Go peers and earlier releases keep no content for
- * undo, and are omitted from the result.
+ * Ends the undo grace period of one or all operations on every peer. Peers that run Go or an earlier release keep no
+ * content for undo, so the result omits them.
  */
 export async function purgeAll(
   deps: ClusterDeps,
@@ -38,8 +38,8 @@ async function assertExists(deps: ClusterDeps, operation: string, options: Abort
 }
 
 /**
- * Ends the undo grace period of one or all operations on this peer. Resolves with the number of CIDs once IPFS has
- * unpinned them, so that garbage collection can free them.
+ * Ends the undo grace period of one or all operations on this peer. Waits until IPFS has unpinned the affected CIDs, so
+ * that garbage collection can free their blocks. Returns the number of those CIDs.
  */
 export async function purgeHere(
   deps: ClusterDeps,

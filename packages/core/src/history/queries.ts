@@ -55,8 +55,8 @@ export async function listOperations(
       const later = found.get(entry.operation.id)
       if (later === undefined && found.size >= limit) continue
       const pin = formerPin(entry)
-      // Skip entries for shards and cluster DAG nodes, except those of a bulk removal: an interrupted one may have
-      // unpinned only shards, and must still be listed so that it can be undone.
+      // Skip the entries for shards and cluster DAG nodes, unless they belong to a bulk removal. An interrupted bulk
+      // removal may have unpinned only shards. It must still be listed, so that it can be undone.
       if (isPart(pin) && !entry.operation.hasGrace) continue
       const change = isPart(pin) ? undefined : entry.change
       const info = infoOf(deps, entry, pin)

@@ -11,7 +11,7 @@ export interface TemporaryStore extends AsyncDisposable {
   readonly level: Level
 }
 
-/** Where a peer keeps its history, and the plans of bulk changes while they run. */
+/** The stores for a peer's undo history, and for the plans of running bulk changes. */
 export interface HistoryStores {
   /** A corrupt history is replaced with an empty one, and `onLoss` is called with the reason. Throws DISK_FAILED. */
   open(onLoss: (why: string) => void): Promise<Level>

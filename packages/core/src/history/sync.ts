@@ -16,7 +16,10 @@ const LOGGED_MAX = 1_000
 export const lacksHistory = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
 
-/** Returns the members that are Go peers or earlier releases. Members that time out are not included. */
+/**
+ * Returns the members that run Go or an earlier release, and so keep no history. Members that time out are not
+ * included.
+ */
 export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptions): Promise<readonly PeerId[]> {
   const { consensus, remote, clock, self } = deps
   const lacks = (peer: PeerId, to: AbortOptions) =>
@@ -86,8 +89,8 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
 
 /**
  * Starts a grace period for pins that disappeared when this peer installed a snapshot, although the history has no
- * unpin for them. That happens if the snapshot came from a peer with a diverged pinset, after disks were rolled back
- * and the two pinsets could not be compared.
+ * unpin for them. That happens if the snapshot came from a peer whose pinset has diverged from this peer's. Such a
+ * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared.
  */
 async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps

@@ -3,7 +3,7 @@ import * as z from 'zod'
 
 const metricTtl = positiveDuration.describe(
   'How long the metric stays valid. It is republished after half of this time. ' +
-    'Longer: allocations use staler metrics. Shorter: more traffic, and a delayed metric expires sooner.',
+    'With a longer time, allocations are based on older metrics. A shorter time causes more traffic, and a delayed metric expires sooner.',
 )
 
 /**
@@ -30,7 +30,7 @@ export const diskConfig = z
       .boolean()
       .optional()
       .describe(
-        'Run garbage collection after a pin or an add has filled the disk and failed, to free its blocks. ' +
+        'If a pin or an add fills the disk and fails, run garbage collection to free the blocks that it stored. ' +
           'Like `ipfs gc`, this also removes all other unpinned blocks. Default: true.',
       ),
   })
@@ -62,7 +62,7 @@ export const pinQueueConfig = z
       .nonnegative()
       .prefault(0)
       .describe(
-        'Queue lengths are compared in buckets of this many pins. Larger: more peers tie, so other metrics decide the allocation more often. 0: no bucketing.',
+        'Queue lengths are compared in buckets of this many pins. With larger buckets, more peers tie, so other metrics decide the allocation more often. 0 disables bucketing.',
       ),
   })
   .describe(

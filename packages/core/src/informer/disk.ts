@@ -5,8 +5,8 @@ import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
 /**
- * A metric's weight is a signed 64-bit integer, so it is capped here. The free space of an unlimited repository would
- * overflow it.
+ * The maximum weight of a metric, which is a signed 64-bit integer. Without this cap, the free space of an unlimited
+ * repository would overflow the weight.
  */
 const WEIGHT_MAX = 2n ** 63n - 1n
 

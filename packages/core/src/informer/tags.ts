@@ -19,7 +19,7 @@ export class TagsInformer implements Informer {
     return tags.length > 0 ? tags.map((tag) => `tag:${tag}`) : ['tag:none']
   }
 
-  /** Replaces the tags, starting with the next metrics. */
+  /** Replaces the tags. The change takes effect the next time metrics are published. */
   configure({ tags }: Pick<TagsConfig, 'tags'>): void {
     this.#tags = tags
   }

@@ -6,7 +6,7 @@ import { logRecords } from './log-file.ts'
 import { liveFiles } from './manifest.ts'
 import { tableBlocks } from './table-file.ts'
 
-/** Bytes to check between two yields to the event loop. This takes 2 to 5 ms. */
+/** The number of bytes to verify before yielding to the event loop. Verifying this many takes 2 to 5 ms. */
 const BYTES_PER_YIELD = 128 * 1024
 
 /**
@@ -54,8 +54,8 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
 }
 
 /**
- * Like `damageIn`, but for a LevelDB that is open. A file that LevelDB is just writing or deleting also looks corrupt,
- * so a finding is confirmed by checking the directory a second time.
+ * Like `damageIn`, but for a LevelDB that is open. A file also looks corrupt while LevelDB is writing or deleting it,
+ * so corruption is reported only if a second check gives the same result.
  */
 export const damageInOpen = async (folder: string): Promise<string | undefined> => {
   const damage = await damageIn(folder)
@@ -72,7 +72,7 @@ const fileReader = (): ((path: string) => Promise<Buffer>) => {
   return async (path) => {
     await using handle = await open(path)
     const { size } = await handle.stat()
-    // Allocate an eighth more than needed, so that the buffer also fits the next table file if that is slightly larger.
+    // Allocate an eighth more than needed, so that the buffer can be reused if the next table file is slightly larger.
     if (size > buffer.length) buffer = Buffer.allocUnsafeSlow(size + (size >> 3))
     let length = 0
     while (length < size) {

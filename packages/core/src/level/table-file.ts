@@ -44,7 +44,10 @@ const endOf = (bytes: Buffer, { from, size }: Handle): number => {
 
 const handleAt = (cursor: Cursor): Handle => ({ from: cursor.varint(), size: cursor.varint() })
 
-/** Yields the handles of the data blocks from the index block, whose keys are prefix-compressed. */
+/**
+ * Reads the index block, and yields the offset and size of each data block. The keys in the index are
+ * prefix-compressed.
+ */
 function* listed(bytes: Buffer, { from, size }: Handle): Generator<Handle> {
   const stored = bytes.subarray(from, from + size)
   const list = bytes[from + size] === SNAPPY ? unsnappy(stored) : stored

@@ -4,7 +4,7 @@ import { type Metric, type MetricHistory, millisOf, type PeerId } from '@cluster
 const POINTS_MAX = 512
 /** The initial sampling interval. */
 const FIRST_STEP_MS = 30_000
-/** Maximum series across all peers, to bound memory. */
+/** Maximum number of time series across all peers, to bound memory use. */
 const SERIES_MAX = 1_000
 
 type Point = readonly [time: number, value: number]

@@ -2,11 +2,11 @@ import { type Metric, millisOf } from '@cluster/interface'
 
 /** The TTL of every metric in Go's default configuration. */
 export const USUAL_TTL_MS = 30_000
-/** The TTL that a received metric claims is capped at this multiple of the expected TTL. */
+/** A received metric stays valid for at most this multiple of the expected TTL, whatever its expiry time says. */
 const TTL_FACTOR_MAX = 4
 /**
- * Tolerated clock skew between peers. Go peers tolerate the same skew, because a metric is republished after half of
- * its TTL.
+ * The tolerated clock skew between peers. Go peers in effect tolerate the same skew: a metric is republished when half
+ * of its TTL is still left.
  */
 const TOLERATED_SKEW_MS = USUAL_TTL_MS / 2
 /**
@@ -14,7 +14,10 @@ const TOLERATED_SKEW_MS = USUAL_TTL_MS / 2
  * metric may just have been delayed.
  */
 const SKEWED_IN_ROW = 3
-/** Use the median of this many arrival intervals, so that a single lost metric does not matter. */
+/**
+ * The number of intervals between arrivals of a metric that are remembered. Their median is used, so that a single lost
+ * metric does not matter.
+ */
 const GAPS = 3
 
 /** The recent arrival times of one metric of a peer, in monotonic milliseconds. */
@@ -37,7 +40,7 @@ export interface Arrival {
 
 export interface Lifetime {
   readonly lifetimeMs: number
-  /** The skew of the sender's clock, or 0 unless several consecutive metrics have shown it. */
+  /** The skew of the sender's clock. It is 0 until several consecutive metrics have shown a skew. */
   readonly skewMs: number
   readonly arrivals: Arrivals
 }
@@ -58,8 +61,8 @@ export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arr
   // the sender was offline.
   const observedMax =
     gaps.length === GAPS ? Number.POSITIVE_INFINITY : TTL_FACTOR_MAX * Math.max(expectedMs, USUAL_TTL_MS)
-  // If the metric claims about the expected or the default TTL, use that TTL and ignore the arrival intervals. Long
-  // intervals then mean that the sender was offline, for example in a crash loop.
+  // If the metric's remaining lifetime is close to the expected TTL or the default TTL, use that TTL and ignore the
+  // arrival intervals. In that case, long intervals only mean that the sender was offline, for example in a crash loop.
   const ordinary = [expectedMs, USUAL_TTL_MS].find((ttlMs) => Math.abs(claimedMs - ttlMs) <= ttlMs / 2)
   const observedMs = gap === undefined ? expectedMs : (ordinary ?? Math.min(2 * gap, observedMax))
   const longest = Math.max(expectedMs, observedMs, USUAL_TTL_MS)

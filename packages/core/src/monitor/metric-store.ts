@@ -16,7 +16,7 @@ export interface StoredMetric {
 export class MetricStore {
   readonly #byPeer = new Map<PeerId, Map<string, StoredMetric>>()
 
-  /** Returns false if the peer already has too many metric names. */
+  /** Stores a metric. Returns false instead if its peer already has too many metrics with different names. */
   put({ metric, expiresAt, arrivals }: Omit<StoredMetric, 'alerted'>): boolean {
     const { peer, name } = metric
     const own = this.#byPeer.get(peer) ?? new Map<string, StoredMetric>()

@@ -16,7 +16,7 @@ import type { PubSub } from './pubsub.ts'
 
 export const METRICS_TOPIC = 'monitor.metrics'
 const MESSAGE_MAX = 64 * 1024
-/** Maximum metrics kept from non-members, which may be about to join. */
+/** Maximum number of metrics to keep from non-members. Their metrics are kept because they may be about to join. */
 const NON_MEMBER_METRICS_MAX = 1_000
 /** Go peers before 0.13.3 prefix their messages with these bytes (docs/go/network.md#metrics). */
 const OLD_PREFIX = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')])
@@ -147,7 +147,10 @@ export class PubSubMonitor implements Monitor {
     }
   }
 
-  /** Caps the metrics of non-members: anyone with the cluster secret could send them from any number of peer IDs. */
+  /**
+   * Whether there is room to store this metric. The metrics of non-members are limited, because anyone with the cluster
+   * secret could send metrics under any number of peer IDs.
+   */
   #hasRoomFor({ name, peer }: Metric): boolean {
     const members = new Set(this.#deps.members())
     if (members.has(peer) || this.#store.get(name, peer) !== undefined) return true
@@ -158,8 +161,8 @@ export class PubSubMonitor implements Monitor {
     const { clock, checkIntervalMs } = this.#deps
     const from = clock.monotonic()
     this.#timer = clock.schedule(checkIntervalMs, () => {
-      // A late timer means that this process or machine was suspended and could not receive metrics, so extend the
-      // metrics that expired meanwhile.
+      // If the timer fired late, this process or machine was suspended and could not receive metrics. Extend the
+      // lifetime of the metrics that expired during that time.
       const now = clock.monotonic()
       if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
       this.#check()

@@ -10,7 +10,7 @@ export const monitorSection = about(
     check_interval: about(
       positiveDuration,
       'How often to check for expired peer metrics. `ipfs-cluster-ctl health alerts` lists the resulting alerts.',
-      'Longer: alerts are raised later. This does not affect when the pins of a failed peer are reallocated.',
+      'With a longer interval, alerts are raised later. This does not affect when the pins of a failed peer are reallocated.',
     ),
   }),
   'Monitors the metrics of the other peers.',

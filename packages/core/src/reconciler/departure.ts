@@ -30,11 +30,11 @@ const SETTLE_MS = 500
 
 export interface DepartureOptions extends AbortOptions {
   readonly isLenient?: boolean
-  /** Do not wait for pins that have too few other peers to move to. */
+  /** Do not wait for a pin if there are too few other peers to take over its replicas. */
   readonly skipsShort?: boolean
   /**
-   * Examines every pin. By default only pins that may be under-replicated or misplaced are examined, which covers the
-   * departing peer's pins only if it is already draining.
+   * Examines every pin. By default, only pins that may be under-replicated or on the wrong peers are examined. That
+   * default includes the departing peer's pins only if the peer is already draining.
    */
   readonly readsAll?: boolean
 }
@@ -57,7 +57,9 @@ export interface Departure {
   readonly waiting: readonly CidText[]
   /** The pins in `uncovered` that cannot get enough replicas without an operator's intervention. */
   readonly stuck: BlockedPins
-  /** Pins that the departing peer may hold, and of which no peer that stays in the cluster has confirmed a replica. */
+  /**
+   * Pins whose last replica may be on the departing peer: no peer that stays in the cluster has confirmed a replica.
+   */
   readonly lastReplicas: BlockedPins
 }
 
@@ -134,8 +136,8 @@ const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[
   [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
 
 /**
- * Catches up with the log and collects the replica reports of all members. Each member first checks the pinset against
- * the pins in its IPFS node.
+ * Catches up with the raft log, and then asks every member to report its replicas. Before replying, each member
+ * compares the pinset with the pins in its IPFS node.
  */
 export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
   await catchUp(deps, options)
@@ -143,8 +145,8 @@ export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): 
 }
 
 /**
- * Whether the pins that lacked replicas outside the departing peer (`uncovered`) have enough now, or get them within a
- * few seconds.
+ * Rechecks the pins that had too few replicas on other peers (`uncovered`). Returns whether all of them have enough
+ * replicas now, or within a few seconds.
  */
 export async function settles(
   deps: ClusterDeps,

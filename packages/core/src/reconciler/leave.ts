@@ -14,8 +14,8 @@ export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptio
 }
 
 /**
- * Removes a leaving peer if that is safe, and returns whether it did. A TypeScript peer runs this for its own removal,
- * because only the leaving peer itself can stop new content from arriving between the last check and the removal.
+ * Removes a leaving peer if that is safe, and returns whether it did. A TypeScript peer calls this to remove itself.
+ * Only the leaving peer can stop new content from arriving between the last check and the removal.
  */
 export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
   const { self, replicas, tracker, adminStates } = deps
@@ -24,7 +24,8 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
     if (!survey.reports.has(peer) || removalRefusal(deps.consensus, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
     const departure = await assessDeparture(deps, survey, peer, how)
-    // A reachable peer stays until its pins have been reallocated, so that it can serve as their source.
+    // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the
+    // content from it.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false
     return (await settles(deps, peer, departure, how)) && adminStates.has('leave', peer)
   }
@@ -62,8 +63,8 @@ async function uploadsFinished(
     for await (const _ of changes.read({ since, signal })) if ((await state.get(cid)) !== undefined) return
   }
   try {
-    // With `isAlone`, this peer does not wait for uploads that sent it blocks before it last restarted. Skipping the
-    // wait is safe: if the peers allocated to such an upload have left by the time it is pinned, the upload fails.
+    // With `isAlone`, this peer does not wait for uploads that sent it blocks before its last restart. That is safe,
+    // because such an upload fails if its allocated peers have left by the time its content is pinned.
     const reopen = await intake.close(untilPinned, { isAlone: true, ...options })
     reopen()
     return true

@@ -10,7 +10,10 @@ const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   damaged: 'has a damaged replica',
 }
 
-/** Returns why fewer than `needed` of these peers can confirm a replica, or undefined if enough are making progress. */
+/**
+ * Explains what prevents these peers from reaching `needed` confirmed replicas of a pin. Returns undefined if enough of
+ * the peers are making progress.
+ */
 export function obstacleOf(
   survey: Survey,
   observed: ObservedPin,
@@ -34,11 +37,14 @@ export function obstacleOf(
  */
 export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
   const voters = consensus.voters?.() ?? consensus.peers()
-  // A voter without a report has only just joined, so it counts as reachable.
+  // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
   return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
 }
 
-/** Returns why the cluster would lose its quorum while a member is down, or undefined if it would not. */
+/**
+ * Checks whether the cluster would keep its quorum if `peer` went down. Returns undefined if so, and otherwise the
+ * reason why not.
+ */
 export function quorumObstacle(survey: Survey, peer: PeerId): string | undefined {
   const others = [...survey.reports.values()].filter((report) => report.peer !== peer)
   const unreachable = others.filter(({ isReachable }) => !isReachable).map((report) => report.peer)

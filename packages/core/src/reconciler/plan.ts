@@ -10,10 +10,12 @@ export type Disposition = PeerState | 'failed' | 'removed'
 /** The inputs for planning a pin's allocations, other than the pin and its observed replicas. */
 export interface Desired {
   readonly dispositionOf: (peer: PeerId) => Disposition
-  /** Returns up to `count` peers that can accept a replica, best first, or the reason why there is none. */
+  /**
+   * Returns up to `count` peers that can accept a replica, best first. If there is no such peer, returns the reason.
+   */
   readonly choose: (pin: Pin, count: number, excluded: readonly PeerId[]) => readonly PeerId[] | { why: string }
   /**
-   * Whether enough of the pin's allocated peers have confirmed their replicas for another peer to drop its own safely.
+   * Whether a peer can safely drop its replica of the pin, because enough of the allocated peers have confirmed theirs.
    */
   readonly isCovered: (observed: ObservedPin) => boolean
 }

@@ -45,14 +45,17 @@ export class Planner {
     return [this.#survey.fingerprint, dispositions, adminStates.peers('evict'), settings.disableRepinning].join(' ')
   }
 
-  /** Whether no peer could accept a new replica of some pin. That can change whenever the peers' metrics change. */
+  /**
+   * Whether the planner has met a pin for which no peer could accept a new replica. A peer may become available
+   * whenever the metrics change.
+   */
   get hasRefused(): boolean {
     return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
   }
 
   /**
-   * The peers that pins are allocated to but that are not members. The pins stay allocated to those peers for
-   * `repin_grace_period`, in case the peers join.
+   * The non-members that pins are allocated to. The pins stay allocated to those peers for `repin_grace_period`, in
+   * case the peers join.
    */
   get awaited(): readonly PeerId[] {
     return [...this.#awaited].sort()
@@ -69,8 +72,8 @@ export class Planner {
   }
 
   /**
-   * Plans a pin's move, taking its size into account. `use` is called synchronously once the targets are chosen, so
-   * that the caller can reserve their space before another pin is planned.
+   * Plans a pin's move, taking the pin's size into account. `use` is called synchronously once the target peers are
+   * chosen. The caller can thus reserve space on them before another pin is planned.
    */
   async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
     const draft = this.draft(observed)
@@ -114,7 +117,7 @@ export class Planner {
     const isEvicted = adminStates.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
-      // A member without a report has joined since the reports were collected.
+      // A member that has no replica report must have joined after the reports were collected.
       if (consensus.peers().includes(peer)) return 'active'
       if (isEvicted || this.#evictsAll) return 'removed'
       if (settings.disableRepinning) return 'active'

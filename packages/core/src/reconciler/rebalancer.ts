@@ -9,8 +9,8 @@ import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
 export const REBALANCE_PER_SECOND = 32
 /**
- * Each call of `step` makes at most this many milliseconds' worth of moves at the rate limit, so that repairs of
- * under-replicated pins do not wait for a whole rebalance.
+ * Limits one call of `step` to the number of moves that the rate limit allows in this time. Repairs of under-replicated
+ * pins then do not have to wait for a whole rebalance.
  */
 const SLICE_MS = 3_000
 /** Minimum delay before planning again while the target peers have no room for the remaining pins. */
@@ -22,7 +22,7 @@ interface Round {
   readonly isLast: boolean
   moved: number
   lacksRoom: boolean
-  /** The moves made so far have used up the rate limit until this time, in monotonic milliseconds. */
+  /** The time until which the rate limit allows no further moves, in monotonic milliseconds. */
   usedUntil: number
   /** The earliest start of the next round if target peers lacked room in this one, in monotonic milliseconds. */
   readonly idleUntil: number
@@ -35,8 +35,8 @@ export class Rebalancer {
   #saidAt: number | undefined
   #round: Round | undefined
   /**
-   * The pins already moved to each peer. If a pin did not fit on its target and was moved away again, it is not sent to
-   * that target a second time.
+   * The pins that were already moved to each peer. If a peer had no space for a pin and the pin was moved away again,
+   * it is not sent to that peer a second time.
    */
   readonly #given = new Map<PeerId, CidSet>()
 

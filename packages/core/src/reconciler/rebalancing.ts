@@ -37,8 +37,8 @@ export interface RebalancePlan {
 }
 
 /**
- * Plans moves to the peers that have few pins for their capacity. Only fully replicated pins are moved. With
- * `checksRoom`, which is slower, pins that do not fit are skipped in favour of others.
+ * Plans moves to the peers that have few pins relative to their capacity. Only fully replicated pins are moved. With
+ * `checksRoom`, planning is slower, but a pin that is too large for its target peer is replaced by another pin.
  */
 export async function planRebalance(
   deps: ClusterDeps,
@@ -69,8 +69,8 @@ export async function planRebalance(
 }
 
 /**
- * Whether a member has stopped confirming its replicas (for example because it is down), but for less than
- * `repin_grace_period`.
+ * Whether a member has been unable to confirm its replicas (for example because it is down) for less than
+ * `repin_grace_period`. False if the member does confirm them.
  */
 export const isExpectedBack = ({ replicas, settings }: ClusterDeps, peer: PeerId): boolean =>
   (replicas.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
@@ -90,7 +90,7 @@ export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
 
 /**
  * Reallocates a pin from one peer to another. Returns false if the pin's allocations have changed or the source peer
- * has failed. The pin keeps its timestamp, so that newly created pins are still fetched before it.
+ * has failed. The pin keeps its timestamp, so that the target peer still fetches newly created pins first.
  */
 export async function transfer(
   deps: ClusterDeps,
@@ -102,8 +102,9 @@ export async function transfer(
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withPeerReplaced(pin.allocations, from, to)
-  // A source peer of the current release keeps its replica until enough others exist, so it can lose its allocation
-  // now. Any other source peer (Go would unpin immediately) stays allocated until `plan` removes it.
+  // If the source peer runs the current release, remove it from the allocations now: it keeps its replica until enough
+  // others exist. Any other source peer stays allocated until `plan` removes it, because a Go peer would unpin
+  // immediately.
   const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
   return writeAllocations(deps, pin, { allocations }, options)
 }
@@ -122,7 +123,10 @@ export function lackOfRoom(deps: ClusterDeps, { pin, to }: Transfer, size: numbe
   }
 }
 
-/** Counts the pins allocated to each of these peers, excluding pins that are moving away from a peer. */
+/**
+ * Counts the pins allocated to each of these peers. A pin that is being moved does not count for the peer that it is
+ * leaving.
+ */
 export async function pinsPerPeer(
   { state }: ClusterDeps,
   peers: readonly PeerId[],

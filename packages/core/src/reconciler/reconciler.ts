@@ -15,7 +15,8 @@ import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
 /**
- * Maximum moves per reconciler pass, so that the replica reports collected at the start of the pass do not go stale.
+ * Maximum number of moves per reconciler pass. A longer pass would act on outdated information, since the members
+ * report their replicas only at the start of a pass.
  */
 const MOVES_PER_PASS = 5_000
 /** Minimum delay between passes while a drain, removal or rebalance is in progress. */
@@ -25,10 +26,9 @@ export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): Rec
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
 
 /**
- * Returns the coordinator, the one peer that reallocates pins. Among the reachable members, those whose settings
- * restrict reallocation the least are preferred, and ties are broken by peer ID. If peers briefly disagree about the
- * coordinator, no harm is done: a move is written only if the pin's allocations are still those that the move was
- * planned for.
+ * Returns the coordinator, the one peer that reallocates pins. It is the reachable member whose settings allow the most
+ * reallocation; ties are broken by peer ID. It is harmless if peers briefly disagree about the coordinator, because a
+ * move is written only if the pin's allocations have not changed since it was planned.
  */
 export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
   const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
@@ -48,8 +48,8 @@ export class Reconciler implements Startable {
   readonly #rebalancer: Rebalancer
   #left = Promise.withResolvers<void>()
   /**
-   * True if the last replica reports showed pins that may need to move, or the desired state has changed since the last
-   * pass.
+   * Whether a pass is needed: either the members have reported pins that may need to move, or the desired state has
+   * changed since the last pass.
    */
   #hasWork = false
   /** Until this time, in monotonic milliseconds, a non-urgent `wake` does not start a pass. */
@@ -57,8 +57,8 @@ export class Reconciler implements Startable {
   #shortage = ''
   #awaited = ''
   /**
-   * The fingerprint of the last pass's inputs, if that pass found nothing to do. Planning is skipped while it stays the
-   * same.
+   * The fingerprint of the last pass's inputs, if that pass found nothing to do. Planning is skipped while the
+   * fingerprint stays the same.
    */
   #settled: string | undefined
 
@@ -68,7 +68,8 @@ export class Reconciler implements Startable {
     const { clock, logger, settings } = deps
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
     this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
-    // A separate loop, because a removal waits for uploads and for IPFS, and must not block the moves.
+    // Remove leaving peers in a separate loop. A removal waits for uploads and for IPFS, and must not delay the
+    // reallocation of pins.
     this.#leaves = new Loop({ ...common, name: 'removing leaving peers', run: (signal) => this.#leave({ signal }) })
   }
 
@@ -87,8 +88,8 @@ export class Reconciler implements Startable {
   }
 
   /**
-   * Requests a reconciler pass. Call this when the desired state has changed, or replica reports show pins that may
-   * need to move.
+   * Requests a reconciler pass. Call this when the desired state has changed, or when members have reported pins that
+   * may need to move.
    */
   wake({ isUrgent }: { isUrgent: boolean }): void {
     this.#hasWork = true
@@ -154,8 +155,8 @@ export class Reconciler implements Startable {
     const shortage = count === 0 ? '' : `${count}`
     if (count > 0 && shortage !== this.#shortage) {
       this.#deps.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
-      // Request missing metrics: right after startup, pins may find no peer only because members have not published
-      // metrics yet.
+      // Request any missing metrics. Right after startup, allocation may fail only because members have not published
+      // their metrics yet.
       const notConfirming = [...survey.reports.values()].filter(({ confirms }) => !confirms)
       await freshMetrics(this.#deps, options, new Map(notConfirming.map(({ peer, error }) => [peer, error])))
     }

@@ -45,8 +45,8 @@ export async function reconcilePin(
   )
   if (move === undefined) return false
   const { pin } = observed
-  // Before removing a peer that may hold a replica, query the other replicas again instead of trusting the earlier
-  // reports: a Go peer unpins as soon as it loses its allocation.
+  // Before deallocating a peer that may hold a replica, ask the other peers again whether they hold theirs. Their
+  // earlier reports may be outdated, and a Go peer unpins as soon as it loses its allocation.
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
   const mayRemove =
@@ -69,7 +69,8 @@ export async function writeAllocations(
   options: AbortOptions,
 ): Promise<boolean> {
   let isWritten = false
-  // The whole pin is rewritten, so start from its latest version, or a user's concurrent change would be lost.
+  // Start from the latest version of the pin. The whole pin is rewritten, so an older version would overwrite a user's
+  // concurrent change.
   const decide = async (attempt: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, attempt)
     const pin = await deps.state.get(seen.cid)
@@ -80,8 +81,8 @@ export async function writeAllocations(
     await deps.consensus.logPin(decide, options)
     return isWritten
   } catch (err) {
-    // Only PIN_INVALID skips just this pin. Any other error, such as a lost leader, aborts the whole pass; otherwise
-    // every remaining pin would time out in turn.
+    // On PIN_INVALID, skip this pin and continue. Any other error, such as the loss of the leader, aborts the whole
+    // pass. Otherwise every remaining pin would time out in turn.
     if (!isClusterError(err, 'PIN_INVALID')) throw err
     deps.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
     return false

@@ -23,16 +23,17 @@ export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
   confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
 
 /**
- * Queries a departing peer for content that its replica report omits. Unpinned content on that peer may be the only
- * copy, if it was added directly to the peer's IPFS node or arrived after the peer's pin attempt. Peers of earlier
- * releases also omit replicas that they keep from former allocations. Go peers cannot be queried.
+ * Asks a departing peer about content that is missing from its replica report. The peer may have the only copy of
+ * content that it has not pinned. That happens if the content was added directly to its IPFS node, or arrived after its
+ * pin attempt. Peers of earlier releases also do not report replicas that they keep from former allocations. Go peers
+ * cannot be asked.
  */
 export class UnreportedContent {
   readonly #deps: ClusterDeps
   readonly #report: Report | undefined
   #budget: number
 
-  /** `max` is the maximum number of pins for which the departing peer is asked to read its blocks. */
+  /** `max` limits the number of pins whose blocks the departing peer is asked to read. */
   constructor(deps: ClusterDeps, report: Report | undefined, max: number) {
     this.#deps = deps
     this.#report = report

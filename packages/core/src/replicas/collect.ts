@@ -8,13 +8,13 @@ import { type Report, stateOfStatus } from './report.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
 /**
- * Shorter timeout for a peer that was unreachable last time, so that it does not slow down every collection of replica
- * reports.
+ * A shorter timeout for a peer that was unreachable last time. Otherwise that peer would cause a long wait whenever the
+ * members are asked about their replicas.
  */
 const UNREACHABLE_TIMEOUT_MS = 2_000
 /**
- * Timeout for a report for which the peer first lists all pins in its IPFS node. That takes minutes with millions of
- * pins.
+ * The timeout for a verified replica report, for which the peer first lists all pins in its IPFS node. With millions of
+ * pins, that listing takes minutes.
  */
 const VERIFY_TIMEOUT_MS = 600_000
 
@@ -76,9 +76,9 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 }
 
 /**
- * Fallback for peers without the `ReplicaReport` RPC: reads the statuses of their unfinished pins, which they serve
- * from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With `isVerified`,
- * a replica therefore counts only if the peer explicitly lists the pin as pinned.
+ * The fallback for a peer that lacks the `ReplicaReport` RPC. Reads the statuses of the peer's unfinished pins, which
+ * it serves from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With
+ * `isVerified`, a replica therefore counts only if the peer explicitly lists the pin as pinned.
  */
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
@@ -88,8 +88,8 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
   report.ipfsId = ipfs.id
-  // Tell Go peers from earlier releases: both reject `ReplicaReport` with the same error, but only Go also rejects
-  // `Explain`.
+  // Find out whether the peer runs Go or an earlier release. Both reject `ReplicaReport` with the same error, but only
+  // Go also rejects `Explain`.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
   if (await explained.then(() => false, isRefusal)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS

@@ -41,12 +41,12 @@ export interface ConfirmOptions extends CoverOptions, AbortOptions {
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
 /**
- * Enforces the safety invariant for the tracker, the reconciler and the peer check: no peer drops a replica, and no
- * reachable peer leaves, until enough other peers have confirmed their replicas.
+ * Enforces the safety invariant: no peer drops a replica, and no reachable peer leaves, until enough other peers have
+ * confirmed their replicas. The tracker, the reconciler and the peer check all rely on this class.
  *
- * A replica counts only if it will stay, that is, if its peer is allocated and not departing. Otherwise two peers could
- * each drop a replica while relying on the other's. A replica also does not count if it is on the same IPFS node as a
- * replica that is being dropped or was already counted.
+ * A replica counts only if its peer is in the pin's allocations and is not departing. Otherwise two peers could each
+ * drop a replica while relying on the other's. Replicas on the same IPFS node count once, and not at all if one of them
+ * is being dropped.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -73,7 +73,7 @@ export class ReplicaGuard {
     return id !== undefined && other !== undefined && id === this.#deps.ipfsIdOf(other)
   }
 
-  /** Counts a pin's replicas from reports that were already collected, without querying any peer. */
+  /** Counts a pin's replicas without querying any peer, using what the members have already reported. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
     const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
     const held = this.guarantors(pin, options.without).filter(holds).length

@@ -54,7 +54,7 @@ export class HealthMonitor implements Startable {
 
   /**
    * `onExceptions` is called after each count that found work for the reconciler, such as pins that may be
-   * under-replicated or misplaced.
+   * under-replicated or on the wrong peers.
    */
   constructor(deps: ClusterDeps, onExceptions: () => void) {
     const { clock, logger, settings, replicas } = deps
@@ -135,8 +135,8 @@ export class HealthMonitor implements Startable {
   }
 
   /**
-   * Counts the replicas, and returns the delay until the next count: the ping interval when all pins are healthy, and
-   * less while the counts are changing.
+   * Counts the replicas, and returns the delay until the next count. The delay is the ping interval when all pins are
+   * healthy, and is shorter while the results are changing.
    */
   async #run(signal: AbortSignal): Promise<number> {
     const { monitor, settings, clock } = this.#deps
@@ -160,8 +160,8 @@ export class HealthMonitor implements Startable {
     const now = clock.monotonic()
     this.#idleUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
-    // Right after startup, publish no under-replicated pins until all members have replied: connections are still being
-    // established, so healthy members would appear to be down.
+    // Right after startup, do not report pins as under-replicated until all members have replied. Connections are still
+    // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
     if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)

@@ -16,7 +16,7 @@ export interface ObservedPin {
 /** Whether IPFS has confirmed a complete replica. */
 export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
 
-/** Replica states in which a peer certainly has no copy of the pin that another peer could need. */
+/** The replica states in which a peer certainly has no content of the pin that another peer could need. */
 const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed', 'no-space'])
 
 export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
@@ -30,9 +30,8 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
 const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
 
 /**
- * Whether an allocated peer other than `except` may still finish fetching the pin. While that is so, even a partial
- * copy on the peer `except` must be kept: it may be the only source of blocks that the fetching peer lacks, for example
- * after `pin update`.
+ * Whether an allocated peer other than `except` may still finish fetching the pin. If so, `except` must keep even a
+ * partial copy. That copy may be the only source of some blocks, for example after `pin update`.
  */
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))

@@ -30,11 +30,11 @@ export interface ObserverDeps {
 type Status = RemotePeers['status']
 
 export interface SurveyOptions extends AbortOptions {
-  /** Each member first compares the whole pinset with the pins of its IPFS. */
+  /** Whether each member compares the whole pinset with the pins in its IPFS node before it reports its replicas. */
   readonly isVerified?: boolean
   /**
-   * Members whose pings claim that their IPFS node matches their allocations. They are not queried again while the
-   * pinset is unchanged.
+   * The members that have stated in their pings that their IPFS node matches their allocations. They are not queried
+   * again while the pinset is unchanged.
    */
   readonly inSync?: ReadonlySet<PeerId>
 }
@@ -52,7 +52,10 @@ export class ReplicaObserver {
   #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
   /** When each member stopped confirming its replicas, in monotonic milliseconds. */
   readonly #downSince = new Map<PeerId, number>()
-  /** Every peer that was a member during any collection of replica reports since startup. */
+  /**
+   * Every peer that has been seen as a member since startup. Updated whenever the members are asked about their
+   * replicas.
+   */
   readonly #everMembers = new Set<PeerId>()
   /**
    * For each peer that has allocations but was never a member: when this peer started waiting for it to join, in
@@ -107,7 +110,8 @@ export class ReplicaObserver {
   }
 
   /**
-   * Collects the reports of all members. An unreachable member confirms no replicas. The caller disposes of the result.
+   * Asks all members to report their replicas. The replicas of an unreachable member count as unconfirmed. The caller
+   * must dispose of the result.
    */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
     const { members, log, adminStates } = this.#deps

@@ -44,8 +44,8 @@ export async function* withReplicasIfUnder(
 }
 
 /**
- * Counts a pin's replicas from its status. The latest replica reports fill in what the status lacks: replicas kept on
- * formerly allocated peers, and peers that a status filter omitted.
+ * Counts a pin's replicas from its status. The status omits replicas on formerly allocated peers, and peers that a
+ * status filter has excluded. For those, this uses what the members last reported.
  */
 function countByStatus(
   { consensus, replicas, adminStates }: ClusterDeps,
@@ -57,8 +57,8 @@ function countByStatus(
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
     const state = status === undefined ? reported : stateOfStatus(status)
-    // If the peer's replica report gives the state as `unknown`, trust the peer's pin status only if it is `pinned`. A
-    // peer whose IPFS node is down still shows the status of its last pin attempt.
+    // If the reported replica state is `unknown`, trust the peer's pin status only if that status is `pinned`. A peer
+    // whose IPFS node is down still shows the status of its last pin attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))

@@ -9,13 +9,13 @@ import type { ReplicaState } from './observed.ts'
 export class Report {
   readonly peer: PeerId
   isReachable = false
-  /** Why the member confirms no replicas. Empty if it does confirm them. */
+  /** Why the member's replicas could not be confirmed. Empty if they were confirmed. */
   error = 'it has not replied'
-  /** The member had not yet applied the log index in the request. */
+  /** Whether the member's pinset was still behind the log index that the request asked for. */
   isBehind = false
   /**
-   * The software that the member runs. Go peers and earlier releases have no reconciler. Earlier releases keep a
-   * replica after losing its allocation, but do not report it.
+   * The software that the member runs. Go peers and earlier releases have no reconciler. An earlier release keeps its
+   * replica after a pin is reallocated to other peers, but does not report that replica.
    */
   kind: 'current' | 'earlier' | 'go' = 'current'
   role: ReconcilerRole = 'none'
@@ -49,7 +49,10 @@ export class Report {
     return this.confirms && !this.isBehind && this.#listed.size === 0
   }
 
-  /** Equal for two reports of a peer with the same content, in any order. */
+  /**
+   * A value for detecting changes. Two reports from the same peer have the same fingerprint if they have the same
+   * entries, in any order.
+   */
   get fingerprint(): string {
     return `${this.peer} ${this.confirms} ${this.kind} ${this.#checksum}`
   }
@@ -101,7 +104,10 @@ export function discountSharedNodes(reports: readonly Report[]): void {
   }
 }
 
-/** Derives the state of an allocated replica from its tracker status, which every release and Go report. */
+/**
+ * Derives the state of an allocated replica from its tracker status. That status is available from Go peers and from
+ * every release.
+ */
 export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
   switch (status) {
     case TrackerStatus.pinned:

@@ -18,7 +18,7 @@ import type { StatePinTracker } from '../tracker/pin-tracker.ts'
  */
 const IPFS_TIMEOUT_MS = 5_000
 const CATCH_UP_TIMEOUT_MS = 3_000
-/** How long the IPFS health check is cached across reports. */
+/** How long the result of the IPFS health check is reused for further reports. */
 const IPFS_FRESH_MS = 250
 const POLL_MS = 25
 /**
@@ -80,8 +80,8 @@ export class Reporter implements Startable {
 
   async *report(request: ReportRequest, options: AbortOptions = {}): AsyncIterable<ReportChunk> {
     const { tracker, adminStates, role, appliedIndex } = this.#deps
-    // Exchange admin records (drain, leave and so on) with the caller. If two peers are departing concurrently, this
-    // ensures that at least one learns of the other.
+    // Exchange admin states (drain, leave and so on) with the caller. If two peers are departing concurrently, this
+    // ensures that at least one learns of the other's departure.
     adminStates.merge(request.notes)
     yield { type: 'head', role: role(), notes: adminStates.records }
     const error = await this.#prepare(request, options).then(() => '', errorText)
@@ -130,7 +130,8 @@ export class Reporter implements Startable {
       this.#isInDoubt = isInDoubt
       this.#verifying = undefined
     }
-    // On failure `isInDoubt` stays set, so reports keep showing the error and the next one retries.
+    // If the verification fails, `isInDoubt` stays set. This peer then keeps reporting the error, and verifies again
+    // when the next report is requested.
     this.#verifying ??= this.#deps.tracker.verify({ signal }).then(end(false), end(true))
   }
 }

@@ -19,8 +19,8 @@ import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
 
 const CHUNK = 256
 /**
- * Maximum number of CIDs to sort in memory. Sorting more would stall the event loop, so the pinset is then scanned in
- * key order instead.
+ * Maximum number of CIDs to sort in memory. Sorting more would stall the event loop, so above this limit the whole
+ * pinset is scanned in key order instead.
  */
 const SORTED_MAX = 20_000
 
@@ -60,7 +60,10 @@ export class Survey implements Disposable {
     this.#result.release()
   }
 
-  /** Equal for two surveys with the same result, so that an unchanged cluster need not be evaluated again. */
+  /**
+   * A value for detecting changes. Two surveys with the same result have the same fingerprint, so an unchanged cluster
+   * need not be evaluated again.
+   */
   get fingerprint(): string {
     const { revision, healthy } = this.#result
     return [revision, ...healthy.peers, ...[...this.reports.values()].map(({ fingerprint }) => fingerprint)].join()
@@ -72,7 +75,7 @@ export class Survey implements Disposable {
   }
 
   /**
-   * Yields the pins that may be under-replicated or misplaced. Every pin that is not yielded is held by exactly its
+   * Yields the pins that may be under-replicated or on the wrong peers. Every other pin is held by exactly its
    * allocated peers. The whole pinset is scanned only if a large share of it has to be yielded.
    */
   async *exceptions({ inKeyOrder = false } = {}): AsyncIterable<readonly ObservedPin[]> {
@@ -112,8 +115,8 @@ export class Survey implements Disposable {
   }
 
   /**
-   * Queries the replicas of a pin that was written after the reports were requested. Reports list only problems, so a
-   * report that omits such a new pin does not prove that the peer has it.
+   * Asks the peers about their replicas of a pin that was written after the reports were requested. A report lists only
+   * problems, and may predate the pin. So the pin's absence from a report does not prove that the peer has it.
    */
   async #requery(pin: Pin, replicas: Map<PeerId, ReplicaState>): Promise<void> {
     const { status, clock } = this.#deps

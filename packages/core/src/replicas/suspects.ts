@@ -50,8 +50,8 @@ export class Suspects {
       if (index === undefined) return
       if (change.type === 'replaced') this.#index = undefined
       else if (change.type === 'unpin') index.cids.delete(change.cid)
-      // This branch only adds a rewritten pin to the index, and never removes it: the current replica reports do not
-      // cover the pin's new peers yet. If the pin has become healthy, `review` removes it later.
+      // Add a rewritten pin to the index if needed, but never remove it here: the pin's new peers have not reported on
+      // it yet. If the pin has become healthy, `review` removes it later.
       else if (isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
     }
   }

@@ -12,7 +12,10 @@ export const historyPage = z.object({
   hasMore: z.boolean(),
   /** Whether the peer has seen every log entry of the range. */
   isComplete: z.boolean(),
-  /** Operations that have lost entries to the peer's retention or size limit. */
+  /**
+   * The operations whose history is incomplete on the peer, because its retention or size limit has dropped some of
+   * their entries.
+   */
   truncated: z.array(z.string().max(64)).max(1_000).readonly(),
 })
 export type HistoryPage = z.infer<typeof historyPage>

@@ -78,7 +78,7 @@ const LIST_BYTES_MAX = 256 << 20
  * also be fetched.
  */
 const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
-/** Size limit for a verify reply: 1,000 faults, each with its pin's name. */
+/** Size limit for a `PinTracker.Verify` reply, which lists up to 1,000 faults, each with the name of its pin. */
 const CHECK_BYTES_MAX = 16 << 20
 /** Maximum number of CIDs per `Cluster.PinSizes` request. */
 export const SIZES_PER_CALL = 200
@@ -93,7 +93,7 @@ const LOG_BYTES_MAX = 8 << 20
 const configValues = z.array(z.object({ key: z.string(), value: z.string(), origin: z.string() })).readonly()
 /** Size limit for a configuration, which may contain long lists of peers and tags. */
 const CONFIG_BYTES_MAX = 1 << 20
-/** Size limit for an overview, which may contain a long error message. */
+/** Size limit for a peer's summary of its own state, which may contain a long error message. */
 const OVERVIEW_BYTES_MAX = 64 << 10
 /** Size limit for the status of a peer's raft log, which may list a few hundred members. */
 const LOG_STATUS_BYTES_MAX = 64 << 10
@@ -182,7 +182,9 @@ export const peerMethods = defineMethods({
     argBytesMax: 64 << 10,
     replyBytesMax: 1_024,
   }),
-  /** Returns whether the peer's IPFS node stores all blocks of a pin in the pinset, pinned or not. */
+  /**
+   * Returns whether the peer's IPFS node stores all blocks of a pin from the pinset, even if IPFS has not pinned them.
+   */
   'PinTracker.StoresWhole': unary({
     ...small,
     as: 'storesWhole',
@@ -227,8 +229,8 @@ export const peerMethods = defineMethods({
     replyBytesMax: 1_024,
   }),
   /**
-   * Returns the pinset digest at the caller's log index, or at the callee's last index if that is lower. Open to
-   * non-members: in a split brain, the two sides may have removed each other.
+   * Returns the pinset digest at the caller's log index, or at the callee's last index if that is lower. Non-members
+   * may call this too, because in a split brain each side may have removed the other from its peerset.
    */
   'Consensus.ComparePinset': unary({
     ...small,
@@ -239,8 +241,8 @@ export const peerMethods = defineMethods({
     replyBytesMax: 1_024,
   }),
   /**
-   * Exchanges the status of the two peers' raft logs (none, lost and so on). A peer serves this method even while it is
-   * starting.
+   * Exchanges the status of the two peers' raft logs, for example whether a peer has no log yet or has lost it. A peer
+   * serves this method even while it is starting.
    */
   'Consensus.Standing': unary({
     arg: text(),

@@ -2,7 +2,7 @@ import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
 import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
-/** The overview that a peer reports about itself. Its ID is known from the connection. */
+/** The overview that a peer reports about itself. It omits the peer's ID, which is known from the connection. */
 export type ReportedOverview = Omit<PeerOverview, 'peer' | 'error'>
 
 const count = z.int().nonnegative()

@@ -7,7 +7,7 @@ const notes = z.array(z.unknown()).readonly()
 const request = z.object({
   /** The report should cover the pinset up to this log entry. */
   index: z.int().nonnegative(),
-  /** The peer first compares the whole pinset with the pins of its IPFS. */
+  /** Whether the peer must compare the whole pinset with the pins in its IPFS node before it replies. */
   isVerified: z.boolean(),
   notes,
 })
@@ -28,8 +28,8 @@ const chunk = z.discriminatedUnion('type', [
   z.object({ type: z.literal('head'), role: z.enum(RECONCILER_ROLES), notes }),
   z.object({
     type: z.literal('deviations'),
-    // A later release may send replica states that this one does not know. They are read as `unchecked`, which neither
-    // counts as a replica nor rules one out.
+    // A later release may send replica states that this release does not know. They are read as `unchecked`, which
+    // means that the peer may or may not have a replica.
     pins: z.array(z.tuple([z.string(), z.enum(DEVIATIONS).catch('unchecked')]).readonly()).readonly(),
   }),
   z.object({ type: z.literal('end'), error: z.string(), isBehind: z.boolean(), ipfsId: z.string().optional() }),

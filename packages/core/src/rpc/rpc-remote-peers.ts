@@ -51,8 +51,8 @@ async function sendBlocks(
   options: AbortOptions | undefined,
 ): Promise<void> {
   async function* sent() {
-    // Send each block's own size as `cumulativeSize`. Go needs the true value only for sharding, which TypeScript peers
-    // do before sending.
+    // Send each block's own size as `cumulativeSize`. A Go peer needs the true cumulative size only to split content
+    // into shards, and TypeScript peers do that themselves before sending.
     for await (const block of blocks) yield { ...block, cumulativeSize: BigInt(block.data.length) }
   }
   for await (const _ of client.stream(peer, 'IPFSConnector.BlockStream', sent(), options)) {

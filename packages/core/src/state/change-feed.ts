@@ -13,14 +13,17 @@ export interface ChangeFeedDeps {
 
 const CHANGES_MAX = 32_768
 const SIZE_MAX = 16 << 20
-/** The size that each retained change counts for in addition to the length of its strings. */
+/**
+ * A fixed overhead per change. For the size limit, each retained change counts as this value plus the length of its
+ * strings.
+ */
 const SIZE_BASE = 256
 /** Maximum changes per batch for a reader. */
 const BATCH = 256
 
 /**
- * Retains the latest pinset changes for readers that follow them from any log index. All readers share one buffer. A
- * reader that falls behind the start of the buffer is told to read the whole pinset again.
+ * Buffers the latest pinset changes, so that a reader can follow them starting at any log index. All readers share one
+ * buffer. A reader that falls behind the start of the buffer is told to read the whole pinset again.
  */
 export class ChangeFeed {
   readonly #state: ChangeFeedDeps['state']
@@ -68,8 +71,8 @@ export class ChangeFeed {
         const start = at - this.#dropped
         const batch = this.#changes.slice(start, start + BATCH)
         at += batch.length
-        // Skip the changes up to log index `since`. The reader has already seen them if it was previously connected to
-        // a peer that is further ahead in the log than this peer.
+        // Skip the changes up to log index `since`. The reader may have received them from another peer, which is
+        // further ahead in the log than this one.
         const unseen = since === undefined || !isKnown ? batch : batch.filter(({ index }) => index > since)
         if (unseen.length > 0) yield unseen
       }
@@ -87,10 +90,10 @@ export class ChangeFeed {
   }
 
   /**
-   * Whether a reader's `index` belongs to this peer's log. If the index is not applied here yet, the reader may have
-   * switched over from a peer that is ahead, so this peer first catches up. Returns false if the index is still not
-   * applied then: either it is from another log, such as one from before an import, or there is no leader to catch up
-   * with. The reader then has to read the whole pinset, which is always safe.
+   * Whether a reader's `index` belongs to this peer's log. If this peer has not applied that index yet, it first
+   * catches up, because the reader may come from a peer that is ahead. If the index is still not applied, returns
+   * false: either there is no leader, or the index is from another log (for example from before an import). The reader
+   * then has to read the whole pinset, which is always safe.
    */
   async #reaches(index: Index, signal: AbortSignal | undefined): Promise<boolean> {
     if (index > this.#state.appliedIndex()) await this.#catchUp?.(signal ? { signal } : {}).catch(() => undefined)

@@ -17,9 +17,9 @@ export async function* exportPins(records: AsyncIterable<readonly Uint8Array[]>)
 }
 
 /**
- * Parses pins as `exportPins` writes them, or in any other JSON layout, into records for `PinState.replaceWith`. A
- * worker thread parses while the main thread fills the store, which halves the time and does not block the event loop.
- * Throws DATA_DAMAGED with the file, position and cause.
+ * Parses pins from JSON, and yields records for `PinState.replaceWith`. The input may have the layout that `exportPins`
+ * writes, or any other. A worker thread parses while the main thread fills the store, which halves the time and does
+ * not block the event loop. Throws DATA_DAMAGED with the file, position and cause.
  */
 export async function* importPins(
   input: AsyncIterable<Uint8Array>,

@@ -144,9 +144,9 @@ export const levelStores = (folder: string): StateStores => {
 }
 
 /**
- * The index of the last log entry that the pinset store in `folder` has applied. The log is known to be committed up to
- * that index, even if `open` would discard the store. Returns 0 if the store is unreadable: an export then treats no
- * unpin in the log as committed, and so omits no pin.
+ * Returns the index of the last log entry that was applied to the pinset store in `folder`. The log is known to be
+ * committed up to that index, even if `open` would discard the store. Returns 0 if the store is unreadable. An export
+ * then treats all unpins in the log as uncommitted, and so keeps every pin.
  */
 export const lastApplied = async (folder: string): Promise<Index> => {
   const level = await openIfIntact(folder)

@@ -11,7 +11,7 @@ export interface LogOp {
   readonly pin: Pin
   /** The `traceparent` of the request that wrote the entry. Read it with `traceOf`. */
   readonly trace?: string | undefined
-  /** The ID of the request that wrote this log entry. The history of pinset changes groups the changes by this ID. */
+  /** The ID of the request that wrote this log entry. The undo history uses it to group the changes of one request. */
   readonly operation?: string | undefined
 }
 

@@ -5,8 +5,8 @@ import { encodePinRecord, keyOfRecord } from './pin-record.ts'
 
 /**
  * Merges the stored pins with the pins in the log entries after `applied`, in the byte order of the CIDs. Unpins in
- * those entries are ignored: without a leader, a peer cannot know whether the entries are committed, and an export must
- * contain every acknowledged pin, while an extra pin is harmless.
+ * those entries are ignored, because a peer without a leader cannot know whether they are committed. An export must
+ * contain every acknowledged pin, whereas an extra pin is harmless.
  */
 export async function* withLogTail(
   stored: AsyncIterable<readonly Uint8Array[]>,

@@ -1,6 +1,9 @@
 import { type Codec, codec } from '@cluster/msgpack'
 
-/** The start of an OpenCensus tag map (version 0) with one string tag, up to the length of the tag's value. */
+/**
+ * The first bytes of an OpenCensus tag map (version 0) that has one string tag. They are followed by the length of the
+ * tag's value, and the value itself.
+ */
 const PREFIX = Buffer.from('\0\0\x09operation', 'latin1')
 const VALUE = /^[ -~]{1,255}$/
 

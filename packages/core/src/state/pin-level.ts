@@ -30,7 +30,10 @@ export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>
  * listings may run concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
  */
 const LIST_CHUNK = 50
-/** Keys to read per batch when a listing skips pins to reach its offset. Reading a key takes a few microseconds. */
+/**
+ * When a listing starts at an offset, the keys before it are read and skipped in batches of this size. Reading a key
+ * takes a few microseconds.
+ */
 const SKIP_BATCH = 2_000
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 512 * 1024
@@ -51,7 +54,7 @@ export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {})
   try {
     return Meta.parse(JSON.parse(Buffer.from(bytes).toString()))
   } catch (err) {
-    const why = `cannot read the metadata record with the applied index: ${errorText(err)}`
+    const why = `cannot read the metadata record, which contains the applied index: ${errorText(err)}`
     throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why }, { cause: err })
   }
 }
@@ -64,7 +67,7 @@ export async function* readRecords(level: Level, range: Range): AsyncGenerator<r
   const iterator = level.values(options)
   const read = () => {
     const reading = iterator.nextv(LIST_CHUNK)
-    // The loop below awaits this promise and gets its error. Until then, avoid an unhandled rejection.
+    // Avoid an unhandled rejection. The error is not lost, because the loop below awaits this promise later.
     reading.catch(() => undefined)
     return reading
   }
@@ -137,7 +140,8 @@ export const fillStore = async (
       // One batch is written while the next one is read.
       await writing
       writing = batch.write()
-      // `writing` is awaited before the next batch and in `finally`. Until then, avoid an unhandled rejection.
+      // Avoid an unhandled rejection. The error is not lost: `writing` is awaited before the next batch and in
+      // `finally`.
       writing.catch(() => undefined)
       batch = level.batch()
     }
@@ -146,8 +150,8 @@ export const fillStore = async (
     await writing
   }
   await batch.write()
-  // If the input had a duplicate CID, the running count and digest are wrong, so recompute them from the store. This is
-  // done only then, since it takes as long as writing the store.
+  // If the input had a duplicate CID, the running count and digest are wrong, so recompute them from the store.
+  // Recomputing takes as long as writing the store, so skip it otherwise.
   const { count, sum } = seen.size === written.count ? written : await computeDigest(level, {})
   const meta = { applied, count, digest: sum.text }
   await level.batch([metaPut(meta)])

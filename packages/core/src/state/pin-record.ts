@@ -54,8 +54,8 @@ const byUtf8 = ([a]: readonly [string, string], [b]: readonly [string, string]):
   Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /**
- * Returns the pin as it reads back from the store: times in whole seconds, no `userAllocations`, and the mode derived
- * from its depth.
+ * Returns the pin as it would be after being stored and read back. Its times are in whole seconds, it has no
+ * `userAllocations`, and its mode is derived from its depth.
  */
 export const asStored = (pin: Pin): Pin => ({
   ...pin,
@@ -193,8 +193,8 @@ export const timeOfRecord = (record: Uint8Array): number => {
 }
 
 /**
- * Decodes a record. For a record written by Go, pass its key as `cid`, which overrides the CID inside. As in Go,
- * unknown fields are skipped, and a reference that is not a CID becomes undefined. Throws if a peer ID or origin is
+ * Decodes a pin record. If Go wrote the record, pass its key as `cid`; that CID overrides the one in the record. As in
+ * Go, unknown fields are skipped, and a reference that is not a CID becomes undefined. Throws if a peer ID or origin is
  * invalid, or the record is truncated.
  */
 export const decodePinRecord = (bytes: Uint8Array, cid: CidText = cidFromBytes(keyOfRecord(bytes))): Pin => {

@@ -64,8 +64,8 @@ export class PinState implements StateReader, StateMachine {
   readonly #recent = new RecentRecords()
   readonly #positions = new PositionCache()
   /**
-   * Every CID that was ever stored; only tracked if the store started empty. A CID that is not in this set needs no
-   * LevelDB lookup, which would be slower than storing the pin.
+   * Every CID that was ever stored. This set exists only if the store started empty. For a CID that is not in the set,
+   * the LevelDB lookup can be skipped; that lookup takes longer than storing the pin.
    */
   #everHeld: CidSet | undefined
   /** Changes that are applied, but not written to the store yet. */
@@ -76,7 +76,7 @@ export class PinState implements StateReader, StateMachine {
   #stored: Index
   #count: number
   #digests: Digests
-  /** A snapshot of the pins at startup, from which to compute the digest if an earlier release stored none. */
+  /** A snapshot of the pins at startup, used to compute the pinset digest if an earlier release did not store it. */
   #unsummed: View | undefined
   #summing: Promise<void> | undefined
   /** The write error after which all further writes are rejected. */
@@ -137,7 +137,7 @@ export class PinState implements StateReader, StateMachine {
     return this.#digests.at(index)
   }
 
-  /** Like `digestAt`, but waits while the digest is computed from all pins, which takes seconds for a million. */
+  /** Like `digestAt`, but waits if the digest is still being computed, which takes seconds for a million pins. */
   async digestWhenKnown(index: Index): Promise<string | undefined> {
     if (this.digestAt(index) === undefined) await this.#summing
     return this.digestAt(index)
@@ -278,7 +278,10 @@ export class PinState implements StateReader, StateMachine {
     }
   }
 
-  /** Persists the recent digests, so that this peer can still be compared with lagging peers after a restart. */
+  /**
+   * Persists the recent pinset digests. After a restart, this peer needs them to compare its pinset with those of
+   * lagging peers.
+   */
   async #saveDigests(): Promise<void> {
     try {
       const { key, value } = metaPut({ applied: this.#applied, count: this.#count, ...this.#digests.allSaved })

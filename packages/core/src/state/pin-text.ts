@@ -18,7 +18,7 @@ export interface PinTextOptions {
  * within the maximum line length of a backup.
  */
 const RECORD_MAX = 2 * 1024 * 1024
-/** Maximum number of metadata keys per pin, which is the largest map that a log entry may contain. */
+/** Maximum number of metadata keys per pin. A log entry cannot contain a larger map. */
 const METADATA_KEYS_MAX = 65_536
 
 function checkSize({ metadata }: Pin, { length }: Uint8Array): void {

@@ -37,8 +37,8 @@ const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
 
 /** The names of the pin fields that would change if `b` replaced `a`. */
 export const differingKeys = (a: Pin, b: Pin): readonly string[] => {
-  // For shards and cluster DAG nodes, compare only whether they belong to a root. The rest of their metadata changes
-  // with every upload that uses them.
+  // For shards and cluster DAG nodes, compare only whether they belong to a pinned root. The rest of their metadata
+  // changes whenever an upload uses them.
   if (isPart(a) && isPart(b)) return needsOf(b).isRooted && !needsOf(a).isRooted ? ['root'] : []
   return KEYS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([key]) => key)
 }

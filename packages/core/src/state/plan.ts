@@ -10,7 +10,7 @@ export type ApplyOutcome =
   /** The command was invalid or already applied, and changed nothing. */
   | { readonly type: 'ignored'; readonly why: string; readonly index: number }
 
-/** The new record of a CID; without `value` the record is deleted. */
+/** A write to the pinset store: the new pin record of a CID. If `value` is undefined, the record is deleted. */
 export interface Write {
   readonly index: Index
   readonly cid: CidText

@@ -6,7 +6,10 @@ import type { Level } from './stores.ts'
 
 /** One key is cached for every `STEP` pins. Reading `STEP` keys from the store takes about 30 ms. */
 const STEP = 10_000
-/** The cached offsets of keys expire after this many log entries, since each pin or unpin can shift them by one. */
+/**
+ * The cache expires after this many log entries, since each pin or unpin can shift the offset of every cached key by
+ * one.
+ */
 const DRIFT_MAX = 1_000
 
 /**
@@ -16,7 +19,7 @@ const DRIFT_MAX = 1_000
 export class PositionCache {
   #level: Level | undefined
   #since: Index = 0
-  /** The keys of pin 10,000, 20,000 and so on. */
+  /** The keys of the 10,000th pin, the 20,000th pin, and so on. */
   #keys: Uint8Array[] = []
 
   /** Returns the key just before the first pin that the listing should yield. */

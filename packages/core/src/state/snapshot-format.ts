@@ -10,8 +10,8 @@ const ENTRIES_PER_BATCH = 250
 /** The REST API keeps pins below this size, so a larger entry is corrupt. */
 const ENTRY_MAX = 16 * 1024 * 1024
 /**
- * Maximum keys in the msgpack map of one snapshot entry; Go writes two. Without a limit, a corrupt entry with millions
- * of keys would be slow, since an incomplete entry is parsed again with each chunk that arrives.
+ * Maximum number of keys in the msgpack map of one snapshot entry. Go writes two keys. Without a limit, a corrupt entry
+ * with millions of keys would be slow to decode, since an incomplete entry is parsed again whenever a chunk arrives.
  */
 const KEYS_MAX = 16
 
@@ -96,7 +96,7 @@ const readEntry = (reader: Reader): Uint8Array => {
     else if (name === 'v') value = reader.bytes()
     else reader.skip()
   }
-  if (key === undefined || value === undefined) throw new TypeError('an entry without key or value')
+  if (key === undefined || value === undefined) throw new TypeError('an entry lacks its key or its value')
   // Decode the record, to reject it now if it is unreadable. Then encode it again, so that every peer stores identical
   // bytes.
   return encodePinRecord(decodePinRecord(value, cidFromBytes(key)))

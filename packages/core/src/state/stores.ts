@@ -18,15 +18,15 @@ export interface NewStore {
  */
 export interface StateStores {
   /**
-   * Opens the current store, which is empty on the first start. If the previous store may have lost changes, this calls
-   * `onLoss` with the reason and also returns an empty store, which raft then refills from its snapshot and log.
-   * Deletes unfinished stores.
+   * Opens the current store, which is empty on the first start, and deletes any unfinished stores. If the current store
+   * may have lost changes, calls `onLoss` with the reason and returns an empty store instead. Raft then refills that
+   * store from its snapshot and log.
    */
   open(onLoss?: (why: string) => void): Promise<Level>
   create(): Promise<NewStore>
   /**
-   * Checks an open store, and describes any corruption found. After such a finding, the next `open` starts with an
-   * empty store.
+   * Checks an open store for corruption, and returns a description of any that it finds. If the store is corrupt, the
+   * next `open` starts with an empty one.
    */
   damageIn?(level: Level): Promise<string | undefined>
   /** Syncs the current store to disk and closes it. */

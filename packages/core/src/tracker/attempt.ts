@@ -52,7 +52,7 @@ export async function attempt(
     if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(deps, pin, signal)))
       return { type: (await hasRoot(deps.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
     await makePin(deps, pin, run, signal)
-    // Check again for damage, since more lost blocks may have been reported after the repair above.
+    // Check again whether the pin is damaged. More blocks may have been reported as lost since the repair above.
     return { type: operation.isDamaged && (await own.isDamaged(pin.cid)) ? 'damaged' : 'done' }
   } catch (err) {
     if (run.hasTimedOut) {
@@ -66,8 +66,8 @@ export async function attempt(
 }
 
 /**
- * Pins several CIDs whose content is stored locally with one batched request, since request overhead dominates for
- * small pins. `waiting` returns how many more batchable pins are queued. Never throws.
+ * Pins several CIDs in one batched request, since the request overhead dominates for small pins. Their content must be
+ * stored locally. `waiting` returns how many more batchable pins are queued. Never throws.
  */
 export async function attemptTogether(
   deps: AttemptDeps,
@@ -130,9 +130,8 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
 }
 
 /**
- * Removes the cluster's recursive IPFS pin of a CID, so that the CID can be pinned directly. IPFS rejects a direct pin
- * while a recursive one exists, which happens if a CID is unpinned and pinned again before the tracker has run the
- * unpin.
+ * Removes the cluster's recursive IPFS pin of a CID, because IPFS rejects a direct pin while a recursive one exists.
+ * That situation arises if a CID is unpinned and then pinned directly before the tracker has carried out the unpin.
  */
 async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<void> {
   const { own, ipfs, onHold } = deps
@@ -143,8 +142,8 @@ async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSigna
 }
 
 /**
- * Unpins a CID in IPFS. `pin` is the CID's entry in the pinset if it was reallocated to other peers, and undefined if
- * it was removed from the pinset.
+ * Unpins a CID in IPFS. If the CID was reallocated to other peers, `pin` is its entry in the pinset. If the CID was
+ * removed from the pinset, `pin` is undefined.
  */
 async function removePin(
   deps: AttemptDeps,

@@ -21,7 +21,7 @@ const AT = {
   isDeleted: 46,
   cid: 47,
 } as const
-/** Maximum record size. A record starts only where a maximum-size one would still fit into the page. */
+/** Maximum size of a record in bytes. A new page is started when the current one has less room than this. */
 const RECORD_MAX = 4096
 const PAGE_BYTES = 1024 * 1024
 /** The number of hash buckets for lookups by CID. With a million records, a lookup reads four records on average. */
@@ -44,8 +44,8 @@ export class Backlog {
   /** The position of the newest record in each bucket. */
   #buckets: Float64Array<ArrayBuffer> | undefined
   /**
-   * The position of the oldest record. It starts above 0, so that the 0 in an empty hash bucket reads as a stale
-   * position.
+   * The position of the oldest record. Positions start above 0, so that an empty hash bucket, which contains 0, looks
+   * like a bucket whose records have all left the queue.
    */
   #head = PAGE_BYTES
   #tail = PAGE_BYTES

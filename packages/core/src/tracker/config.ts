@@ -2,8 +2,8 @@ import type { QueueConfig } from './queue.ts'
 
 export interface TrackerConfig extends QueueConfig {
   /**
-   * Maximum pins making progress concurrently. The limit applies separately to content that is stored locally, content
-   * that another member holds, and content that IPFS has to search for.
+   * Maximum number of concurrent pins, not counting stalled ones. The limit applies separately to three kinds of
+   * content: stored locally, held by another member, and to be searched for in the IPFS network.
    */
   concurrentPins: number
 }

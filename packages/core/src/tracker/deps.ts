@@ -42,7 +42,7 @@ export interface TrackerDeps {
   /** Returns a source from which to refetch a pin's lost blocks from other peers. */
   copiesOf: (pin: Pin) => ReplicaSource
   /**
-   * Called when the connector pins temporary nodes that protect blocks from garbage collection until their real pin
+   * Called when the connector creates temporary pins, which protect blocks from garbage collection until the final pin
    * exists.
    */
   onHold: NonNullable<BlockPutOptions['onHold']>

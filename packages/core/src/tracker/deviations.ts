@@ -56,8 +56,8 @@ export async function* listDeviations(
     await yieldToEventLoop()
   }
   for (const cid of lost) {
-    // Check that the pin is still allocated to this peer. A status listing reads an older view of the pinset, so it may
-    // have marked a pin as lost that is no longer wanted.
+    // Check that the pin is still allocated to this peer. A status listing works on an older view of the pinset, so it
+    // may have marked a pin as lost after the pin was removed or reallocated.
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) operations.lost.delete(cid)
     else if (operations.lost.has(cid)) chunk.push([cid, 'failed'])
@@ -81,8 +81,8 @@ async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boo
 function ofOther(operation: Operation): Deviation | undefined {
   const { kind, fault, errorCode, isMissing, isDamaged, run, hasStalledAtMember } = operation
   if (kind !== 'pin') return undefined
-  // Report a timeout of a damaged pin as a failed fetch rather than as damage. Such a timeout occurs only if IPFS has
-  // lost the whole pin and is fetching the content from scratch.
+  // If the repair of a damaged pin has timed out, report `failed` rather than `damaged`. Such a timeout occurs only if
+  // IPFS has lost the whole pin and is fetching the content from scratch.
   if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (fault === 'no-space') return 'no-space'

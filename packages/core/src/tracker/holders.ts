@@ -9,8 +9,9 @@ export type Holding = (typeof HOLDINGS)[number]
 /** Maximum number of CIDs in one request that asks a member which content it holds. */
 export const HOLDINGS_MAX = 32
 /**
- * Maximum number of CIDs waiting to be queried at one member. Beyond this limit, the oldest CIDs are dropped. IPFS
- * still searches the network for those, and a retry of the pin queries the member again.
+ * Maximum number of CIDs that are waiting to be sent to one member, to ask whether it holds their content. Beyond this
+ * limit, the oldest CIDs are dropped. IPFS still searches the network for those, and the member is asked again when the
+ * pin is retried.
  */
 const WAITING_MAX = 20_000
 /** Delay before a member is queried again after a failure. */

@@ -54,7 +54,10 @@ export class Lane {
     return true
   }
 
-  /** Moves the oldest operation from the compact backlog to the end of `#front`. `onMovedUp` gives it its rank. */
+  /**
+   * Moves the oldest operation from the compact backlog to the end of `#front`. The `onMovedUp` callback assigns the
+   * operation's `rank`, its number in arrival order.
+   */
   moveUp(): void {
     const operation = this.backlog.shift()
     if (operation === undefined) return

@@ -30,9 +30,9 @@ export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
   mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
 
 /**
- * Records which pins of the IPFS daemon the cluster has created. That makes it safe to sweep away unwanted pins, since
- * pins that users created with `ipfs pin add` have no entry. An entry is written before the pin request and removed
- * after the unpin, so a crash in between leaves at most a stale entry, which the next sweep removes.
+ * Records which pins in the IPFS daemon were created by the cluster. Pins that users created with `ipfs pin add` have
+ * no entry, so the cleanup of unwanted pins leaves them alone. An entry is written before the pin request and removed
+ * after the unpin. A crash therefore leaves at most a stale entry, which the next cleanup removes.
  */
 export interface PinLedger {
   /**
@@ -52,7 +52,10 @@ export interface PinLedger {
   list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
 }
 
-/** Whether the ledger records at least one IPFS pin made for the pinset. Temporary pins of adds do not count. */
+/**
+ * Whether the ledger has at least one entry for an IPFS pin that was made for the pinset. The temporary pins that
+ * protect an upload do not count.
+ */
 export async function hasEntries(ledger: PinLedger): Promise<boolean> {
   for await (const entries of ledger.list()) if (entries.some(([, mark]) => isPinMark(mark))) return true
   return false

@@ -19,8 +19,8 @@ const READ_AHEAD = 64 * 1024
 const WAIT_MS = 250
 const WAITING_MAX = 500
 /**
- * A CID's state is stored as its 1-based index in this list. The first releases know only the indexes 1 and 2, and read
- * them as `started` and `held`. Every release reads an unknown index as `started`.
+ * A CID's state is stored as its 1-based index in this list. The earliest releases know only the indexes 1 (`started`)
+ * and 2 (`held`). Every release reads an unknown index as `started`.
  */
 const MARKS: readonly LedgerMark[] = [
   'started',
@@ -40,8 +40,8 @@ const NO_CID = Uint8Array.of(0)
  */
 const LOST = 'LOST'
 /**
- * The file in the LevelDB directory that records the progress of the scan for earlier cluster pins
- * (`adoption/store.ts`). It is deleted when a corrupt ledger is reset.
+ * The name of a file in the LevelDB directory. It stores the progress of the scan for IPFS pins that the cluster
+ * created earlier (`adoption/store.ts`). The file is deleted when a corrupt ledger is reset.
  */
 export const ADOPTION_FILE = 'ADOPTION'
 
@@ -130,7 +130,8 @@ export class LevelLedger implements PinLedger, Startable {
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
-    // Read synchronously: going through the thread pool would cost more than all the other work for a small pin.
+    // Read synchronously. For a small pin, a round trip through the thread pool would take longer than all the rest of
+    // the work.
     const value = this.#level.getSync(cidToBytes(cid))
     return value === undefined ? undefined : markOf(value[0])
   }
@@ -184,8 +185,9 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   /**
-   * A failed write may have left a torn record in LevelDB's log file, and everything after it would be lost at the next
-   * start. Now that the disk accepts writes again, flush everything into a table and start a new log file.
+   * Flushes everything into a LevelDB table and starts a new log file. Called once the disk accepts writes again after
+   * a failure. The failed write may have left a torn record in the old log file, and all records after it would be lost
+   * at the next start.
    */
   async #rotateLog(): Promise<void> {
     await this.#level.compactRange(NO_CID, NO_CID)

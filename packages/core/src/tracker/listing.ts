@@ -24,8 +24,8 @@ import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
- * A status listing asks IPFS about this many pins one by one before it requests the full pin list. Single queries
- * return immediately, while the full list is slow.
+ * When listing statuses, query IPFS individually for this many pins before requesting its full pin list. An individual
+ * query returns immediately, whereas the full list is slow.
  */
 const QUERIES_BEFORE_LIST = 10
 const OPERATIONS_PER_YIELD = 2_000
@@ -52,8 +52,8 @@ export interface ListingDeps {
    */
   knowsDamage: () => boolean
   /**
-   * Listeners that are called each time IPFS completes a pin. A running status listing uses one to add the new pin to
-   * its copy of the IPFS pin list, which may have been read too early to include that pin.
+   * Listeners that are called each time IPFS completes a pin. While statuses are being listed, a listener adds each new
+   * pin to the cached IPFS pin list, which may predate that pin.
    */
   finished: Set<(cid: CidText) => void>
 }
@@ -132,8 +132,8 @@ export async function* listStatuses(
 }
 
 /**
- * Whether only pins with a pending operation can match the filter. A pin without an operation has the status
- * `cluster_error` only while IPFS is unreachable, so for that status one request to IPFS decides the question.
+ * Whether only pins with a pending operation can match the filter. If the filter includes `cluster_error`, this checks
+ * whether IPFS is reachable, because all other pins have that status only during an outage.
  */
 async function matchesOnlyOperations(
   { ipfs }: ListingDeps,

@@ -21,8 +21,8 @@ export type OperationPhase = 'queued' | 'running' | 'error'
  */
 export type Slot = 'local' | 'member' | 'search'
 /**
- * The concurrency pool (`Slot`) that a pin is queued for, or `check` if the tracker first has to check whether the root
- * block is local in order to choose the pool.
+ * What a queued pin is waiting for: a concurrency pool (`Slot`), or `check`. With `check`, the tracker first asks IPFS
+ * whether the root block is local, and then chooses the pool.
  */
 export type Route = Slot | 'check'
 
@@ -86,19 +86,19 @@ export interface Operation {
   /** How far the last finished attempt got, for `pin explain`. */
   readonly reached: Progress | undefined
   /**
-   * The pin needs its own IPFS request instead of a batched one, because content is missing or the request needs
-   * options.
+   * Whether the pin needs its own IPFS request instead of a batched one. That is the case if content is missing, or if
+   * the pin has options that a batched request cannot carry.
    */
   readonly isSingle: boolean
   readonly route: Route
   /**
-   * The operation's number in arrival order. A pin keeps it when it moves to another queue, and gets a new one on a
-   * retry.
+   * The operation's sequence number, in arrival order. The operation keeps this number when it moves to another queue,
+   * and gets a new one when it is retried.
    */
   readonly rank: number
   /**
-   * Whether the pin is scheduled only after all pins that are on their first attempt. This applies to retries, and to
-   * pins whose only known source is a member that may have just the root block.
+   * Whether the pin has to wait behind all pins that are on their first attempt. Retries are deferred in this way. So
+   * are pins whose only known source is a member that may have just the root block.
    */
   readonly isDeferred: boolean
   /**
@@ -113,8 +113,8 @@ export interface Operation {
    */
   readonly fault: 'failed' | 'no-space' | undefined
   /**
-   * Milliseconds that earlier attempts spent without progress. `mostBlocks` is the highest number of blocks that any
-   * earlier attempt reached.
+   * The total time that earlier attempts spent without progress, in milliseconds. The next field, `mostBlocks`, is the
+   * highest number of blocks that any of them reached.
    */
   readonly stalledMs: number
   readonly mostBlocks: number
@@ -178,8 +178,8 @@ export const PLAIN_SHAPE = '-1  '
 
 /**
  * A special value of `Operation.shape`, for a pin that was reallocated to other peers before this peer had pinned it.
- * An add may have stored the content only on this peer. So this peer still pins the content if it is local, and unpins
- * it once the other peers hold it.
+ * An upload may have stored the content only on this peer. So this peer still pins the content if it is local, and
+ * unpins it once the other peers hold it.
  */
 export const MOVED_SHAPE = 'moved'
 

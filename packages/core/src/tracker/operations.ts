@@ -23,7 +23,7 @@ export class Operations implements OperationsReader {
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
   /**
-   * Pins that failed because IPFS was unreachable, and are requeued when it is back. Operations that had not started
+   * Pins that failed because IPFS was unreachable. They are requeued when IPFS is back. Operations that had not started
    * are not in this set: they stay queued, since `IpfsWatch` pauses the workers.
    */
   readonly #awaitingIpfs = new Set<Operation>()
@@ -102,8 +102,9 @@ export class Operations implements OperationsReader {
   }
 
   /**
-   * Yields every operation as a live object that can be passed to `take`. Operations in the compact backlogs exist only
-   * as copies, so this gradually moves them out of the backlogs. Operations added during the iteration are yielded too.
+   * Yields every operation as a live object that can be passed to `take`. Operations that are packed into a compact
+   * backlog have no such object, so they are unpacked as the iteration proceeds. Operations added during the iteration
+   * are yielded too.
    */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
@@ -151,8 +152,8 @@ export class Operations implements OperationsReader {
   }
 
   /**
-   * Adds a pin that is missing in IPFS to the `lost` set. Once that set has `LOST_MAX` entries, further pins are queued
-   * to be pinned again instead, since the queue stores them in less memory.
+   * Adds a pin that is missing in IPFS to the `lost` set. If that set already has `LOST_MAX` entries, queues the pin to
+   * be pinned again instead, since the queue needs less memory per pin.
    */
   markLost(pin: Pin): void {
     if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
@@ -221,8 +222,8 @@ export class Operations implements OperationsReader {
   }
 
   /**
-   * Like `want`, for an operation that is packed into a `Backlog` (the overflow of a long queue). Such an operation has
-   * never been attempted, so it is simply replaced if the desired state has changed.
+   * Like `want`, but for an operation that is packed into a `Backlog`, the compact overflow of a long queue. Such an
+   * operation has never been attempted, so it can simply be replaced if the desired state has changed.
    */
   #wantInBacklog(copy: Operation, target: Target): void {
     if (step(copy, { type: 'wanted', target }).move === 'nothing') {
@@ -272,7 +273,10 @@ export class Operations implements OperationsReader {
     }
   }
 
-  /** Removes an operation from the queue, the retry lists and the set that waits for IPFS. */
+  /**
+   * Removes an operation from the queue, from the scheduled retries, and from the set of operations that are waiting
+   * for IPFS to come back.
+   */
   #release(operation: Operation): void {
     this.take(operation)
     if (operation.nextTryAt === undefined) return

@@ -2,9 +2,9 @@ import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
 import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
- * Tracks which IPFS pins the cluster has created, and is therefore allowed to remove
- * (docs/content.md#which-pins-the-cluster-removes). The ledger on disk records which pins the cluster has requested,
- * and IPFS knows whether a user has since pinned the same CID. All ledger updates go through this class.
+ * Tracks which IPFS pins were created by the cluster. The cluster may remove only those
+ * (docs/content.md#which-pins-the-cluster-removes). A ledger on disk lists the pins that the cluster has requested, and
+ * IPFS knows whether a user has since pinned the same CID. All ledger updates go through this class.
  */
 export class OwnPins {
   readonly #ledger: PinLedger
@@ -22,8 +22,8 @@ export class OwnPins {
 
   /**
    * Records on disk that a pin or unpin request is about to be sent to IPFS. Await this before sending the request, so
-   * that after a crash the peer knows that its outcome is uncertain. Returns the CID's previous state, to be passed to
-   * `held`.
+   * that after a crash the peer knows that the request's outcome is uncertain. Returns the CID's previous ledger state,
+   * which the caller passes to `held`.
    */
   async started(cid: CidText): Promise<LedgerMark | undefined> {
     const mark = await this.#ledger.get(cid)
@@ -35,9 +35,9 @@ export class OwnPins {
    * Records that IPFS has confirmed the pin. `mark` is the CID's previous state in the ledger, if the caller knows it.
    */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    // Read the CID's ledger state again if `mark` is missing, or if `mark` says that the IPFS pin may lack the
-    // cluster's pin name. In the second case `withdrawClaims` (`adoption/claims.ts`) may have changed the state
-    // meanwhile.
+    // Read the CID's ledger state again if `mark` is missing or may be outdated. It may be outdated if it describes an
+    // IPFS pin without the cluster's pin name, since `withdrawClaims` (`adoption/claims.ts`) can change such states at
+    // any time.
     await this.#record(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
@@ -59,8 +59,8 @@ export class OwnPins {
   }
 
   /**
-   * Calls `pin` for a batch of CIDs, and records all of them as `started` before and as `held` after it, with batched
-   * writes. Returns those CIDs that are known to be damaged.
+   * Runs `pin`, which pins a batch of CIDs. All of the CIDs are recorded as `started` before the call and as `held`
+   * after it, using batched writes. Returns those CIDs that are known to be damaged.
    */
   async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
     const read = () => Promise.all(cids.map((cid) => this.#ledger.get(cid)))
@@ -75,9 +75,9 @@ export class OwnPins {
   }
 
   /**
-   * Records that an IPFS pin of this CID belongs to the cluster even without the cluster's pin name, since a Go peer
-   * that ran here before may have created the pin. If ledger entries were lost to corruption, the pin name is still
-   * required, because unnamed cluster pins can then no longer be told from users' pins.
+   * Records that an IPFS pin of this CID belongs to the cluster, even if it lacks the cluster's pin name. A Go peer
+   * that ran here before may have created the pin. If ledger entries were lost to corruption, the name is still
+   * required, because the cluster's unnamed pins can then no longer be told apart from users' pins.
    */
   claim(cid: CidText): Promise<void> {
     return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')

@@ -32,8 +32,8 @@ import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
 /**
- * How long the finding that IPFS lacks some content is cached. During this time, other members that ask for that
- * content are told that it is missing, without a new request to IPFS.
+ * How long the tracker remembers that IPFS lacks some content. If another member asks about that content during this
+ * time, the tracker replies without querying IPFS again.
  */
 const MISSING_FOR_MS = 10_000
 
@@ -285,7 +285,7 @@ export class StatePinTracker implements PinTracker, Startable {
    */
   #compareAll({ verify }: { verify: boolean }): void {
     this.#resync?.abort()
-    // If the comparison just aborted was with IPFS, the new one must be too, even without `verify`.
+    // If the aborted comparison was against the actual pins in IPFS, the new one must be too, even without `verify`.
     if (verify || this.#toCompare !== 'ipfs') this.#toCompare = verify ? 'ipfs' : 'ledger'
     const control = new AbortController()
     this.#resync = control

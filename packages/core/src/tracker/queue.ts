@@ -13,10 +13,7 @@ export interface QueueConfig {
   priorityPinMaxRetries: number
 }
 
-/**
- * In every cycle of this many picks, each lower-priority queue is served once, so that the top queue cannot starve
- * them.
- */
+/** Each lower-priority queue is served once in this many turns, so that the highest-priority queue cannot starve it. */
 const FAIRNESS = 10
 
 /** A group of queues ("lanes") in descending priority, holding the pins that wait for the same concurrency pool. */
@@ -96,8 +93,8 @@ export class OperationQueue {
   /** The queues that new operations enter. Only these queues can overflow into a compact backlog. */
   readonly lanes: readonly Lane[]
   /**
-   * Whether the last offline pin attempt failed because IPFS lacked some blocks. While this is true, the pins that wait
-   * for an offline attempt are taken alternately from both ends of their queue, instead of oldest first.
+   * Whether the last offline pin attempt failed because IPFS lacked some blocks. While this is true, offline attempts
+   * alternate between the oldest and the newest queued pin. Otherwise the oldest pin goes first.
    */
   isMissingContent = false
 
@@ -197,8 +194,8 @@ export class OperationQueue {
   nextFetch(route: Exclude<Route, 'local'>, { mayBeDeferred }: { mayBeDeferred: boolean }): Operation | undefined {
     const lanes = this.#routes[route]
     const lane = lanes.pick((each) => mayBeDeferred || each !== lanes.deferred)
-    // Take pins whose content a member holds in FIFO order: they complete quickly, and the most urgent repairs are
-    // queued first. Deferred pins are FIFO too. Other pins are taken alternately from both ends.
+    // If a member holds the content, take the oldest pin: such pins complete quickly, and the most urgent repairs are
+    // queued first. Do the same for deferred pins. For all other pins, alternate between the oldest and the newest.
     return lane?.take(route === 'member' || lane === lanes.deferred ? 'oldest' : lanes.eitherEnd(lane))
   }
 

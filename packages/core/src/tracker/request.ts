@@ -1,4 +1,4 @@
-/** A handle that one pin attempt holds on an IPFS request. Several attempts share the request if it is batched. */
+/** One pin attempt's handle to an IPFS request. Several attempts share the request if it is batched. */
 export interface RequestShare {
   readonly isAborted: boolean
   /** Releases this handle. The IPFS request itself is aborted once all handles on it are released. */
@@ -7,7 +7,7 @@ export interface RequestShare {
 
 /**
  * An IPFS request on behalf of one or more pin attempts. The attempts share one abort signal, since creating a signal
- * costs as much as a small pin.
+ * takes as long as processing a small pin.
  */
 export class IpfsRequest {
   readonly #control = new AbortController()

@@ -5,9 +5,9 @@ import type { Operation } from './operation.ts'
 /** The retry delay after the first, second, ... failure. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
 /**
- * A shorter backoff for unpins that wait until other peers confirm their replicas, so that this peer unpins soon after
- * the confirmation. Their delay stops growing at entry `step` of `DELAYS_MS`. If `max` operations already wait with
- * that delay, further ones use the normal backoff.
+ * A shorter backoff for unpins that are waiting for other peers to confirm their replicas, so that this peer unpins
+ * soon after the confirmation. The delay of such an unpin grows only up to `DELAYS_MS[step]`. At most `max` operations
+ * wait with that delay; any further ones use the normal backoff.
  */
 const RETAINED = { step: 2, max: 3_000 }
 /** Maximum operations requeued per event-loop iteration. */

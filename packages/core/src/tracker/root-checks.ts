@@ -13,7 +13,7 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
-    // If the lookup itself fails, assume that IPFS has the block, since it may.
+    // If the lookup itself fails, the block may still be there, so assume that it is.
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }

@@ -30,7 +30,7 @@ export type Outcome =
   | { type: 'single' }
   /** An offline request has shown that IPFS lacks some of the content. */
   | { type: 'missing' }
-  /** The pin is recorded on disk as having lost blocks, which the operation did not know yet. */
+  /** The ledger on disk says that the pin has lost blocks, but the operation was not marked as a repair yet. */
   | { type: 'damaged' }
   /**
    * The pin is a `pin update` whose root block is local. It has to be retried online, since an offline request would
@@ -76,8 +76,9 @@ export const checkForStall = (run: Run, clock: Clock): void => {
 }
 
 /**
- * Milliseconds that a pin has gone without progress, across all its attempts. In each attempt IPFS counts the already
- * stored blocks again, so only a block count above that of all earlier attempts is progress.
+ * How long a pin has gone without progress, in milliseconds, summed over all its attempts. Each attempt counts the
+ * already stored blocks again. So an attempt makes progress only once its block count exceeds that of all earlier
+ * attempts.
  */
 export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, clock: Clock): number => {
   if (run.isOffline || run.blocks === undefined) return stalledMs

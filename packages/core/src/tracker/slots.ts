@@ -29,9 +29,9 @@ export class Slots {
   }
 
   /**
-   * Aborts one stalled pin attempt if the next pin cannot start only because too many attempts are stalled. The
-   * attempts that have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. With a long
-   * queue, that would otherwise take hours.
+   * If too many stalled attempts are all that keeps the next pin from starting, aborts one of them. The attempts that
+   * have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. Otherwise, with a long
+   * queue, a pin would take hours to time out.
    */
   preemptStalled(): void {
     if (!this.#isCrowded || this.#active().length >= this.#count) return

@@ -6,7 +6,8 @@ import { isSearching, type Outcome } from './run.ts'
 
 /**
  * When IPFS is back after an outage, pins with at most this many attempts are retried immediately. Pins with more
- * attempts back off, since they may be what crashes IPFS, such as a huge pin on a machine with little memory.
+ * attempts back off, since they may have caused the outage. For example, a huge pin can crash IPFS on a machine with
+ * little memory.
  */
 const PROMPT_ATTEMPTS = 2
 const QUEUE_FULL = 'pin/unpin operation queue is full. Try increasing max_pin_queue_size'
@@ -18,7 +19,10 @@ export type Target = Pick<Operation, 'kind' | 'shape' | 'createdAt'> & Partial<P
 export type TrackerEvent =
   /** The CID's pinset entry has changed, or IPFS was found to differ from it. `target` is what has to be done now. */
   | { readonly type: 'wanted'; readonly target: Target }
-  /** A retry is due or was requested, or an attempt that a pinset change made obsolete has ended. */
+  /**
+   * The operation should run again. Either a retry is due or was requested, or an attempt has ended after a pinset
+   * change made it obsolete.
+   */
   | { readonly type: 'retried' }
   /** The operation's queue is full. */
   | { readonly type: 'refused' }
@@ -173,9 +177,9 @@ const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOff
       return { changes: { attempts, ...DAMAGED, fault: fault ?? 'failed' }, move: 'reroute' }
     case 'aborted': {
       if (run.isOffline) return { changes: { attempts }, move: 'queue' }
-      // A stalled run counts as an attempt, and the pin is then scheduled after pins on their first attempt
-      // (`isDeferred`). A pin that a user has just pinned again (its route is then `check`) is not moved back in this
-      // way.
+      // If the run has stalled, count it as an attempt, and queue the pin behind those on their first attempt
+      // (`isDeferred`). Do not defer a pin that a user has just pinned again, which is the case if its route is
+      // `check`.
       const counted = hasStalled ? { isDeferred: isDeferred || route !== 'check' } : { attempts }
       return { changes: { ...counted, hasStalledAtMember, route: restartRoute(operation) }, move: 'queue' }
     }

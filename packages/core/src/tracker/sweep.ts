@@ -41,9 +41,9 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
 
 /**
  * Records every pin that is allocated to this peer as cluster-made. Returns false if there is no such pin. This is
- * called when the ledger of cluster-made pins is empty, although IPFS may have the pins already (this peer replaced
- * another, or the pinset was imported). Without the entries, a pin that leaves the pinset during the following
- * comparison would never be unpinned.
+ * called when the ledger of cluster-made pins is empty. IPFS may have the pins anyway, if this peer replaced another or
+ * the pinset was imported. Without ledger entries, a pin that leaves the pinset during the following comparison would
+ * never be unpinned.
  */
 async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false
@@ -97,8 +97,8 @@ async function* leftOver({ state, self, ipfs, isHeld }: CompareDeps, cid: CidTex
 }
 
 /**
- * A cursor over the ledger of cluster-made pins. It skips the temporary pins of adds, and CIDs that are no longer
- * pinned.
+ * A cursor over the ledger of cluster-made pins. It skips the temporary pins that protect uploads, and CIDs that are no
+ * longer pinned.
  */
 class Marks {
   readonly #chunks: AsyncIterator<readonly (readonly [CidText, LedgerMark])[]>

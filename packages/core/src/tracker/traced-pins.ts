@@ -17,7 +17,9 @@ export class TracedPins {
     this.#tracing = tracing
   }
 
-  /** Wraps the state machine to record each entry's trace before listeners are notified of its pin. */
+  /**
+   * Wraps the state machine. The wrapper saves each log entry's trace before listeners are notified of the entry's pin.
+   */
   state(state: StateMachine): StateMachine {
     return withMethods(state, {
       apply: (entries) => {
@@ -57,7 +59,8 @@ export class TracedPins {
     if (trace === undefined) return
     let cid: CidText
     try {
-      // Decode a copy. Decoding the original bytes would use up their cached decoded form, which the pinset needs next.
+      // Decode a copy of the command. The original carries a cached decoded form that can be used only once, and the
+      // pinset needs it next.
       cid = decodeLogOp(Uint8Array.from(command)).pin.cid
     } catch {
       // Skip an invalid entry silently. The pinset ignores it too, and logs a warning.

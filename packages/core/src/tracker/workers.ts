@@ -11,8 +11,8 @@ import { checkForStall, isSearching, newRun, type Outcome, type Running, stalled
 import { Slots } from './slots.ts'
 
 /**
- * Maximum concurrent unpins. There are several, so that one unpin that hangs does not block the rest. The limit applies
- * separately to removed pins and to pins that were reallocated to other peers.
+ * Maximum number of concurrent unpins. It is above one, so that a hanging unpin does not block the rest. The limit
+ * applies separately to removed pins and to pins that were reallocated to other peers.
  */
 const UNPIN_WORKERS = 4
 const STALL_CHECK_MS = 1_000
@@ -26,8 +26,9 @@ const STARTS_PER_TICK = 16
 /** Maximum pins per batched request, whose URL contains all their CIDs. */
 const SHARED_MAX = 100
 /**
- * How long to collect pins after a batched request before sending the next one. `GATHER_MANY_MS` applies instead if the
- * last batch had more than one pin, since a request costs as much CPU time as a few dozen pins.
+ * How long to collect more pins after one batched request before sending the next. If the last batch had more than one
+ * pin, the longer `GATHER_MANY_MS` applies. Larger batches pay off, since the overhead of a request equals the CPU time
+ * of a few dozen pins.
  */
 const GATHER_MS = 20
 const GATHER_MANY_MS = 100
@@ -36,8 +37,8 @@ const GATHER_MANY_MS = 100
  */
 const SHARED_CONCURRENCY = 4
 /**
- * Once this many pins are queued, their batches are sent without waiting for more. Batches that are sent together share
- * the queries that the connector makes to IPFS before pinning.
+ * Once this many pins are queued, they are sent in batches without waiting for more pins. The connector queries IPFS
+ * before it pins, and batches that are sent together can share those queries.
  */
 const ENOUGH_GATHERED = SHARED_MAX * SHARED_CONCURRENCY
 
@@ -162,8 +163,8 @@ export class Workers {
   }
 
   #startPins(): void {
-    // Only a limited number of pins can start per event-loop iteration, so local pins and fetches take turns going
-    // first.
+    // Only a limited number of pins can start per event-loop iteration. For fairness, alternate which kind starts
+    // first: pins of local content, or pins that have to fetch their content.
     if (this.#ticks % 2 === 0) this.#startLocal()
     this.#promote()
     this.#startFetches('member')
@@ -176,8 +177,8 @@ export class Workers {
     const mayShare = this.#deps.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
-      // Sending the first batch restarts the timer that collects more pins. After that, this loop sends only full
-      // batches.
+      // Sending the first batch restarts the timer during which more pins are collected. While that timer runs, this
+      // loop sends only full batches.
       const maySend = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
       const isGathering = !maySend || this.#sharedRequests >= SHARED_CONCURRENCY
       const operations = isGathering ? queue.nextSingle() : queue.nextLocal(mayShare ? SHARED_MAX : 1)

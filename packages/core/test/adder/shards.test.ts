@@ -20,7 +20,10 @@ const sharded = (chunks: number, peer: Peer = world.first, options: Partial<AddO
   collect(peer.cluster.add(upload(file('big', data(chunks))), addOptions({ ...SHARDED, ...options })))
 const rootOf = (lines: readonly AddedOutput[]): string => lines.find(({ name }) => name === 'big')?.cid ?? ''
 
-/** An upload that pauses once `until` shards are pinned, until the test resumes or aborts it. */
+/**
+ * Starts an upload that pauses as soon as `until` shards are pinned. It stays paused until the test resumes or aborts
+ * it.
+ */
 async function halfway(chunks: number, until: number, peer: Peer = world.first) {
   const control = new AbortController()
   const gate = Promise.withResolvers<void>()
@@ -157,8 +160,8 @@ describe('two adds of the same content', () => {
 
 describe('an add whose peer is killed', () => {
   /**
-   * Simulates a kill and restart in the middle of an add: the shard pins now name an add from the peer's previous
-   * process.
+   * Simulates a kill and restart in the middle of an upload. Afterwards, the metadata of the shard pins refers to an
+   * upload from the peer's previous process.
    */
   const killed = async (): Promise<void> => {
     await halfway(9, 4)

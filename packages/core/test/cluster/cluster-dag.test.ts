@@ -21,7 +21,7 @@ beforeEach(async () => {
 })
 afterEach(() => world.stop())
 
-/** Pins sharded content as Go peers and old releases do: of the cluster DAG, only the top node is pinned. */
+/** Pins sharded content as Go peers and old releases do. They pin only the top node of the cluster DAG. */
 async function pinAsGo(): Promise<void> {
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
   // Allocate the shards to another peer, so that this test does not have to pin thousands of them.

@@ -4,8 +4,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 
 /**
- * Returns the divergence detected by a peer that has crashed: it knows only its latest digest, and its last log term is
- * 9. `ledTerms` maps each other voter to the term of its leader, if it has one.
+ * Returns the pinset divergence that a peer detects after a crash. The peer knows only its latest digest, and its last
+ * log term is 9. `ledTerms` maps each other voter to its current term, or to undefined if that voter knows no leader.
  */
 async function divergenceWith(ledTerms: Readonly<Record<string, number | undefined>>) {
   let found: PinsetDivergence | undefined

@@ -266,7 +266,8 @@ describe('merging streams', () => {
     )
     const seen = new Set<string>()
     for await (const infos of merged) {
-      // Thousands of CIDs complete at once here. Each batch is processed synchronously, so it must stay small.
+      // Here the statuses of thousands of CIDs become complete at once. Each batch is processed synchronously, so it
+      // must stay small.
       expect(infos.length).toBeLessThanOrEqual(256)
       for (const { cid, peerMap } of infos) {
         seen.add(cid)

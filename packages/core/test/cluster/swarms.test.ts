@@ -10,7 +10,7 @@ const address = '/ip4/10.0.0.2/tcp/4001'
 /** The addresses of the cluster peers. */
 let known: readonly MultiaddrText[]
 let connected: string[]
-/** The connected nodes that IPFS requests content from. Undefined means that it requests from all connected nodes. */
+/** The connected nodes that IPFS asks for content. Undefined means that IPFS asks all connected nodes. */
 let asked: string[] | undefined
 let dialled: (readonly MultiaddrText[])[]
 let isReachable: boolean

@@ -16,7 +16,7 @@ type Outcome = 'pending' | 'done' | 'not done' | 'unknown'
 class Chaos {
   readonly random: SeededRandom
   readonly group: Group
-  /** The outcome reported to the caller for the single write of each CID. */
+  /** Each CID is written once. This map holds the outcome that was reported to the caller of that write. */
   readonly outcomes = new Map<CidText, Outcome>()
   readonly #writes: Promise<void>[] = []
   #next = 0

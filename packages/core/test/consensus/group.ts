@@ -57,7 +57,10 @@ export class Group {
     return group
   }
 
-  /** Starts a peer, which bootstraps a cluster of `voters`, restarts, or waits to be added. */
+  /**
+   * Starts a peer. The peer either bootstraps a cluster of `voters`, restarts from its existing state, or waits to be
+   * added to a cluster.
+   */
   async add(id: PeerId, voters: readonly PeerId[] = []): Promise<Peer> {
     const { storage, stores } = this.#filesOf(id)
     const state = await PinState.open({ stores, clock: this.clock, logger: this.logger })

@@ -13,8 +13,8 @@ const joining =
   }
 
 /**
- * Runs `write`, a follower's read-modify-write, and lets the write `first` reach the leader between the read and the
- * write.
+ * Runs `write`, a read-modify-write on a follower. Between its read and its write, another write (`first`) reaches the
+ * leader.
  */
 async function overtaken(write: (peer: Peer) => Promise<void>, first: (leader: Peer) => Promise<void>) {
   const group = await Group.start(['a', 'b', 'c'])

@@ -30,7 +30,7 @@ async function removeInBulk(peers: Peers, cids: readonly CidText[], options = {}
   return steps[0]?.operation ?? ''
 }
 
-/** Adds a sharded file. A file with more chunks shares the shards of one with fewer. */
+/** Adds a sharded file. A longer file starts with the same chunks as a shorter one, so the two share shards. */
 async function addSharded(peers: Peers, chunks: number): Promise<CidText> {
   const content = Buffer.concat(Array.from({ length: chunks }, (_, i) => Buffer.alloc(400, i)))
   const options = addOptions({ shard: true, shardSize: 1_500n, chunker: 'size-400', rawLeaves: true })

@@ -131,7 +131,7 @@ describe('counting', () => {
   async function withHealthyPins(): Promise<void> {
     world = await World.start(3, { stateSyncIntervalMs: 1e9, pinRecoverIntervalMs: 1e9, disableRepinning: true })
     for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
-    // Stop the capacity tracker, so that its pin reads for size lookups are not counted by these tests.
+    // Stop the capacity tracker. It reads pins to look up their sizes, and these tests must not count those reads.
     await world.first.deps.capacity.stop()
     // Advance to a point between two runs of the auditor, which also reads the pinset.
     await world.clock.advance(61_000)

@@ -83,8 +83,8 @@ export class BulkOperator {
       for (const cid of removable) if (after.has(cid)) world.violate('bulk', `${kind} succeeded, but ${cid} stays`)
     }
 
-    // Collect the pins that the command reported as removed or changed, in order to undo them later. This includes the
-    // reports of an interrupted command, which must be undoable too.
+    // Collect the pins that the command reported as removed or changed, in order to undo those changes later. Do so
+    // even if the command was interrupted, since it must still be possible to undo it.
     const undoable = steps.filter(({ change, error }) => error === '' && (change === 'remove' || change === 'change'))
     const operation = undoable[0]?.operation
     if (undoable.length === 0) return
@@ -95,8 +95,8 @@ export class BulkOperator {
   }
 
   /**
-   * Purges all removed content that is still in its grace period, so that the convergence check can flag content that
-   * is never unpinned.
+   * Purges all removed content that is still in its grace period. The convergence check can then treat any removed
+   * content that stays pinned as a bug.
    */
   async finish(): Promise<void> {
     if ((await this.#settle()) !== undefined) await this.#purge(undefined)

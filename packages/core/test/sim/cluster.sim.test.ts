@@ -13,8 +13,8 @@ const SEARCHED_SEEDS = 300
 const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
 
 /**
- * Runs the simulation in a child process, since it replaces `setImmediate`, and bug injection patches modules as they
- * load.
+ * Runs the simulation in a child process, because the simulation replaces `setImmediate` and injects bugs by patching
+ * modules as they load.
  */
 async function simulate(args: readonly (string | number)[], signal: AbortSignal): Promise<string> {
   const command = ['--conditions=@cluster/source', join(import.meta.dirname, 'main.ts'), ...args.map(String)]

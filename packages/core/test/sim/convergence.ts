@@ -41,7 +41,7 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   const names = (hosts: readonly Host[]) => `[${hosts.map(({ name }) => name)}]`
   /**
    * The pins that cannot get enough replicas, because no intact copy or no space is left. A peer may keep such a pin
-   * after it was deallocated, and may postpone leaving the cluster because of it.
+   * after losing its allocation, and may postpone leaving the cluster because of the pin.
    */
   const blocked = new Set<string>()
 
