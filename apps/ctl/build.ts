@@ -11,7 +11,10 @@ await bundleProgram({
 })
 if (folder === undefined) await warmUp('bin/ipfs-cluster-ctl', oneCommand)
 
-/** Warms up the code cache with one successful command, which exercises the code that all commands share. */
+/**
+ * Warms up V8's code cache by running one successful command. One is enough to exercise the code that all commands
+ * share.
+ */
 async function oneCommand({ start, signal }: WarmUp): Promise<void> {
   const server = createServer((_, response) => response.end('{"version":"1.1.6"}')).listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))

@@ -20,8 +20,8 @@ await cp('../../packages/dashboard/dist/page', page, { recursive: true })
 if (folder === undefined) await warmUp('bin/ipfs-cluster-service', joinAndPin)
 
 /**
- * The warm-up run from which V8's code cache is built: one peer joins another and forwards pins to it. These code paths
- * must already be compiled when a peer starts under load.
+ * The warm-up run that fills V8's code cache: one peer joins another and forwards pin requests to it. Caching this code
+ * means that a peer that starts under load does not have to compile it first.
  */
 async function joinAndPin({ folder, start, signal }: WarmUp): Promise<void> {
   const daemon = async (name: string, args: readonly string[], cached: boolean) => {

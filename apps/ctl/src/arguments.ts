@@ -22,7 +22,7 @@ const V1 =
 /** Matches peer IDs that embed their public key (`12D3KooW…`), and peer IDs written as a CID. */
 const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 
-/** Matches any multibase prefix. For input with another first character, the error is the same as in Go. */
+/** Matches a string that starts with a multibase prefix. Input without such a prefix gets the same error as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
 function cidError(text: string): string {
   if (text.length < 2) return 'invalid cid: cid too short'
@@ -36,8 +36,8 @@ const isCid = (text: string): boolean => hasV0Form(text) || V1.test(text)
 const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
 /**
- * Checks only the syntax of a CID; the server validates the rest. `doing` names the action in the error, as in `error
- * parsing cid: …`.
+ * Checks only the syntax of a CID, and leaves further validation to the server. `doing` is the action that the error
+ * message names, such as `parsing cid` in `error parsing cid: …`.
  */
 export function cidArgument(input: string | undefined, doing = 'parsing cid'): CidText {
   const text = cidIn(input ?? '')

@@ -11,7 +11,7 @@ export class ClientError extends Error {
   }
 }
 
-/** Exits a command with an exit code. The command has already printed the error. */
+/** Thrown to end a command with an exit code when the command has already printed its error message. */
 export class SilentExit extends Error {
   override readonly name = 'SilentExit'
   readonly exitCode: number

@@ -7,7 +7,7 @@ export type Confirm = (question: string) => Promise<boolean>
 
 async function ask(question: string, input: NodeJS.ReadableStream): Promise<boolean> {
   process.stderr.write(`${question} [y/N] `)
-  // Leave line editing, and turning Ctrl-C into a signal, to the terminal.
+  // With `terminal: false`, the terminal itself handles line editing and turns Ctrl-C into a signal.
   const lines = createInterface({ input, terminal: false })
   try {
     for await (const line of lines) return /^y(es)?$/i.test(line.trim())
@@ -29,8 +29,8 @@ function hasTerminal(): boolean {
 }
 
 /**
- * Returns a function that prompts the user, or undefined if the session is not interactive, as in a script. If stdin
- * carries the command's input, the answer is read from the controlling terminal.
+ * Returns a function that prompts the user, or undefined if the session is not interactive, as in a script. If the
+ * command reads its data from stdin, the user's answer is read from the controlling terminal instead.
  */
 export function terminalConfirm({ readsStdin = false }: { readonly readsStdin?: boolean } = {}): Confirm | undefined {
   if (!process.stderr.isTTY) return undefined

@@ -15,7 +15,7 @@ const waitTimeout = duration({
   description: 'How long to --wait, such as 10s or 5m. Default: forever',
 })
 
-/** The flag of commands that read the pinset. */
+/** The `--consistent` flag, shared by the commands that read the pinset. */
 export const consistentFlag = {
   consistent: Flags.boolean({ description: 'Wait until the contacted peer has applied every acknowledged write' }),
 }
@@ -53,8 +53,8 @@ export const statusFlags = {
 }
 
 /**
- * The flags with which `add` waits for its pin. There is no `--wait-limit`, because `add` always waits for as many
- * peers as the pin needs. `--wait` has no short name here, because `-w` means `--wrap-with-directory`.
+ * The flags that make `add` wait until the content is pinned. There is no `--wait-limit`, because `add` always waits
+ * for as many peers as the pin needs. `--wait` has no short name here, because `-w` means `--wrap-with-directory`.
  */
 export const addWaitFlags = {
   wait: Flags.boolean({ description: statusFlags.wait.description ?? '' }),

@@ -8,8 +8,8 @@ const DNS = /^\/dns([46]?)\/([^/]+)(\/.*)?$/
 export const isLibp2p = (host: string): boolean => /^\/(dnsaddr|p2p)\/|^\/.*\/p2p\//.test(host)
 
 /**
- * Expands each hostname to all of its addresses, so that they can be tried in turn. With TLS the hostname is kept,
- * because the certificate is issued for it. Throws ClientError.
+ * Expands each hostname to all of its IP addresses, so that they can be tried in turn. With TLS, hostnames are not
+ * expanded, because the server's certificate is issued for the hostname. Throws ClientError.
  */
 export async function resolveHosts(hosts: readonly string[], tls: boolean): Promise<readonly string[]> {
   const resolved: string[] = []

@@ -8,7 +8,7 @@ export type Ignores = (path: string) => boolean
 
 /** Loads .gitignore-style rules: first from the file, if given, then from `rules`. Throws ClientError. */
 export function ignoresOf(rulesPath: string | undefined, rules: readonly string[]): Ignores {
-  // Skip the library when there are no rules, because it caches every path in memory.
+  // Do not use the `ignore` library when there are no rules, because that library caches every path in memory.
   if (rulesPath === undefined && rules.length === 0) return () => false
   const all = ignore({ ignorecase: false })
   if (rulesPath !== undefined) all.add(readRules(rulesPath))

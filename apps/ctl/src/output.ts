@@ -6,7 +6,7 @@ import { indentJson } from './format/json.ts'
 
 export type Encoding = 'text' | 'json'
 
-/** Prints results on stdout, as text or as Go's JSON. */
+/** Prints results on stdout, either as text or as JSON in the same format as the Go program. */
 export class Output {
   readonly #encoding: Encoding
   /** Set while stdout applies backpressure. All callers await the same promise. */

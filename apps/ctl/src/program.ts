@@ -53,7 +53,10 @@ export const PROGRAM: Program = {
   globals: BaseCommand.baseFlags,
 }
 
-/** Advice for commands that older releases had, and that many scripts and guides still use. */
+/**
+ * The advice to print when a user runs a command that no longer exists. Many scripts and guides still use these
+ * commands.
+ */
 const REMOVED_COMMANDS: Readonly<Record<string, string>> = {
   sync: 'Use "recover" instead: it queries IPFS again and retries failed operations.',
   'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',

@@ -7,7 +7,8 @@ import { ClientError } from './client-error.ts'
 import type { Ignores } from './ignore-rules.ts'
 
 /**
- * Chunk size for reading files. Smaller files are read in one call, because opening a stream takes ten times as long.
+ * Chunk size for reading files. A file smaller than this is read in a single call, which is ten times faster than
+ * opening a stream.
  */
 const READ_BYTES = 1024 * 1024
 
@@ -39,7 +40,10 @@ export async function* sourcesOf(paths: readonly string[], options: SourceOption
   }
 }
 
-/** Removes a trailing slash, which would make the OS follow a symbolic link that must be added as a link. */
+/**
+ * Removes a trailing slash. With the slash, the OS would follow a symbolic link, but the link itself must be added to
+ * IPFS.
+ */
 const withoutSlash = (path: string): string => join(dirname(path), basename(path))
 
 /**
@@ -66,8 +70,8 @@ async function* walk(path: string, name: string, below: string, options: SourceO
 export const contentOf = (path: string): AsyncIterable<Uint8Array> => (isUrl(path) ? download(path) : readLarge(path))
 
 /**
- * Reads all chunks of a file into one reused buffer. A stream would allocate a buffer per chunk, which accounts for
- * half the time of a large upload.
+ * Reads a file chunk by chunk, reusing one buffer. A stream would allocate a new buffer for each chunk, and those
+ * allocations would take half the time of a large upload.
  */
 async function* readLarge(path: string): AsyncIterable<Uint8Array> {
   await using file = await open(path)

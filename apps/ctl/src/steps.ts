@@ -15,7 +15,10 @@ export class Tally {
   hasSteps = false
   /** Whether a removal cannot be undone because the leader keeps no history. */
   lacksUndo = false
-  /** Number of removed pins whose content gets no grace period, because the peers that store it keep no history. */
+  /**
+   * Number of removed pins whose content is not protected from garbage collection for a grace period. That happens when
+   * the peers that store the content keep no operation history.
+   */
   unheld = 0
 
   add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
@@ -51,8 +54,9 @@ export interface StepsOptions {
 }
 
 /**
- * Runs a bulk change and prints its failed steps (all steps in a dry run), a summary, and the undo command. If it is
- * interrupted, prints on stderr how to undo the completed steps. Exits with code 1 if any step failed.
+ * Runs a bulk change, such as a restore. Prints the steps that failed (or all steps, in a dry run), a summary, and the
+ * command that undoes the change. If the change is interrupted, prints on stderr how to undo the completed steps. Exits
+ * with code 1 if any step failed.
  */
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
@@ -75,8 +79,8 @@ export async function printSteps(
       if (isDryRun || step.error !== '') await out.item(step, ROUTES.restore.answer.codec, restoredText)
     }
   } catch (err) {
-    // Warn only if some step was reported. Otherwise the peer rejected the request or was unreachable, so there is
-    // nothing to undo.
+    // Warn about an incomplete operation only if the peer has reported at least one step. If it has not, it rejected
+    // the request or was unreachable, so there is nothing to undo.
     if (tally.hasSteps) reportIncomplete()
     throw err
   }

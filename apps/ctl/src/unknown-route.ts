@@ -2,12 +2,15 @@ import { RestError } from '@cluster/rest-api/client'
 
 /**
  * Whether an error means that the contacted peer does not implement the requested API route, as with Go peers and
- * earlier releases. A route that does exist sets `code` in its errors, which tells the two cases apart.
+ * earlier releases. Such an error has no `code`, unlike a 404 from a route that exists.
  */
 export const isUnknownRoute = (err: unknown): err is RestError =>
   err instanceof RestError && [404, 405].includes(err.status) && err.code === undefined
 
-/** Awaits a call. If the peer lacks the route, replaces the bare 404 with the cause and a fix. */
+/**
+ * Awaits an API call. If the contacted peer does not implement the route, replaces the 404 error with one that explains
+ * the cause and suggests a fix.
+ */
 export async function requireRoute<T>(lack: string, call: Promise<T>): Promise<T> {
   try {
     return await call

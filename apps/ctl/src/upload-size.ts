@@ -4,12 +4,16 @@ import { isUrl, type SourceOptions, sourcesOf } from './sources.ts'
 
 /** Minimum upload size for which a size hint is sent. Smaller uploads fit in the space that every peer keeps free. */
 const HINT_FROM = 1_000_000
-/** Maximum number of entries to count, so that uploading a huge tree starts promptly. */
+/**
+ * Maximum number of files and directories to examine when estimating the size, so that the upload of a huge tree starts
+ * promptly.
+ */
 const ENTRIES_MAX = 20_000
 
 /**
- * A lower bound on the upload size in bytes, which the cluster uses to choose peers with enough space. URLs are not
- * counted. Undefined if the size is negligible or a file is unreadable; the upload itself reports that error.
+ * Returns a lower bound on the upload size in bytes. The cluster uses it to choose peers with enough space. URLs are
+ * not counted. Returns undefined if the size is negligible. Also returns undefined if a file is unreadable, which the
+ * upload will report later.
  */
 export async function sizeHintOf(paths: readonly string[], options: SourceOptions): Promise<number | undefined> {
   let bytes = 0

@@ -4,13 +4,15 @@ import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
 
 const POLL_MS = 250
-/** Without `--wait`, the maximum time to wait for the status to settle before printing it. */
+/**
+ * How long a command without `--wait` waits for the peers to finish pinning or unpinning before it prints the status.
+ */
 const SETTLE_MS = 1_000
 const SETTLE_POLL_MS = 50
 /** Minimum timeout per request, so that a request made just before the deadline can still complete. */
 const MIN_REQUEST_MS = 1_000
 
-/** A time source in milliseconds, which tests replace. */
+/** A time source in milliseconds. Tests replace it with a fake. */
 export interface Stopwatch {
   elapsed(): number
   pause(ms: number): Promise<void>
@@ -78,15 +80,19 @@ function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions):
   return { reached: atTarget + remote, wanted: statuses.length }
 }
 
-/** For each target status, the statuses in which a peer has no more work to do for the pin or unpin. */
+/**
+ * Maps each target status (`pinned` or `unpinned`) to the statuses which mean that a peer has finished working on the
+ * request, successfully or not.
+ */
 const SETTLED: Readonly<Record<WaitOptions['target'], ReadonlySet<TrackerStatus>>> = {
   pinned: new Set([...FAILED, TrackerStatus.pinned, TrackerStatus.remote, TrackerStatus.sharded]),
   unpinned: new Set([...FAILED, TrackerStatus.unpinned]),
 }
 
 /**
- * Returns the status once all peers have settled, or after a second. The contacted peer may apply the change slightly
- * later than the leader, and would report the old status until then.
+ * Returns the status once all peers have finished working on the pin, or after one second at most. The wait is needed
+ * because the contacted peer may apply the change slightly later than the leader. Until then, it reports the old
+ * status.
  */
 export async function settledStatus(
   client: Status,

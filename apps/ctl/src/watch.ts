@@ -17,7 +17,10 @@ const isInterruption = (err: unknown): err is RestError =>
 export interface ProgressView<T> {
   /** One line, which is updated in place on a terminal. */
   line(progress: T): string
-  /** Messages printed whenever they appear or change, even if stderr is not a terminal. Empty strings are skipped. */
+  /**
+   * Returns messages that are printed whenever they first appear or change, even if stderr is not a terminal. Empty
+   * strings are skipped.
+   */
   notices(progress: T): readonly string[]
   isFinal(progress: T): boolean
 }

@@ -1,5 +1,5 @@
 export interface Difference {
-  /** The first column of the row in docs/compatibility.md that explains the difference. */
+  /** Identifies the row of docs/compatibility.md that explains the difference, by the text in its first column. */
   row: string
   /** The exit code and output that this implementation produces instead of Go's. */
   exit?: number
@@ -18,7 +18,8 @@ const notClusterApi: Difference = {
 const withHint = (stderr: string): Difference => ({ row: 'Commands and values that are refused', stderr })
 
 /**
- * The recordings of Go's ipfs-cluster-ctl whose exit code or output this implementation intentionally does not match.
+ * The recorded runs of Go's ipfs-cluster-ctl for which this implementation intentionally gives another exit code or
+ * output.
  */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
   ['ctl-bad-host', { row: '`--host` with a URL or `host:port`', stdout: noResponse, stderr: '' }],

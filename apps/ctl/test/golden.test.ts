@@ -84,7 +84,10 @@ function commandLine({ name, argv }: Recording): string[] {
 /** Lines that Go's client library logs. */
 const LOG_LINES = /^\d{4}-\d\d-\d\dT\S+\t(DEBUG|ERROR)\t.*\n+/gm
 const EMPTY_FORMS = /: (?:null|\[\]|\{\})(?=,?$)/gm
-/** Library-specific messages for a request without a response, and for a hostname that does not resolve. */
+/**
+ * Matches the error messages whose wording depends on the HTTP library: a request got no response, or a hostname did
+ * not resolve.
+ */
 const NO_RESPONSE = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n {2}\* .*)?/
 
 const NO_ADDRESS = /(lookup [a-z.]+).*/

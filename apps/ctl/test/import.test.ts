@@ -57,7 +57,8 @@ describe('pin import', () => {
     })
     expect(api.pinset.get(A)).toMatchObject(known)
     expect(api.pinset.get(B)).toMatchObject(direct)
-    // The import requests the allocations from the export, since the IPFS nodes of those peers have the content.
+    // The import asks the cluster to allocate each pin to the peers listed in the export, since their IPFS nodes have
+    // the content.
     expect(pin.mock.calls.map(([{ cid, userAllocations }]) => [cid, userAllocations])).toContainEqual([A, [OTHER]])
   })
 

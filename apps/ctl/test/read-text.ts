@@ -15,8 +15,8 @@ import {
 } from '@cluster/interface'
 
 /**
- * Parses the recorded text output of Go's ipfs-cluster-ctl back into values, from which the tests reconstruct the API
- * responses that produced it.
+ * Parses the recorded text output of Go's ipfs-cluster-ctl back into values. The tests use these values to reconstruct
+ * the API responses behind that output.
  */
 
 /** Peer ids by name. */

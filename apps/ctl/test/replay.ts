@@ -91,7 +91,7 @@ export function scriptOf(recording: Recording, args: readonly string[], nowMs: n
     on(route, isPin ? reply(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(pinOf(cid)))
     on(`GET /pins/${cid}`, isPin ? CODEC.status.encode(statusOf(cid)) : reply(statuses))
   }
-  // In these recordings the API accepts the pin, and its status then reports an error.
+  // In these recordings, the API accepts the pin request, but the later status request shows a pinning error.
   if (/while attempting to reach status/.test(recording.stderr)) {
     on(`POST /pins/ipfs/${subject}`, CODEC.pin.encode(pinOf(subject)))
     on(`GET /pins/${subject}`, lines(CODEC.status, readStatuses(FAILED_STATUS.replace('CID', subject), {})))

@@ -1,7 +1,10 @@
 import { Readable } from 'node:stream'
 import { onTestFinished, vi } from 'vitest'
 
-/** Runs this test's commands on a fake terminal that gives these answers in order, then repeats the last. */
+/**
+ * Gives the commands in the current test a fake terminal. It answers their prompts with `answers` in order, and then
+ * keeps repeating the last answer.
+ */
 export function fakeTerminal(...answers: string[]): void {
   const typed = () =>
     Object.assign(

@@ -9,8 +9,8 @@ const LINES_MAX = 20
 const FIRST_PERIOD_MS = 10_000
 const PERIOD_MAX_MS = 60_000
 /**
- * Maximum number of distinct log messages that the rate limiter tracks. The number would otherwise be unbounded,
- * because some messages contain a peer name or an address.
+ * Maximum number of distinct log messages that the rate limiter tracks. A limit is needed because some messages contain
+ * a peer name or an address, so there can be any number of them.
  */
 const KINDS_MAX = 1_000
 

@@ -15,7 +15,10 @@ export const EXIT = {
   noQuorum: 5,
   /** The disk is full, read-only or failing, or a file cannot be read or written. */
   io: 6,
-  /** This peer's data is corrupt, belongs to another or a former cluster, or was written by a Go peer. */
+  /**
+   * This peer's data is corrupt, was written by a Go peer, or belongs to a different cluster (possibly one that no
+   * longer exists).
+   */
   data: 7,
   /** A port is in use, or a peer, IPFS or the remote configuration source is unreachable. */
   network: 8,

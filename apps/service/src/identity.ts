@@ -111,7 +111,7 @@ export async function findIdentity({
   return { identity: parseIdentity(withEnvironment(keys ?? {}, env), from), toMove: undefined }
 }
 
-/** Throws CONFIG_MISSING if there is no identity, and CONFIG_INVALID if it is not valid. */
+/** Loads the peer's identity. Throws CONFIG_MISSING if there is none, and CONFIG_INVALID if it is not valid. */
 export async function loadIdentity({
   notice,
   ...sources

@@ -44,8 +44,8 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
     database = new DatabaseSync(path)
     const problem = lockFileProblem(path)
     if (problem !== undefined) {
-      // The file may be unwritable because another user's process holds the lock. Only advise removing the file if no
-      // holder is found.
+      // The file may be unwritable because another user's process holds the lock. Advise the user to remove the file
+      // only if no such process is found.
       const why =
         holderOf(path) === undefined
           ? `${problem}: remove the lock file if no other process uses the directory`
@@ -81,7 +81,7 @@ export function lockFileProblem(path: string): string | undefined {
     accessSync(path, constants.W_OK)
     return undefined
   } catch {
-    // On a read-only file, SQLite would only take a shared lock, which does not exclude other processes.
+    // Reject a read-only file. SQLite would take only a shared lock on it, which does not exclude other processes.
     return 'it is not writable by this user'
   }
 }

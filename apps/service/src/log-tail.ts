@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
 
 const LINES_MAX = 300
-/** Maximum line length. A line can contain a whole stack trace. */
+/** Maximum length of a stored log line. Longer lines, such as those with a stack trace, are truncated. */
 const LENGTH_MAX = 2_000
 
 /** Keeps the most recent log lines for the REST API. */

@@ -5,8 +5,8 @@ export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type Level = (typeof LEVELS)[number]
 
 /**
- * The accepted names of log levels: those of Go's logger, plus `critical` and `notice`, which Go's help lists but its
- * logger rejects (docs/go/cli.md#logs).
+ * The accepted names of log levels. They are the names that the Go program accepts, plus `critical` and `notice`. The
+ * Go program lists those two in its help but rejects them (docs/go/cli.md#logs).
  */
 const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   debug: 'debug',
@@ -22,8 +22,8 @@ const LEVEL_NAMES: Readonly<Record<string, Level>> = {
 }
 
 /**
- * Default levels for the log facilities (logger names) of libraries. They only log errors unless the user sets another
- * level.
+ * Default levels for the log facilities (logger names) of libraries. With these defaults, libraries log nothing less
+ * severe than an error.
  */
 const QUIET: Readonly<Record<string, Level>> = {
   'libp2p-raft': 'fatal',

@@ -43,7 +43,7 @@ const write = (changes: Readonly<Record<string, Json | undefined>>) =>
 
 describe('a daemon that cannot start', () => {
   /**
-   * Each row has the name of the Go program's recorded output for a failure, a function that causes that failure, and
+   * Each row describes one failure: the name of the recording of Go's output, a function that causes the failure, and
    * the expected message.
    */
   const rows: ReadonlyArray<readonly [string, () => void, string]> = [

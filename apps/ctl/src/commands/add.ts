@@ -170,7 +170,7 @@ const noCopyError = (paths: readonly string[]): ClientError =>
     ? new ClientError('', 'nocopy is not supported: blocks are sent to peers whose IPFS daemons cannot access the URL')
     : new ClientError('', 'nocopy option is only valid for URLs')
 
-/** Prints the added items, streamed or buffered. Returns the last item, which is the root. */
+/** Prints the added items, either as they arrive or all at the end. Returns the last item, which is the root. */
 async function printAdded(
   added: AsyncIterable<AddedOutput>,
   out: Output,

@@ -67,7 +67,7 @@ export abstract class BaseCommand extends GoCommand {
 
   #out: Output | undefined
   #libp2p: Libp2pConnections | undefined
-  /** Whether https was implied by credentials rather than requested with --https. */
+  /** True if https is in use only because credentials were given, and not because of the --https flag. */
   #isHttpsForPassword = false
 
   /** Creates the session for the global flags. Throws ClientError. */
@@ -91,8 +91,8 @@ export abstract class BaseCommand extends GoCommand {
   }
 
   /**
-   * Runs a function for each item in sequence. If the API rejects one of several items, its error is printed with the
-   * item's name and the remaining items still run.
+   * Calls `run` for each item in turn. If there are several items and the API rejects one, prints the error with the
+   * name of that item and continues with the next item.
    */
   protected async forEach(items: readonly string[], run: (item: string) => Promise<void>): Promise<void> {
     let hasFailed = false

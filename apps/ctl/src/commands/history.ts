@@ -33,13 +33,13 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(History)
     const { operation } = flags
-    // Reject an empty --operation, and reject an argument that is given with --purge. If these mistakes were ignored,
-    // --purge would apply to all operations instead of one.
+    // Reject an empty --operation. Also reject a positional argument that is combined with --purge. If either mistake
+    // were ignored, --purge would apply to all operations instead of one.
     if (operation === '') throw new ClientError('', '--operation is empty')
     if (flags.purge && argv.length > 0)
       throw new ClientError(
         '',
-        '--purge takes no argument: select an operation with --operation, or omit that flag to purge all operations',
+        '--purge takes no argument: select an operation with --operation, or omit --operation to purge all operations',
       )
     if (argv.length > 1) throw new ClientError('', 'need at most one CID')
     const doing = 'parsing cid (for an operation, use --operation)'

@@ -35,7 +35,7 @@ import { Undo } from './undo.ts'
 import { Verify } from './verify.ts'
 import { Version } from './version.ts'
 
-/** All commands by id, for oclif's strategy `explicit`. */
+/** All commands by id. The CLI framework, oclif, finds the commands here (its `explicit` discovery strategy). */
 export const COMMANDS = {
   id: Id,
   'peers:ls': PeersLs,

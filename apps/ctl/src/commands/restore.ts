@@ -57,7 +57,8 @@ override the replication factors.`
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)
-    // Verify the whole backup before sending it, because older peers apply each pin as they read it.
+    // Verify the whole backup before sending it. Peers running an older release apply each pin as they read it, so they
+    // would restore part of a corrupt backup.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
     await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']
@@ -87,7 +88,8 @@ async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): P
     if (isUnknownRoute(err)) return undefined
     throw err
   })
-  // Skip the comparison if the contacted peer cannot tell its cluster ID, as can happen before it is ready.
+  // Do not compare the backup's cluster ID with the peer's if the peer does not report one, as can happen before it is
+  // ready.
   if (status === undefined || (status.cluster === undefined && !status.ready)) return
   if ((status.cluster ?? null) === trailer.cluster) return
   const nameOf = (cluster: string | null | undefined) =>
@@ -102,7 +104,8 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
   } catch (err) {
-    // A server whose `ClusterApi` does not implement `operations` still has the route, and responds with 400.
+    // Status 400 also means "not supported": the server has the route, but its `ClusterApi` does not implement
+    // `operations`.
     if (isUnknownRoute(err) || (err instanceof RestError && err.status === 400)) return false
     throw err
   }

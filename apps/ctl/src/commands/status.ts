@@ -52,8 +52,8 @@ replicas if it is under-replicated.`
     const { local, consistent, unavailable: isUnavailable } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
     const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
-    // Fail if the contacted peer does not count replicas. It would not apply the replica filters correctly, and an
-    // empty result would wrongly suggest that all pins are healthy.
+    // Fail if the contacted peer does not support replica counts. Such a peer would not apply the replica filters
+    // correctly, and an empty result would wrongly suggest that all pins are healthy.
     if (needsCounts) await requireReplicaCounts(client.replicaHealth())
     await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
     if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
@@ -70,7 +70,8 @@ async function warnAboutReplicas(client: RestClient): Promise<void> {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
     if (count > 0) process.stderr.write(`${pins} ${state}: see \`ipfs-cluster-ctl status --${flag}\`\n`)
   }
-  // An older peer reports only `scarcePins`, and supports only the deprecated `--scarce` filter.
+  // A peer running an older release reports under-replicated pins only as `scarcePins`. To list them, the user needs
+  // the deprecated `--scarce` filter.
   if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
   warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
   warn(replicas.unavailable, 'unavailable', 'unavailable')
@@ -101,8 +102,8 @@ async function* checked(infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<Glob
 }
 
 /**
- * Status names are case-insensitive, since listings show them in uppercase. As in Go, unknown names are ignored if at
- * least one is known.
+ * Parses a status filter. Status names are case-insensitive, since listings show them in uppercase. As in Go, unknown
+ * names are ignored if at least one name is known.
  */
 function filterOf(text: string): number {
   if (text === '') return 0

@@ -47,7 +47,7 @@ function is not supported.`
   }
 }
 
-/** The HTTP statuses returned by a peer that does not count replicas. */
+/** The HTTP statuses with which a peer responds if it does not support replica counts. */
 const NOT_SUPPORTED = [400, 404, 405]
 
 /** Describes any under-replication. Undefined if there is none, or if the contacted peer does not count replicas. */

@@ -51,8 +51,8 @@ function ipfsLinks({ ipfsLinks: links }: ConnectGraph, allIpfsPeers: boolean): R
 }
 
 /**
- * The graph nodes for IPFS daemons. If a cluster peer reports no daemon, an "Errored" placeholder is added, keyed by
- * the ID of that cluster peer.
+ * Returns the graph nodes for the IPFS daemons. A cluster peer that reports no daemon gets a placeholder node labelled
+ * "Errored". The placeholder is keyed by the ID of that cluster peer.
  */
 function ipfsNodes(graph: ConnectGraph, ids: Iterable<PeerId>): Map<PeerId, Node> {
   const nodes = new Map<PeerId, Node>()

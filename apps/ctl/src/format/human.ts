@@ -12,7 +12,7 @@ export function humanBytes(bytes: bigint): string {
   return `${tenths < 100 ? (tenths / 10).toFixed(1) : halfToEven(tenths)} ${UNITS[exponent]}`
 }
 
-/** Rounds tenths to an integer, half to even, as in Go. */
+/** Rounds a number given in tenths to the nearest integer (27 becomes 3). Ties go to the even integer, as in Go. */
 function halfToEven(tenths: number): number {
   const whole = Math.floor(tenths / 10)
   const rest = tenths % 10

@@ -10,8 +10,8 @@ import { countOf, humanBytes } from './human.ts'
 export const sizeText = (size: number): string => `Size: ${humanBytes(BigInt(size))}`
 
 /**
- * Formats the status fields that Go does not print: the pin's size, and its replica count if it is under-replicated.
- * Empty if neither applies.
+ * Formats two status fields that the Go program does not print: the size of the pin, if known, and the replica count,
+ * if the pin is under-replicated. Returns an empty string if there is nothing to print.
  */
 export function sizeAndReplicasText({ size, replicas }: GlobalPinInfo): string {
   const fields = size === undefined ? [] : [sizeText(size)]

@@ -20,8 +20,8 @@ import { statusLabel } from './status-label.ts'
 import { localTime, rfc3339 } from './time.ts'
 
 /**
- * Human-readable output. It matches Go's, apart from colours and appended fields. None of these strings ends in a
- * newline.
+ * The functions below format human-readable output. The output matches that of the Go program, apart from colours and
+ * some appended fields. The returned strings do not end in a newline.
  */
 
 export function peerText(peer: PeerInfo): string {
@@ -46,8 +46,8 @@ export function statusText(info: GlobalPinInfo): string {
       `    > ${(status.peername || peer).padEnd(20)} : ${statusLabel(status.status)}${error} | ${rfc3339(status.timestamp)} | ${attempts}`,
     )
   }
-  // Print the size and replica count on their own line, so that the lines shared with Go's format stay unchanged for
-  // scripts that parse them.
+  // Print the size and the replica count on a separate line. The other lines then stay identical to the Go program's
+  // output, which scripts may parse.
   const more = sizeAndReplicasText(info)
   if (more !== '') lines.push(`    ${more}`)
   return lines.join('\n')
@@ -81,8 +81,8 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
 }
 
 /**
- * The alerts whose `value` is a human-readable explanation, which is printed. In the alerts that Go also raises,
- * `value` is only the last metric value, and is not printed.
+ * The names of the alerts whose `value` is printed, because it is a human-readable explanation. In other alerts,
+ * `value` is only the last value of the metric, and is not printed.
  */
 const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
 

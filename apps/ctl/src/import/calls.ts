@@ -2,10 +2,16 @@ import type { CidText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Progress } from './progress.ts'
 
-/** Maximum concurrent pin requests. The leader commits concurrent pins in a single write. */
+/**
+ * Maximum number of concurrent pin requests. Concurrency speeds up an import, because the leader commits concurrent
+ * requests in a single write.
+ */
 const CONCURRENCY = 64
 
-/** The codes of API errors that are not specific to one pin, so that every later pin request would fail too. */
+/**
+ * The codes of API errors that are not specific to one pin. After such an error, every later pin request would fail
+ * too.
+ */
 const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
   ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP'],
 ])
@@ -17,7 +23,8 @@ export async function inParallel<T>(
   items: AsyncIterable<T> | Iterable<T>,
   work: (item: T) => Promise<unknown>,
 ): Promise<void> {
-  // The workers share one generator, so an error in one worker closes it for all.
+  // All workers take their items from one generator. An error in one worker closes the generator, which stops the other
+  // workers too.
   const shared = (async function* () {
     yield* items
   })()

@@ -15,7 +15,8 @@ export async function clusterHas(cluster: RemoteSource, cid: CidText, query = '?
     if (!(err instanceof HttpStatusError)) throw err
     // A Go leader does not support consistent reads, so retry with an ordinary read.
     if (err.status === 501 && query !== '') return clusterHas(cluster, cid, '')
-    // Check the body: a reverse proxy whose backend is down may also return 404.
+    // Trust a 404 only if its body is a cluster API error. A reverse proxy may also return 404 when its backend is
+    // down.
     if (err.status === 404 && /"code": ?404/.test(err.message)) return false
     throw err
   }

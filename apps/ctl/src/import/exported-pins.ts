@@ -41,7 +41,7 @@ function* objectsIn<T>(reader: ObjectReader, read: (value: unknown) => T): Gener
     try {
       value = reader.next()
       if (value === undefined) return
-      // Skip the trailer of a backup.
+      // Skip the trailer (the last line of a backup), which is not a pin.
       if (backupTrailerOf(value) !== undefined) continue
       next = { at: `line ${reader.line}`, value: read(value) }
     } catch (err) {

@@ -7,8 +7,9 @@ import { THE_SOURCE } from './progress.ts'
 import { TruncationCheck } from './truncation-check.ts'
 
 /**
- * Yields the pins in a file (stdin for `-`), which is an export or a list of CIDs. Throws ClientError if the input is
- * unreadable or empty, or if its first item is not a pin. With `mustBeComplete`, it also throws for a corrupt backup.
+ * Yields the pins in a file, or in stdin if `file` is `-`. The input is either a pinset export or a list of CIDs.
+ * Throws ClientError if the input is unreadable or empty, or if its first item is not a pin. With `mustBeComplete`,
+ * also throws if the input is a corrupt backup.
  */
 export async function* filePins(
   file: string,

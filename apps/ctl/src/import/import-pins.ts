@@ -39,8 +39,8 @@ export class Importer {
   }
 
   /**
-   * Runs one pass over the source. Rejects on a source error, or on an API error that would also fail all remaining
-   * pins.
+   * Runs one pass over the source. Rejects if the source cannot be read, or on an API error that would also occur for
+   * all remaining pins.
    */
   async run(progress: Progress): Promise<void> {
     this.#seenBefore = this.#seen

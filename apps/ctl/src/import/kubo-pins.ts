@@ -9,7 +9,8 @@ export const kuboId = async (kubo: RemoteSource): Promise<PeerId> =>
   String(fieldsOf(await kubo.json('POST', '/api/v0/id')).ID)
 
 /**
- * Checks whether Kubo pins a CID. The type is explicit, since otherwise Kubo walks all pins to find an indirect one.
+ * Checks whether Kubo has a CID pinned. Each request specifies the pin type. Without a type, Kubo would traverse all
+ * pinned DAGs to see whether the CID is pinned indirectly.
  */
 export async function kuboHas(kubo: RemoteSource, cid: CidText): Promise<boolean> {
   for (const mode of MODES) {
@@ -27,7 +28,7 @@ export async function kuboHas(kubo: RemoteSource, cid: CidText): Promise<boolean
 export async function* kuboPins(kubo: RemoteSource): AsyncGenerator<Read<Pin>> {
   const allocations = [await kuboId(kubo)]
   for (const mode of MODES) {
-    // Kubo blocks pinning while a listing is in progress, so read the whole list before the cluster starts pinning.
+    // Read the whole list before yielding any pin, because Kubo cannot pin anything while it is streaming a listing.
     const chunks = await Array.fromAsync(kubo.read('POST', PIN_LS + mode))
     yield* jsonObjects(chunks, (value) => {
       const { Cid: cid, Name: name } = fieldsOf(value)

@@ -52,8 +52,8 @@ export async function* listedCids(
     const row: readonly string[] = record
     if (isTable === undefined) {
       if (!isPin(row)) {
-        // Titles or notes may surround the header row. Use the row with a `cid` column, or else the last row before the
-        // first pin.
+        // The file may have titles or notes before or after its header row. Take the row with a `cid` column as the
+        // header. If there is no such row, take the last row before the first pin.
         if (!headers.includes('cid')) headers = row.map(headerOf)
         continue
       }
@@ -81,8 +81,8 @@ function pinOf(row: readonly string[], headers: readonly string[] | undefined, a
 }
 
 /**
- * Reads a row of a list without a header. The cell after the CID is the pin's name, except in the output of `ipfs pin
- * ls`, where the pin type comes first.
+ * Reads a row of a list that has no header. Normally, the cell after the CID is the name of the pin. In the output of
+ * `ipfs pin ls`, the CID is followed by the pin type and then the name.
  */
 function plainFields(row: readonly string[]): Record<string, unknown> {
   const [kind = '', ...rest] = row.slice(row.findIndex(isCid) + 1)

@@ -12,8 +12,8 @@ const later = (a: UnixNanos | undefined, b: UnixNanos | undefined): UnixNanos | 
 const isEmpty = (metadata: Pin['metadata']): boolean => Object.keys(metadata).length === 0
 
 /**
- * Returns the options with which a pin from the source is created in the target cluster. The peers that the pin was
- * allocated to become its preferred peers, since their IPFS nodes may still have the content.
+ * Returns the options for creating an imported pin in the target cluster. The pin's existing allocations become its
+ * preferred peers (`userAllocations`), since the IPFS nodes of those peers may still have the content.
  */
 export const optionsOf = (pin: Pin): PinOptions => ({
   name: pin.name,
@@ -32,8 +32,9 @@ export const optionsOf = (pin: Pin): PinOptions => ({
 })
 
 /**
- * The options that make the cluster's pin equal to the source's, or undefined if they are already equal. Replication
- * factors that the source lacks are kept, and a recursive pin never becomes direct.
+ * Returns the options that make the cluster's pin (`known`) equal to the source's pin (`theirs`), or undefined if
+ * nothing would change. There are two exceptions: a replication factor that is unset in the source keeps its current
+ * value, and a recursive pin never becomes direct.
  */
 export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
   if (known.type !== PinType.data) return undefined
@@ -47,8 +48,9 @@ export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
 }
 
 /**
- * Merges the cluster's pin with the source's, taking the later expiry, the greater depth and the higher replication
- * factors. The cluster's name, metadata and origins are kept if set. Undefined if nothing would change.
+ * Merges the cluster's pin (`known`) with the source's pin (`theirs`). The result has the later expiry, the greater
+ * depth and the higher replication factors. The name, metadata and origins of `known` are kept if they are set. Returns
+ * undefined if nothing would change.
  */
 export function mergedOptions(known: Pin, theirs: Pin): PinOptions | undefined {
   if (known.type !== PinType.data) return undefined

@@ -7,8 +7,8 @@ import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } fr
 const TARGET_LOOKUPS = 64
 const SOURCE_LOOKUPS = 8
 /**
- * Maximum number of CIDs from the source's listing that are also looked up individually, to check that lookups in the
- * source work. Trying a single CID is not enough, because it may have been unpinned since the listing.
+ * To test that the source can look up single CIDs, up to this many CIDs from its listing are looked up. One CID would
+ * not be enough, because it may have been unpinned since the listing.
  */
 const SPOT_CHECKS = 8
 
@@ -29,8 +29,8 @@ export interface PlanDeps {
   /** Unix milliseconds. */
   now(): number
   /**
-   * With `--follow`: the digests of the source pins that needed no more work after the previous pass. A pin whose
-   * digest is unchanged is skipped.
+   * With `--follow`: the digests of the source's pins that were up to date in the cluster after the previous pass. A
+   * pin whose digest is unchanged is skipped.
    */
   readonly settled?: ReadonlyMap<CidText, string | undefined> | undefined
 }
@@ -40,14 +40,17 @@ export interface PlannedPin {
   readonly at: string
   readonly options: PinOptions
   readonly isNew: boolean
-  /** Number of later items in the source with the same CID that were merged into `options`. */
+  /** If the source lists this CID more than once: the number of duplicates that were merged into `options`. */
   readonly merged: number
 }
 
 export interface MirrorPlan {
   readonly pins: ReadonlyMap<CidText, PlannedPin>
   readonly removals: readonly Pin[]
-  /** Every CID in the source. With `--follow`, each maps to a digest of its pin, or to undefined if the pin failed. */
+  /**
+   * Every CID in the source. With `--follow`, each CID maps to a digest of its pin, or to undefined if the pin could
+   * not be imported.
+   */
   readonly listed: Map<CidText, string | undefined>
 }
 
@@ -108,8 +111,8 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
 }
 
 /**
- * Checks the source's listing against lookups of individual CIDs, because a truncated listing can look complete.
- * Returns a description of the first mismatch, or undefined if there is none.
+ * Checks that the source's listing agrees with what the source reports for individual CIDs. This detects a truncated
+ * listing that looks complete. Returns a description of the first mismatch, or undefined if there is none.
  */
 async function contradiction(
   has: (cid: CidText) => Promise<boolean>,

@@ -12,8 +12,8 @@ const THE_CLUSTER = 'the cluster'
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
 /**
- * The HTTP statuses which mean that a server keeps no history. They come from Go peers, from older releases, and (400)
- * from a `ClusterApi` that does not implement the history methods.
+ * The HTTP statuses which mean that a server has no operation history. Go peers and older releases return them. Status
+ * 400 comes from a server whose `ClusterApi` does not implement the history methods.
  */
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
@@ -23,7 +23,10 @@ export interface MirrorDeps {
   readonly dryRun: boolean
   readonly purges: boolean
   readonly isFollowing: boolean
-  /** Undefined if no confirmation is needed. Only the first pass prompts, so that `--follow` never blocks later. */
+  /**
+   * Asks the user to confirm the removals. Undefined if no confirmation is needed. Only the first pass asks, so that
+   * `--follow` can then run unattended.
+   */
   readonly confirm: Confirm | undefined
   /** Unix milliseconds. */
   now(): number
@@ -31,7 +34,10 @@ export interface MirrorDeps {
   log(text: string): void
 }
 
-/** Makes the pinset equal to a source: reads the whole source, plans the changes, pins, and unpins last. */
+/**
+ * Makes the cluster's pinset equal to a source. It first reads the whole source and plans the changes. It then adds and
+ * updates pins, and removes pins last.
+ */
 export class Mirror {
   readonly #deps: MirrorDeps
   readonly #target: Target
@@ -55,8 +61,8 @@ export class Mirror {
     if (progress.tally.failed > 0) plan = withoutRemovals(plan, progress)
     if (this.#isFirst && !dryRun) await this.#confirm(plan)
     this.#isFirst = false
-    // Clear the digests of the pins that are about to change, and restore each one when its change succeeds. That way,
-    // the next pass of `--follow` retries the failed changes.
+    // Clear the digest of each pin that is about to change, and restore the digest once the change has succeeded. The
+    // next pass of `--follow` then retries every change that failed.
     const digests = new Map(isFollowing ? plan.pins.keys().map((cid) => [cid, plan.listed.get(cid)]) : [])
     for (const cid of digests.keys()) plan.listed.set(cid, undefined)
     if (isFollowing) this.#settled = plan.listed
@@ -82,7 +88,10 @@ export class Mirror {
       throw new ClientError('', 'cancelled: nothing was changed')
   }
 
-  /** Whether the cluster keeps a history. If not, warns once about a plan that removes or overwrites pins. */
+  /**
+   * Returns whether the cluster keeps an operation history, which `undo` needs. If there is no history and the plan
+   * removes or overwrites pins, prints a warning once.
+   */
   async #hasHistory({ pins, removals }: Pick<MirrorPlan, 'pins' | 'removals'>): Promise<boolean> {
     try {
       await Array.fromAsync(this.#deps.client.operations({ limit: 1 }))
@@ -159,8 +168,8 @@ export class Mirror {
 type OnPinned = (cid: CidText, planned: PlannedPin) => void
 
 /**
- * Returns the plan without its removals. Used after a pin has failed, because that pin may be the replacement for
- * content that the plan would unpin.
+ * Returns the plan without its removals. This is used after a pin request has failed: the failed pin may be a new
+ * version of some content, so the old version must stay pinned.
  */
 function withoutRemovals(plan: MirrorPlan, { observer }: Progress): MirrorPlan {
   const { length } = plan.removals

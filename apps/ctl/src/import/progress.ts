@@ -14,10 +14,13 @@ export interface Tally {
   /** The pin existed and needed no change. */
   unchanged: number
   expired: number
-  /** Shards and cluster DAGs of sharded content. The root pin (meta pin) of that content is not counted here. */
+  /**
+   * The number of shards and cluster DAGs, which are the parts of sharded content. The root pin (meta pin) of such
+   * content is not included.
+   */
   sharded: number
   failed: number
-  /** The pin was in the cluster but not in the mirrored source. */
+  /** The number of pins that were unpinned because they are not in the mirrored source. */
   unpinned: number
 }
 

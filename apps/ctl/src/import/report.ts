@@ -15,8 +15,8 @@ export class Report implements Observer {
   readonly #line = new StatusLine()
   #shownAt = 0
   /**
-   * The messages logged in the previous and in the current pass. They are used to suppress duplicates, because with
-   * `--follow` every pass hits the same errors.
+   * The messages that were logged in the previous pass and in the current pass. They are kept to suppress duplicates,
+   * because with `--follow` the same errors recur in every pass.
    */
   #loggedBefore: ReadonlySet<string> = new Set()
   #logged = new Set<string>()

@@ -9,7 +9,10 @@ const LIST_QUERY = `/pins?status=queued,pinning,pinned&limit=${PAGE}`
 
 /** Yields the pins of a pinning service, newest first. Pins that failed at the service are omitted. */
 export async function* servicePins(service: RemoteSource): AsyncGenerator<Read<Pin>> {
-  /** The request IDs on the previous page. Consecutive pages overlap, so these IDs are used to skip duplicates. */
+  /**
+   * The request IDs of the pins on the previous page. Consecutive pages overlap, so these IDs are used to skip
+   * duplicates.
+   */
   let known: ReadonlySet<unknown> = new Set()
   let read = 0
   let total: number | undefined
@@ -38,7 +41,9 @@ export async function serviceHas(service: RemoteSource, cid: CidText): Promise<b
   const pins = results.map((result) => readPin(fieldsOf(result).pin, ''))
   if (pins.some((pin) => 'value' in pin && pin.value.cid === cid)) return true
   if (pins.length === 0) return false
-  throw service.fail(`a lookup of ${cid} returns other pins, so it is unknown whether the service still pins that CID`)
+  throw service.fail(
+    `a lookup of ${cid} returned pins of other CIDs, so it is unknown whether the service still pins that CID`,
+  )
 }
 
 /**

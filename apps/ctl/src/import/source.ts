@@ -55,8 +55,8 @@ export const openSource = (kind: string, options: SourceOptions): PinSource | un
   Object.hasOwn(KINDS, kind) ? KINDS[kind]?.(options) : undefined
 
 /**
- * Yields the pins of a source with their allocations translated to the target cluster. Each allocated source peer is
- * replaced by the target peer that uses the same IPFS daemon, because that daemon already has the content.
+ * Yields the pins of a source, with their allocations rewritten for the target cluster. Each peer in the allocations is
+ * replaced by the peer of the target cluster that uses the same IPFS daemon. That daemon already has the content.
  */
 export async function* withLocalAllocations(
   source: PinSource,

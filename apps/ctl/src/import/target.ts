@@ -1,7 +1,10 @@
 import { type CidText, type Pin, type PinOptions, PinType } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 
-/** Number of recently pinned CIDs to remember. A responsive follower never lags this many writes behind the leader. */
+/**
+ * Number of recently pinned CIDs to remember. These CIDs are looked up with a consistent read, in case the contacted
+ * peer is a lagging follower. A responsive follower never lags by this many writes.
+ */
 const RECENT_MAX = 10_000
 const URL_TOO_LONG = 431
 
@@ -57,8 +60,8 @@ export class Target {
   }
 
   /**
-   * Yields the pins whose CID is not in `known`. Shards and cluster DAGs are omitted: they are removed with their meta
-   * pin.
+   * Yields the pins whose CID is not in `known`. Shards and cluster DAGs are omitted, because unpinning the root of the
+   * sharded content removes them too.
    */
   async *others(known: ReadonlyMap<CidText, unknown>): AsyncGenerator<Pin> {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) if (!known.has(pin.cid)) yield pin

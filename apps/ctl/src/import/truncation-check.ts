@@ -2,7 +2,10 @@ import { type ClusterError, isClusterError } from '@cluster/interface'
 import { checked } from '@cluster/runtime/backup'
 import { isCid } from './listed-cids.ts'
 
-/** Number of trailing bytes kept, far more than a backup trailer needs. */
+/**
+ * Number of bytes to keep from the end of the file. This is far more than the length of a backup's last line (its
+ * trailer).
+ */
 const TAIL = 4_096
 
 /** Watches a UTF-8 file for signs of truncation or corruption. */
@@ -18,8 +21,8 @@ export class TruncationCheck {
       if (!result.done) read.push(this.#observe(result.value))
       return result
     }
-    // Only the last line reveals whether the file is a backup, so verify every file as if it were one. If verification
-    // fails, save the error for `verify` and keep reading.
+    // Only the last line reveals whether the file is a backup, so treat every file as a backup and verify it. If that
+    // fails, keep reading, and save the error for the `verify` method.
     const rest = { [Symbol.asyncIterator]: () => ({ next }) }
     try {
       for await (const _ of checked(rest, 'the file')) yield* read.splice(0)
@@ -39,8 +42,8 @@ export class TruncationCheck {
     const tail = Buffer.from(this.#tail).toString()
     if (this.#corruption !== undefined && /^\{"backup":/m.test(tail)) throw this.#corruption
     if (this.#start === '[') return tail.trimEnd().endsWith(']') ? undefined : 'the JSON array is not terminated'
-    // A truncated JSON object or CID fails to parse, but a truncated name or number would go unnoticed. So a table
-    // whose last cell is not a CID must end with a line break.
+    // A truncated JSON object or CID is detected because it fails to parse. A truncated name or number would go
+    // unnoticed. Therefore, require a final line break if the file is a table whose last cell is not a CID.
     const lastCell = /[^\s,;"]*(?="?[ \t]*$)/.exec(tail)?.[0] ?? ''
     if (this.#start === '{' || /[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
     return 'the last line has no line break and may be truncated: if the file is complete, add a line break at its end'

@@ -22,8 +22,8 @@ export const secretOf = ({ CLUSTER_SECRET }: NodeJS.ProcessEnv): string | undefi
   CLUSTER_SECRET?.replace(/^["'\s]+|["'\s]+$/g, '')
 
 /**
- * Matches connection errors that a wrong cluster secret cannot cause: errors that occur before the handshake, and a
- * remote peer ID that differs from the ID in the dialed address.
+ * Matches the connection errors that are unrelated to the cluster secret. They either occur before the handshake, or
+ * report that the remote peer's ID differs from the ID in the dialed address.
  */
 const UNRELATED_TO_SECRET = /ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|DNS|valid addresses|identity/
 
@@ -58,7 +58,7 @@ export class Libp2pConnections {
 
   /** Stops the libp2p host, which would otherwise keep the process running. */
   async close(): Promise<void> {
-    // If the host failed to start, the caller has already received the error.
+    // Ignore a failure to start the host, because that error has already been thrown to the caller.
     const dialer = await this.#dialer?.catch(() => undefined)
     await dialer?.close()
   }

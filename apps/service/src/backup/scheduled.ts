@@ -102,14 +102,14 @@ async function saveNow(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const file = join(folder, nameOf(clock.now()))
   await writeStream(cluster.backup({ signal }), file)
   logger.info('the pinset was backed up', { file })
-  // Only rotate out backups that are older than the new one. Files that a wrong clock dated in the future would
-  // otherwise count as newer and cause the new backup to be deleted.
+  // Only delete backups that are dated before the new one. A wrong clock may have dated some files in the future. If
+  // those files counted as the newest backups, the new backup would be deleted.
   const older = (await backupsIn(folder)).filter((name) => name < basename(file))
   for (const name of older.slice(keep - 1)) await rm(join(folder, name))
   if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(deps, file, signal) })
 }
 
-/** Pins a backup file. The pin expires when the file is due to be rotated out. */
+/** Pins a backup file in the cluster. The pin expires at the time when backup rotation is due to delete the file. */
 async function pinFile({ cluster, settings, clock }: BackupDeps, file: string, signal: AbortSignal): Promise<CidText> {
   const { intervalMs, keep } = settings
   const options: AddOptions = {

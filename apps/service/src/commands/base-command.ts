@@ -90,7 +90,8 @@ export abstract class BaseCommand extends GoCommand {
 }
 
 /**
- * Resolves the configuration directory. Rejects a file, because users often pass the path of service.json by mistake.
+ * Resolves the path of the configuration directory. Throws if the path is a file, because users often pass the path of
+ * service.json by mistake.
  */
 function folderOf(path: string | undefined): string {
   const folder = resolve(path || defaultFolder())

@@ -46,8 +46,8 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
 
   async #run(stop: AbortSignal, hangUp: EventTarget): Promise<void> {
     const { flags, argv } = await this.parse(Daemon)
-    // Reject positional arguments. A stray one is probably an address whose `--bootstrap` flag was forgotten, and
-    // ignoring it would start a new cluster instead of joining one.
+    // Reject positional arguments. Such an argument is probably an address, and the user forgot `--bootstrap` before
+    // it. Ignoring the address would start a new cluster instead of joining one.
     if (argv.length > 0)
       throw new UsageError(
         `daemon takes no arguments, got "${argv.join(' ')}". Fix: to join a cluster, use --bootstrap ADDRESS`,

@@ -1,7 +1,10 @@
 import type { ConfigWarning } from './load.ts'
 import type { ServiceConfig } from './schema.ts'
 
-/** The metrics that a peer with this configuration publishes, which are the valid entries of `allocate_by`. */
+/**
+ * Returns the names of the metrics that a peer with this configuration publishes. Only these names are valid in
+ * `allocate_by`.
+ */
 const published = ({ informer: { disk, pinqueue, tags } }: ServiceConfig): readonly string[] => [
   ...(disk === undefined ? [] : [disk.metric_type]),
   ...(pinqueue === undefined ? [] : ['pinqueue']),

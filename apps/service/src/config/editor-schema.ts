@@ -2,7 +2,10 @@ import type { FieldMeta } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 
-/** The JSON Schema keywords that describe a setting. The generator of the settings reference reads them too. */
+/**
+ * The JSON Schema keywords that describe a setting. They are also used to generate the reference documentation of the
+ * settings.
+ */
 export interface EditorSchema {
   description?: string
   /** The value that applies if the key is absent. */
@@ -11,7 +14,10 @@ export interface EditorSchema {
   required?: readonly string[]
 }
 
-/** The JSON Schema is written next to service.json, which refers to it by this name. */
+/**
+ * The file name of the JSON Schema. The file is written next to service.json, and service.json refers to it by this
+ * name.
+ */
 export const SCHEMA_FILE = 'service.schema.json'
 
 /**
@@ -29,9 +35,7 @@ const CUSTOM_META = [
   'unsetByEmpty',
 ] satisfies (keyof FieldMeta)[]
 
-/**
- * Returns the JSON Schema of service.json, which editors use to complete and document keys and to flag invalid values.
- */
+/** Returns the JSON Schema of service.json. Editors use it for autocompletion, inline documentation and validation. */
 export function editorSchema(): EditorSchema {
   const { properties = {}, ...schema }: EditorSchema = z.toJSONSchema(serviceSchema, {
     io: 'input',

@@ -36,8 +36,8 @@ function parseAsJson(text: string, bracket: '[' | '{'): Json | undefined {
 }
 
 /**
- * Wraps each non-list value of a map in a list. service.json needs a list of values per HTTP header, but users usually
- * give just one value.
+ * Wraps each value of a map in a list, unless it already is one. In service.json, each HTTP header has a list of
+ * values, but users usually give just one value.
  */
 const withLists = (map: Json): Json =>
   isObject(map)
@@ -108,7 +108,7 @@ export function applyEnvironment(
       if (text !== '') ignored.set(name, section.join('.'))
       continue
     }
-    // Compose files pass an unset variable on as an empty string. Keep the value from the file in that case.
+    // Docker Compose turns an unset variable into an empty string. In that case, keep the value from service.json.
     if (text === '' && (unsetByEmpty || kind === 'number' || kind === 'boolean')) continue
     try {
       setAt(file, path, fromText(text, kind))

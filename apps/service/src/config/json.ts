@@ -40,8 +40,8 @@ function textOf(bytes: Uint8Array): string {
 const TOKEN = /("(?:[^"\\]|\\.)*")\s*:|"(?:[^"\\]|\\.)*"|[{}]/g
 
 /**
- * Finds keys that appear more than once in the same JSON object. Returns each with the line of its later occurrence,
- * whose value `JSON.parse` uses. `content` must be valid JSON.
+ * Finds keys that appear more than once in the same JSON object. Returns each such key with the line on which it is
+ * repeated. `JSON.parse` uses the last value. `content` must be valid JSON.
  */
 export function repeatedKeys(content: Uint8Array): readonly { key: string; line: number }[] {
   const text = decodeText(content)

@@ -33,7 +33,8 @@ export interface LoadedConfig {
   /** The peer's id and private key, if service.json contains them, as it did before Go release 0.11. */
   legacyIdentity: { id: string; private_key: string } | undefined
   /**
-   * The source of each value by key: a file name or an environment variable. Keys left at their default are omitted.
+   * Maps each key to where its value came from: a file name or an environment variable. Keys that have their default
+   * value are omitted.
    */
   origins: ReadonlyMap<string, string>
 }
@@ -45,8 +46,8 @@ export interface LoadOptions {
 }
 
 /**
- * Reads service.json (or what its `source` points to) and the environment. Throws CONFIG_MISSING, CONFIG_UNREACHABLE,
- * CONFIG_INVALID.
+ * Loads the configuration from service.json, or from the URL in its `source` key, and applies environment overrides.
+ * Throws CONFIG_MISSING, CONFIG_UNREACHABLE, CONFIG_INVALID.
  */
 export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<LoadedConfig> {
   const path = join(folder, CONFIG_FILE)
@@ -80,8 +81,8 @@ const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
   }))
 
 /**
- * If the raft directory is a symlink, for example to another disk, replaces its path with the link's target. Commands
- * that move the directory aside would otherwise only rename the link.
+ * If the raft directory is a symlink, for example to another disk, replaces its path in the configuration with the
+ * link's target. Otherwise, commands that rename the directory to a backup would only rename the link.
  */
 async function resolveRaftSymlink(loaded: LoadedConfig): Promise<LoadedConfig> {
   const { raft } = loaded.config.consensus
@@ -161,7 +162,7 @@ export function legacyIdentityOf(json: JsonObject): LoadedConfig['legacyIdentity
   return typeof id === 'string' && typeof private_key === 'string' ? { id, private_key } : undefined
 }
 
-/** Removes null values from `json`, and durations and sizes that are empty strings. Go treats all of these as unset. */
+/** Removes the values that Go treats as unset from `json`: nulls, and empty strings given for a duration or a size. */
 function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
   for (const [key, inner] of Object.entries(shapeOf(schema) ?? {})) {
     const value = json[key]
@@ -171,7 +172,8 @@ function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
 }
 
 /**
- * Adds a section to `json` for each component that always runs, if the file omits it (docs/go/files.md#servicejson).
+ * Adds the missing sections of mandatory components to `json`. These components run even if the file omits their
+ * section (docs/go/files.md#servicejson).
  */
 function addAbsentSections(json: JsonObject): void {
   const always: Readonly<Record<string, JsonObject>> = {
@@ -193,7 +195,10 @@ function addAbsentSections(json: JsonObject): void {
   if (isObject(ipfs) && Object.keys(ipfs).length === 0) ipfs.ipfshttp = { ...ipfshttpInit }
 }
 
-/** Adds missing nested objects to sections, because an environment variable may set one of their keys. */
+/**
+ * Adds the nested objects that are missing from the sections in `json`, so that environment variables can set keys
+ * inside those objects.
+ */
 export function addAbsentObjects(json: JsonObject, schema: z.core.$ZodType): void {
   for (const [key, inner] of Object.entries(shapeOf(schema) ?? {})) {
     const value = json[key]

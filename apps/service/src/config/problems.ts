@@ -61,8 +61,8 @@ const customMessage = (issue: z.core.$ZodIssue): string | undefined => {
 }
 
 /**
- * Returns the name of the environment variable that set the value at `path`, or that set a map or list containing that
- * value.
+ * Returns the name of the environment variable that set the value at `path`. The variable may have set the value
+ * itself, or a whole map or list that contains it.
  */
 export const sourceOf = (path: readonly PropertyKey[], setBy: ReadonlyMap<string, string>): string | undefined =>
   path.map((_, end) => setBy.get(path.slice(0, end + 1).join('.'))).find((name) => name !== undefined)

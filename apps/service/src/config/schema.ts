@@ -20,8 +20,8 @@ import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 const oneIpfs = { error: 'has both ipfshttp and embedded: a peer uses only one IPFS node, so remove one of them' }
 
 /**
- * The schema of service.json, in the order in which keys are written. Omitting an optional section disables that
- * component. After parsing, durations are in milliseconds and the secret is a byte array.
+ * The schema of service.json. The keys are listed in the order in which they are written to the file. Omitting an
+ * optional section disables its component. After parsing, durations are in milliseconds and the secret is a byte array.
  */
 export const serviceSchema = z.strictObject({
   cluster,

@@ -10,14 +10,18 @@ const OTHER_VARIABLES = [
 /** Variables that Kubernetes and Docker set for a service named `cluster` or `cluster-…`. */
 const SERVICE_LINK = /_(SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)|PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$/
 
-/** Variables for Go components that do not exist here. A Compose file shared by both implementations may set them. */
+/**
+ * Matches the variables for Go components that this implementation does not have. A Compose file that is used with both
+ * implementations may set them.
+ */
 const GO_ONLY = /^CLUSTER_(CRDT|BADGER3?|LEVELDB|PEBBLE)_/
 
 const letters = (words: readonly string[]): string => words.join('').replaceAll('_', '').toUpperCase()
 
 /**
- * Maps likely misspellings of a variable to its correct name. Users often include the top-level key
- * (CLUSTER_CONSENSUS_RAFT_… for CLUSTER_RAFT_…), or write it instead of the section name.
+ * Maps likely misspellings of a variable to its correct name. A correct name contains the section of service.json but
+ * not the top-level key above it, as in CLUSTER_RAFT_…. Users often write both (CLUSTER_CONSENSUS_RAFT_…) or only the
+ * top-level key.
  */
 const CORRECTIONS: ReadonlyMap<string, string> = new Map(
   [...VARIABLES].flatMap(([name, { path }]) => {
@@ -28,15 +32,14 @@ const CORRECTIONS: ReadonlyMap<string, string> = new Map(
 )
 
 /**
- * Minimum length of a key name for typo detection. An unknown environment variable that ends with the name of a
- * service.json key is reported as a misspelling only if that name is at least this long. Shorter names could match by
- * coincidence.
+ * An unknown environment variable is reported as a typo if its name ends with a key of service.json. Only keys with at
+ * least this many characters count, because shorter keys could match by coincidence.
  */
 const KEY_LENGTH_MIN = 8
 
 /**
- * Returns the key that the user probably meant by `written`. That is a key that contains `written` (ignoring the last
- * letter of a longer word), or else a key within a small edit distance.
+ * Returns the key that the user probably meant by `written`. First looks for a key that contains `written`, ignoring
+ * the last letter of `written` if it has more than four. Then looks for a key within a small edit distance.
  */
 const similarKey = (keys: readonly string[], written: string): string | undefined =>
   keys.find((key) => key.includes(written.length > 4 ? written.slice(0, -1) : written)) ??

@@ -20,8 +20,8 @@ const MAPS: ReadonlySet<string> = new Set(
 )
 
 /**
- * Converts a parsed configuration back to the JSON form of service.json. Pass a configuration whose relative paths have
- * not been resolved yet, or the file would get absolute paths.
+ * Converts a parsed configuration back to the JSON form of service.json. Call this before the relative paths in
+ * `config` are resolved. Otherwise the file would contain absolute paths.
  */
 export function fileOf(config: ServiceConfig): JsonObject {
   // The encoded form is JSON, although zod's type does not express that.

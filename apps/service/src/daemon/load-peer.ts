@@ -33,8 +33,8 @@ export async function loadPeer(
 }
 
 /**
- * Like `loadPeer`, but also completes changes on disk that a crash interrupted. The caller must hold the lock on the
- * configuration directory.
+ * Like `loadPeer`, but also finishes any change to the peer's files that was interrupted by a crash. The caller must
+ * hold the lock on the configuration directory.
  */
 export async function loadLockedPeer(session: Session, say: (text: string) => void): Promise<PeerWithOrigins> {
   const peer = await loadPeer(session, say)

@@ -82,8 +82,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
 }
 
 /**
- * Applies `cluster.log_level` now, and again whenever a reload changes that setting. Other reloads keep the levels that
- * an operator has set with `ipfs-cluster-ctl log level`.
+ * Applies `cluster.log_level` now, and again whenever a reload changes that setting. A reload that does not change the
+ * setting leaves the levels alone, because an operator may have set them with `ipfs-cluster-ctl log level`.
  */
 function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
   let levels = live.config.cluster.log_level
@@ -106,9 +106,9 @@ async function reloadAndLog(live: LiveConfig, logger: Logger): Promise<void> {
 }
 
 /**
- * Throws if the peer has no raft log yet. This is called when the value of `--bootstrap` is empty, which usually comes
- * from `--bootstrap "$PEERS"` with an unset variable. The user then meant to join a cluster, not to start a new one. A
- * peer that has a log is already a member and needs no address.
+ * Throws if the peer has no raft log yet. Called when `--bootstrap` has an empty value, which usually comes from
+ * `--bootstrap "$PEERS"` with an unset variable. Without this check, the peer would start a new cluster although the
+ * user meant to join one. A peer that has a log is already a member and needs no address.
  */
 async function requireExistingLog({ consensus }: ServiceConfig): Promise<void> {
   if (await new RaftFolder(consensus.raft.data_folder).hasContent()) return
@@ -182,8 +182,8 @@ const whenAborted = (signal: AbortSignal): Promise<void> =>
   })
 
 /**
- * Returns a promise that rejects if the peer fails to start, except when a stop request interrupted the start. The
- * promise never resolves. If the start succeeds, systemd is notified.
+ * Returns a promise that never resolves, and that rejects if the peer fails to start. A start that is interrupted by a
+ * stop request does not count as failed. This function also notifies systemd when the start succeeds.
  */
 const failedStart = (peer: RunningPeer, { env }: Session): Promise<never> =>
   new Promise((_, reject) => {

@@ -21,8 +21,8 @@ export interface SignalActions {
 }
 
 /**
- * The first signal shuts the peer down gracefully and the third exits immediately (docs/go/cli.md#signals). SIGHUP
- * reloads the configuration. Returns a function that removes the signal handlers.
+ * Installs the signal handlers, and returns a function that removes them. The first stop signal shuts the peer down
+ * gracefully, and the third exits the process immediately (docs/go/cli.md#signals). SIGHUP reloads the configuration.
  */
 export function onSignals({ stop, kill, write, reload }: SignalActions): () => void {
   let count = 0

@@ -90,7 +90,7 @@ export function addressWarnings({ cluster }: ServiceConfig, { ips }: RuntimeEnvi
   const listen = cluster.listen_multiaddress.join(', ')
   return [
     {
-      text: `other machines cannot reach this peer: it listens on ${listen}, but this machine only has loopback addresses of that type`,
+      text: `other machines cannot reach this peer: it listens on ${listen}, but this machine only has loopback addresses of that IP version`,
       fix: 'set cluster.announce_multiaddress to an address that other peers can reach, or connect this machine to their network',
     },
   ]

@@ -9,7 +9,9 @@ import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
 /** Tolerance for file timestamps, which are coarser than the clock and may come from another machine. */
 const CLOCK_SLACK_MS = 5_000
-/** A clock that shows an earlier date is wrong: this program did not exist yet. */
+/**
+ * The earliest plausible date. This program did not exist before it, so a clock that shows an earlier date is wrong.
+ */
 const EARLIEST_MS = Date.UTC(2025, 0, 1)
 
 /** Checks the system clock, on which the expiry of metrics and pins depends. */

@@ -37,8 +37,8 @@ export async function checkFolder({ folder }: Session): Promise<readonly Finding
 }
 
 /**
- * Checks the lock file of the configuration directory without taking the lock, which could make a peer fail that is
- * starting at the same moment.
+ * Checks the lock file of the configuration directory. It does not take the lock, because a peer that is starting at
+ * the same moment would then fail.
  */
 export function checkLock(folder: string, holder: number | undefined): Finding {
   if (holder !== undefined) return pass('lock', `held by process ${holder}`)
@@ -122,8 +122,8 @@ const PENDING = {
 } as const
 
 /**
- * Reports what the raft directory contains: nothing, a state, an unfinished join, or a record that the peer was
- * removed.
+ * Reports whether the raft directory is empty or holds raft data. Also reports if the peer has an unfinished join, or
+ * was removed from its cluster.
  */
 export async function checkState({ config }: LoadedConfig): Promise<Checked<boolean>> {
   const folder = new RaftFolder(config.consensus.raft.data_folder)

@@ -15,7 +15,7 @@ export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus
   }
 }
 
-/** Queries the running peer for diverged pinsets and replica health. */
+/** Asks the running peer whether any pinsets have diverged, and whether any pins lack replicas. */
 export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
   let status: PeerStatus

@@ -74,8 +74,8 @@ export interface DialResult {
 }
 
 /**
- * Dials the other peers with the cluster secret. It uses a throwaway identity, so that they do not mistake `doctor` for
- * the local peer's daemon.
+ * Dials the other peers, using the cluster secret. The connections use a throwaway identity, so that the other peers do
+ * not mistake `doctor` for the local daemon.
  */
 export async function dialPeers(
   addresses: readonly string[],
@@ -161,8 +161,8 @@ export function checkQuorum(
   const needed = Math.floor(voters.length / 2) + 1
   const list = isMember ? 'the peerstore' : 'init_peerset'
   const text = `${up.length} of ${voters.length} peers in ${list} are up, including this one; a quorum needs ${needed}`
-  // Warn if enough peers seem to be up but the running peer knows no leader. The peerstore file only approximates the
-  // peerset, so only a leader proves that there is a quorum.
+  // Warn if enough peers seem to be up but the running peer knows no leader. The count of peers is based on the
+  // peerstore file, which may differ from the real peerset. Only an elected leader proves that there is a quorum.
   if (up.length >= needed && status !== undefined && status.leader === undefined)
     return [
       warn('majority', `${text}, but this peer knows no leader`, 'check the log to see which peers it is waiting for'),

@@ -75,8 +75,8 @@ export async function initialise(options: InitOptions): Promise<void> {
     const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
-      // Taking the lock creates the configuration directory, so it is only taken now that all input is valid. A
-      // concurrent `init` may have written the files in the meantime, so check for them again.
+      // Take the lock only now that all input has been validated, because taking it creates the configuration
+      // directory. Then check again whether the files exist, since a concurrent `init` may have written them.
       lock = await takeLock()
       if (has(CONFIG_FILE) || has(IDENTITY_FILE))
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))
@@ -125,8 +125,8 @@ async function checkSeeded({ session, source }: InitOptions, { identity, initial
 }
 
 /**
- * Rescues the identity from a service.json older than Go release 0.11 before the file is overwritten. Returns undefined
- * if it has no valid identity.
+ * Reads the identity from an old service.json (before Go release 0.11), so that it is not lost when the file is
+ * overwritten. Returns undefined if the file has no valid identity.
  */
 async function identityInConfig(folder: string): Promise<Identity | undefined> {
   try {
@@ -138,8 +138,8 @@ async function identityInConfig(folder: string): Promise<Identity | undefined> {
 }
 
 /**
- * Throws if the directory has raft state but no identity. `init` would generate a new peer id, which the cluster in
- * that state does not know.
+ * Throws if the directory has raft state but no identity. `init` would generate a new peer id, and that id would not be
+ * a member of the cluster recorded in the raft state.
  */
 async function rejectLostIdentity({ folder, force, env }: Session): Promise<void> {
   const hasIdentity = existsSync(join(folder, IDENTITY_FILE)) || env.CLUSTER_ID !== undefined

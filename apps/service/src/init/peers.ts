@@ -10,8 +10,8 @@ export interface InitialPeer {
 }
 
 /**
- * Parses a comma-separated list of multiaddresses with peer ids. An address may omit its id if `ids` has one at the
- * same position. Throws a UsageError that names the flag and the item.
+ * Parses a comma-separated list of multiaddresses with peer ids. If the nth address has no peer id, the nth entry of
+ * `ids` is used. For an invalid address, throws a UsageError that names the flag and the address.
  */
 export function parsePeers(text: string, flag: string, ids: readonly PeerId[] = []): readonly InitialPeer[] {
   const items = text.split(',').map((item) => item.trim())

@@ -4,7 +4,7 @@ import { ClusterError, errorText, type Logger } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { PeerMetrics } from './peer-metrics.ts'
 
-/** Request timeout. Prometheus has given up on the scrape by then. */
+/** Timeout for a request to the metrics endpoint. Prometheus does not wait longer than this for a scrape by default. */
 const TIMEOUT_MS = 10_000
 
 /** Serves `GET /metrics`, as Go does. Returns a function that stops the server. Throws PORT_IN_USE, CONFIG_INVALID. */

@@ -6,7 +6,10 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerPinGauges } from './pin-gauges.ts'
 
-/** A peer's Prometheus metrics: Go's metrics under the same names, plus some of our own. */
+/**
+ * A peer's Prometheus metrics. They include the metrics that a Go peer exports, under the same names, and some
+ * additional ones.
+ */
 export class PeerMetrics {
   readonly #registry = new Registry()
   #counts: IpfsCounts | undefined
@@ -76,7 +79,7 @@ export class PeerMetrics {
     counter('blocks_added_size', 'Total size of blocks added in bytes', ({ bytes }) => bytes)
     this.#gauge(
       'informer_disk',
-      'Free IPFS storage of this peer in bytes, as used to rank peers for new pins. With metric_type reposize: the repository size, negated',
+      'Free IPFS storage of this peer in bytes, as used to rank peers for new pins. If metric_type is reposize, the value is the repository size with a minus sign',
       () => {
         const own = ['freespace', 'reposize']
           .flatMap((name) => cluster.metrics(name))
@@ -90,7 +93,7 @@ export class PeerMetrics {
     this.#gauge('raft_term', 'Current raft term', () => raft.status().term)
     this.#gauge('raft_commit_index', 'Index of the last committed log entry', () => raft.status().commit)
     this.#gauge('raft_applied_index', 'Index of the last log entry applied to the pinset', () => raft.status().applied)
-    this.#gauge('raft_log_entries', 'Log entries after the last snapshot', () => {
+    this.#gauge('raft_log_entries', 'Number of raft log entries since the last snapshot', () => {
       const { lastIndex, snapshotIndex } = raft.status()
       return lastIndex - snapshotIndex
     })

@@ -45,8 +45,8 @@ export function registerPinGauges(registry: Registry, { state, cluster }: PinGau
   gauge('pins_unavailable', 'Pins without any confirmed replica', () => replicas()?.unavailable)
   gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)
 
-  // A scrape collects all gauges concurrently, so the gauges for queued, pinning and failed pins and for the oldest
-  // wait share one pass over the pin statuses.
+  // Four gauges share one pass over the pin statuses: the counts of queued, pinning and failed pins, and the age of the
+  // oldest pending pin. Sharing works because a scrape collects all gauges concurrently.
   let counting: ReturnType<typeof countPending> | undefined
   const pending = () => {
     counting ??= countPending(cluster).finally(() => {

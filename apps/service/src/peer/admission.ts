@@ -22,7 +22,10 @@ export class Admission {
   readonly #deps: AskDeps & { readonly logStatuses: LogStatuses }
   readonly #isToldToJoin: boolean
   readonly #legacyLeader = Promise.withResolvers<PeerId>()
-  /** Whether to also accept raft messages without a cluster id, as sent by Go leaders and by older releases. */
+  /**
+   * Whether to also accept raft messages that have no cluster id. Leaders send such messages if they run Go or an older
+   * release.
+   */
   #acceptsLegacyLeaders = false
   #isJoining = true
 
@@ -44,31 +47,32 @@ export class Admission {
   }
 
   /**
-   * True until the join has completed. While it is true, a log entry that removes this peer stems from an earlier
-   * membership and must not stop the peer.
+   * True until the join has completed. During the join, this peer may receive an old log entry that removed it from an
+   * earlier membership. Such an entry must not stop the peer.
    */
   get isJoining(): boolean {
     return this.#isJoining
   }
 
   /**
-   * Whether raft may accept an incoming message, based on its sender and cluster id. Only called until this peer has
-   * received a peerset.
+   * Whether raft may accept an incoming message, based on its sender and cluster id. This is no longer called once this
+   * peer has received a peerset.
    */
   readonly admits = ({ from, group }: Request): boolean => {
     const { clusterId, cluster } = this.target
     if (!cluster.has(from) && (group === undefined || group !== clusterId)) return false
     if (group !== undefined || this.#acceptsLegacyLeaders) return true
-    // Reject the message: its sender is a Go or older leader, which cannot tell that this peer has lost its log. If
-    // this peer is in the middle of a join, nothing more is needed, because the leader retries. Otherwise, wake up
-    // `rejoinIfNeeded`, which makes this peer leave the cluster and join it again.
+    // Reject the message. It comes from a leader that runs Go or an older release, and such a leader cannot tell that
+    // this peer has lost its log. If this peer is in the middle of a join, nothing more is needed, because the leader
+    // will resend the message. Otherwise, wake up `rejoinIfNeeded`, which makes this peer leave the cluster and join it
+    // again.
     if (!this.#isJoining) this.#legacyLeader.resolve(from)
     return false
   }
 
   /**
-   * Asks the cluster to add this peer. Resolves once it has been added, or if the leader will readmit it without being
-   * asked. Throws JOIN_REFUSED.
+   * Asks the cluster to add this peer, and resolves once it has been added. Resolves without asking if the leader is
+   * going to readmit this peer anyway. Throws JOIN_REFUSED.
    */
   async ask(signal: AbortSignal): Promise<void> {
     const { self, logStatuses, logger } = this.#deps
@@ -87,8 +91,9 @@ export class Admission {
   }
 
   /**
-   * Waits until a Go or older leader, which cannot detect a lost log, contacts this peer. Then leaves the cluster and
-   * joins it again. Never resolves if no such leader makes contact. Throws JOIN_REFUSED.
+   * Makes this peer leave the cluster and join it again if it is contacted by a leader that runs Go or an older
+   * release. Such a leader cannot detect that this peer has lost its log. Never resolves if no such leader makes
+   * contact. Throws JOIN_REFUSED.
    */
   async rejoinIfNeeded(signal: AbortSignal): Promise<void> {
     const leader = await this.#legacyLeader.promise
@@ -105,8 +110,8 @@ export class Admission {
   }
 
   /**
-   * Asks the members in turn to remove this peer from the peerset. Also returns if a majority of them reject the call
-   * as unauthorized, which means that this peer is no longer a member.
+   * Asks the members in turn to remove this peer from the peerset, until a call succeeds. Also stops asking if a
+   * majority of the members reject the call as unauthorized, which means that this peer has already been removed.
    */
   async #leave(first: PeerId, signal: AbortSignal): Promise<void> {
     const { self, remote, clock, logger } = this.#deps

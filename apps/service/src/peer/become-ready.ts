@@ -11,7 +11,7 @@ import { WaitingReport } from './waiting.ts'
 
 export interface Readiness {
   readonly signal: AbortSignal
-  /** Called with the error to exit with if the peer was removed while it was offline. */
+  /** Called if the peer turns out to have been removed while it was offline. The peer must then exit with `error`. */
   readonly onMissedRemoval: (error: ClusterError) => void
 }
 
@@ -45,8 +45,8 @@ export async function becomeReady(base: Base, opened: OpenedPeer, readiness: Rea
 }
 
 /**
- * Waits until a peer that is already a member according to its own log is ready. Meanwhile, compares the peer's peerset
- * with those of the other members.
+ * Waits until this peer is ready, in the case where its own log already lists it as a member. Meanwhile, compares its
+ * peerset with those of the other members.
  */
 async function startAsMember(
   base: Base,
@@ -158,8 +158,8 @@ async function firstStart(
     logger.child('cluster').error(startTips(waitForLeaderMs, report.missingText()))
     timeout.reject(new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...membership.missing()] }))
   }
-  // Start the election timeout only now. The time spent earlier, waiting for the other initial peers to come up, does
-  // not count against it.
+  // Start the `wait_for_leader_timeout` timer only now, so that it excludes the time spent waiting for the other
+  // initial peers to come up.
   const timer = waitForLeaderMs > 0 ? clock.schedule(waitForLeaderMs, onTimeout) : undefined
   const differs = mismatch.then((found): never => {
     throw new ClusterError('PEERSET_MISMATCH', found)

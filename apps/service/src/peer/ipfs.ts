@@ -23,7 +23,10 @@ export interface Ipfs {
    * immediately for Kubo, which keeps running after the peer exits.
    */
   whenUnneeded(options: { readonly signal: AbortSignal }): Promise<void>
-  /** Calls the listener after every `informer_trigger_interval` pins and adds, so that metrics can be refreshed. */
+  /**
+   * Registers a listener that is called after every `informer_trigger_interval` pin or add operations, so that metrics
+   * can be refreshed.
+   */
   onManyChanges(listener: () => void): void
   /**
    * Calls the listener when the IPFS node detects corrupt data. The caller must then check again which pins the node

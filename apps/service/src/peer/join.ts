@@ -15,7 +15,10 @@ import { pause } from '@cluster/runtime'
 import type { Network } from './network.ts'
 
 export const RETRY_MS = 500
-/** How often a joining peer, while it waits for the raft log, checks that the cluster still lists it as a member. */
+/**
+ * How often a joining peer checks that the cluster still lists it as a member. The checks run while the peer waits for
+ * the raft log.
+ */
 const MEMBERSHIP_POLL_MS = 2_000
 /** Timeout per call. `PeerAdd` can be slow if a follower forwards it during a membership change. */
 const RPC_TIMEOUT_MS = 30_000
@@ -42,7 +45,7 @@ export interface Target {
   readonly info: Pick<PeerInfo, 'clusterPeers'>
   /** The id of the cluster that `peer` belongs to. Undefined if `peer` is a Go peer. */
   readonly clusterId: string | undefined
-  /** Every peer that `peer` has reported as a member of its cluster so far. */
+  /** All peers that `peer` has so far reported as members of its cluster. */
   readonly cluster: Set<PeerId>
 }
 
@@ -51,8 +54,9 @@ export const othersAmong = (addresses: readonly MultiaddrText[], self: PeerId): 
   addresses.filter((address) => parsePeerAddress(address).peer !== self)
 
 /**
- * Contacts the peers at these addresses in turn until one responds. Has no side effects on them. Throws
- * PEER_UNREACHABLE with the last error per address if none responds within `timeoutMs` (0 means no timeout).
+ * Contacts the peers at these addresses in turn until one responds. This changes nothing on the remote peers. Throws
+ * PEER_UNREACHABLE if none responds within `timeoutMs` (0 means no timeout). The error lists the last failure for each
+ * address.
  */
 export async function contactTarget(
   deps: JoinDeps,
@@ -162,8 +166,8 @@ export async function askToJoin(
 }
 
 /**
- * Asks the members whether this peer was removed while it was offline. One member that omits this peer from its peerset
- * may just have a stale log, so this returns true only if a majority omits it.
+ * Asks the members whether this peer was removed while it was offline. Returns true only if a majority of them omit
+ * this peer from their peersets. A single member is not enough, because its log may be stale.
  */
 export async function wasRemoved(
   { self, remote, clock, logger }: JoinDeps,
@@ -185,9 +189,9 @@ export async function wasRemoved(
 
 /**
  * Waits until this peer's own log lists it as a member. Meanwhile, polls the remote member through which this peer
- * joined, and throws JOIN_REFUSED if that member's peerset no longer includes this peer. The poll is needed because no
- * leader notifies a peer that is removed before it has received the log. Nothing is thrown while `isJoining` returns
- * true.
+ * joined. Throws JOIN_REFUSED if that member's peerset no longer includes this peer, unless `isJoining` returns true.
+ * The poll is needed because this peer could be removed before it has received the log, and no leader would then notify
+ * it.
  */
 export async function expectMembership(
   { self, remote, clock }: JoinDeps,
@@ -206,16 +210,16 @@ export async function expectMembership(
     for (const id of info?.clusterPeers ?? []) cluster.add(id)
     const isAbsent = info !== undefined && info.clusterPeers.length > 0 && !info.clusterPeers.includes(self)
     absences = isAbsent && !isJoining() ? absences + 1 : 0
-    // Give up only after two consecutive replies omit this peer, because a single reply may come from a follower with a
-    // stale log.
+    // Give up only if this peer is missing from two consecutive replies, because a single reply may come from a
+    // follower with a stale log.
     if (absences > 1 && !isMember())
       throw new ClusterError('JOIN_REFUSED', { address, why: 'that member no longer lists this peer in its peerset' })
   }
 }
 
 /**
- * Whether two cluster ids match. An undefined id matches any id. Comparing peersets is not enough, because the same
- * peers get a new cluster id when they bootstrap again or run `state recover`.
+ * Whether two cluster ids match. An undefined id matches any id. Ids are compared because equal peersets do not imply
+ * the same cluster: the same peers get a new cluster id when they bootstrap again or run `state recover`.
  */
 export const isSameClusterId = (known: string | undefined, reported: string | undefined): boolean =>
   known === undefined || reported === undefined || known === reported

@@ -2,8 +2,8 @@ import type { PeerId } from '@cluster/interface'
 import type { RaftTransport } from '@cluster/raft'
 
 /**
- * The first request id of the probes. Raft later uses the same transport and numbers its own requests from 1. Starting
- * far above that keeps raft from mistaking a late response to a probe for a response to its own request.
+ * The request id of the first probe. Raft later uses the same transport and numbers its own requests from 1. Probe ids
+ * are far higher, so that raft cannot confuse a late probe response with a response to one of its own requests.
  */
 const FIRST_ID = 2 ** 40
 

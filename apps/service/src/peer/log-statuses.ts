@@ -19,7 +19,7 @@ export interface LogStatusesDeps {
 export interface LogStatusReply {
   readonly status: LogStatus
   /**
-   * Whether the remote peer supports the log status RPC. A peer that does also includes the cluster id in its raft
+   * Whether the remote peer supports the log status RPC. Peers that support it also send the cluster id in their raft
    * messages.
    */
   readonly supportsLogStatus: boolean
@@ -43,7 +43,7 @@ export class LogStatuses {
     this.#deps = deps
   }
 
-  /** Sets the source of the status that this peer reports to others. */
+  /** Sets the function that returns this peer's own log status, which is reported to other peers. */
   setOwn(own: () => LogStatus): void {
     this.#own = own
   }

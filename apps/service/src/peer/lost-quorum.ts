@@ -18,9 +18,9 @@ export interface LostQuorumDeps {
 }
 
 /**
- * Polls the other members for their log status while there is no leader. In two cases waiting will not help: too few
- * members still have a log to form a quorum, or the other members have moved on to a different cluster. An operator
- * must then intervene, so this logs what to do.
+ * Polls the other members for their log status while there is no leader, and logs advice if an operator must intervene.
+ * That is necessary in two cases: the members that still have a log are too few for a quorum, or the other members now
+ * belong to a different cluster.
  */
 export class LostQuorumWatch {
   readonly #deps: LostQuorumDeps

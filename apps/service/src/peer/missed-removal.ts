@@ -30,11 +30,11 @@ export interface MissedRemoval extends OwnView {
 }
 
 /**
- * Checks whether this peer was removed while it was offline. No leader would notify it, so it would wait forever. If
- * one member's peerset omits this peer, logs a warning that explains how to rejoin. If a majority then confirms the
- * removal, returns the error to exit with.
+ * Checks whether this peer was removed while it was offline. No leader notifies such a peer, so without this check it
+ * would wait forever. If one member's peerset omits this peer, logs a warning that explains how to rejoin. If a
+ * majority then confirms the removal, returns the error with which this peer must exit.
  * This check also runs for a peer that was started with `--bootstrap` but could not reach any member at first. In that
- * case, the returned error says that the next start will rejoin the cluster.
+ * case, the returned error says that the peer will rejoin the cluster when it is started again.
  */
 export async function missedRemoval(
   deps: RemovalDeps,
@@ -49,7 +49,7 @@ export async function missedRemoval(
   )
   if (!hasBootstrapFlag) return (await isRemoved(deps, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
   if (!(await wasRemoved(deps, othersOf(mismatch, own), own.signal))) return undefined
-  const why = 'it was removed from the cluster before this start; the next start will rejoin it'
+  const why = 'it was removed from the cluster before this start; it will rejoin the cluster when it is started again'
   return new ClusterError('JOIN_REFUSED', { address, why })
 }
 
@@ -72,9 +72,9 @@ const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): Read
   new Set([...members.filter((id) => !onlyHere.includes(id)), ...onlyThere])
 
 /**
- * Compares pinset digests with the remote `peer`, and returns the log index at which they differ. Returns undefined if
- * they match or cannot be compared, as with Go peers, which have no digests. A member that really removed this peer has
- * all of this peer's log entries, so its digest should match.
+ * Compares the digest of this peer's pinset with that of the remote `peer`, and returns the log index at which they
+ * differ. Returns undefined if they match or cannot be compared, as with Go peers, which have no digests. If this peer
+ * was really removed, the digests should match, because the remote peer then has all of this peer's log entries.
  */
 export async function differenceFrom(
   { remote }: Pick<RemovalDeps, 'remote'>,

@@ -83,7 +83,7 @@ export class Network {
     await this.#mdns?.stop()
     await this.connections.stop()
     await this.host.stop()
-    // The latest changes may not have been written yet.
+    // Save the address book, because its latest changes may not be on disk yet.
     await this.book.save().catch((err: unknown) => this.#options.logger.error(errorText(err)))
   }
 

@@ -24,8 +24,8 @@ export interface StartInput {
   /** Whether a majority of the cluster at the `--bootstrap` addresses confirms that this peer was removed. */
   readonly wasRemoved?: boolean
   /**
-   * The log index at which this peer's pinset differs from that of the cluster it was told to join. They differ if a
-   * member of that cluster was rolled back to an old copy of its data and continued without this peer.
+   * The log index at which this peer's pinset differs from the pinset of the cluster that it was told to join. The
+   * pinsets can differ if a member was rolled back to an old copy of its data and then kept running without this peer.
    */
   readonly differsSince?: number | undefined
   /** For a peer without a log: the outcome of polling other peers for their log status. */
@@ -36,14 +36,17 @@ export interface DiskFacts extends LogContent {
   readonly folder: string
   /** Whether the raft directory contains the log of a Go peer, which this program cannot read. */
   readonly isGo: boolean
-  /** The id of the cluster. Only read for a peer that was told to join. */
+  /** The id of the cluster, as stored on disk. It is loaded only if this peer was told to join a cluster. */
   readonly group: string | undefined
 }
 
 export interface JoinOrder {
   /** The addresses of the peers to join through. Empty if this peer has left its cluster or was removed from it. */
   readonly addresses: readonly MultiaddrText[]
-  /** True if this start has no `--bootstrap` flag, and instead continues a join that an earlier start saved on disk. */
+  /**
+   * True if the peer was started without `--bootstrap`, but continues an unfinished join whose addresses were saved on
+   * disk.
+   */
   readonly isResumed: boolean
   /** True if an earlier start of this peer has already tried to join a cluster and did not finish. */
   readonly isRepeated: boolean
@@ -75,8 +78,8 @@ export type Decision =
   /** The peer resumes with its existing log. */
   | { readonly type: 'resume' }
   /**
-   * The peer was told to join a cluster but resumes with its existing log: it is already a member, or no peer responded
-   * at the addresses in `unreachable`.
+   * The peer was told to join a cluster, but resumes with its existing log instead. Either it is already a member, or
+   * no peer responded at the addresses in `unreachable`.
    */
   | { readonly type: 'stay'; readonly unreachable: readonly MultiaddrText[] }
   /** Retries a bootstrap that never elected a leader, with the same peers. */
@@ -89,7 +92,10 @@ export interface Join {
   readonly target: Target
   /** The addresses that the peer was told to join through. */
   readonly addresses: readonly MultiaddrText[]
-  /** Whether to keep the local log. True if an earlier attempt to join the cluster of `target` left that log. */
+  /**
+   * Whether to keep the local log. True if the log was written during an earlier attempt to join the cluster of
+   * `target`.
+   */
   readonly keepsLog: boolean
   /**
    * Whether to warn that the cluster lists this peer although this peer has no log. Only true on the first join
@@ -111,9 +117,8 @@ function withoutJoin({ self, disk, initPeerset, withoutLog }: StartInput): Start
 
 /**
  * Whether to retry an earlier cluster bootstrap that never elected a leader. `members` are the peers of that attempt.
- * Returns true if `init_peerset` still lists the same peers.
- * Also returns true if `init_peerset` is now empty. The list may have come from an environment variable that was only
- * set for the first start, and losing it must not make this peer form a cluster of its own.
+ * Returns true if `init_peerset` still lists the same peers, or is now empty. It can be empty because it came from an
+ * environment variable that was set only for the first start. That must not make this peer form a cluster of its own.
  */
 function matchesInitPeerset(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
   if (initPeerset.length === 0) return members.includes(self)
@@ -140,9 +145,9 @@ function withJoin(
   if (reply === undefined) return { type: 'ask-target', addresses }
   if (isClusterError(reply)) {
     if (!isResumed) return refuse(reply)
-    // No peer responded at the join addresses that an earlier start saved. If this peer is a member of a multi-peer
-    // cluster, it resumes there. That is safe: the current start has no `--bootstrap` flag, and resuming creates no new
-    // cluster.
+    // No peer responded at the saved join addresses. If the local log shows that this peer belongs to a cluster with
+    // other members, resume as a member of that cluster. This is safe, because `--bootstrap` was not given this time,
+    // and resuming creates no new cluster.
     if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
     return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
   }
@@ -156,9 +161,9 @@ function withJoin(
     if (differsSince !== undefined)
       return refuse(new ClusterError('TWO_HISTORIES', { index: differsSince, leader: reply.peer }))
   }
-  // Refuse to discard a Go peer's log while the cluster still lists this peer, because the cluster relies on the votes
-  // in that log. The error tells the operator to remove this peer from the cluster first. It can then join without a
-  // log.
+  // If the local log was written by Go and the cluster still lists this peer, refuse to discard the log. The cluster
+  // relies on the votes recorded in it. The error tells the operator to remove this peer from the cluster first. The
+  // peer can then join without a log.
   const isListedThere = reply.info.clusterPeers.includes(self)
   if (disk.isGo && isListedThere) return goData(disk)
   return {
@@ -192,19 +197,20 @@ const listEachOther = (ours: readonly PeerId[], { info }: Target, self: PeerId):
   ours.some((id) => id !== self && info.clusterPeers.includes(id))
 
 /**
- * Whether the local log was left by an earlier attempt to join the same cluster. Only such a log can be reused. The log
- * of a former member must be kept as a backup, because it may have pins that the cluster has lost.
+ * Whether the local log was written during an earlier attempt to join the same cluster. Only such a log can be reused.
+ * If this peer was once a member, its log must instead be moved to a backup, because the log may have pins that the
+ * cluster has lost.
  */
 const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self: PeerId): boolean =>
   !ours.includes(self) && ours.includes(peer) && ours.every((id) => info.clusterPeers.includes(id))
 
 /**
- * The reason for refusing to join when the other peers ran `state recover` on the assumption that this peer's log was
- * lost. The log still exists and may have pins that the recovered cluster lacks.
+ * The reason given when a join is refused after a recovery. The other peers ran `state recover` on the assumption that
+ * this peer had lost its log. But the log still exists, and it may have pins that the recovered cluster lacks.
  */
 const RECOVERED =
   'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export`, then run ' +
-  '`state cleanup`: docs/operations/split-brain.md explains how to merge them back'
+  '`state cleanup`: docs/operations/split-brain.md explains how to merge the saved pins back'
 
 const STAY: Decision = { type: 'stay', unreachable: [] }
 const refuse = (error: ClusterError): Decision => ({ type: 'refuse', error })

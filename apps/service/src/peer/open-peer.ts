@@ -11,8 +11,8 @@ import { pinsetOnDisk } from './own-pinset.ts'
 import { askWhoHasLog, configurationOf, REUSING_PEERSET } from './without-log.ts'
 
 /**
- * How long an existing member that is started with `--bootstrap` waits for a reply from that address before it resumes
- * anyway. The wait is short, because the remote peer may be starting at the same time.
+ * How long a peer that is already a member waits for a reply from its `--bootstrap` address. Without a reply, it
+ * resumes with its existing log. The wait is short, because the remote peer may be starting at the same time.
  */
 const MEMBER_TIMEOUT_MS = 1_000
 
@@ -25,7 +25,7 @@ export interface Opening {
   readonly log: OwnLog
   /** Set if the log is empty and this peer bootstraps a new cluster: the initial peerset of that cluster. */
   readonly bootstrap?: Configuration
-  /** Set if this peer is joining a cluster. It makes raft ignore messages from any other cluster. */
+  /** Set if this peer is joining a cluster. Raft uses it to filter out messages from any other cluster. */
   readonly admission?: Admission
 }
 
@@ -99,8 +99,8 @@ async function localFacts(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
     logger.debug('cannot read the cluster id', { err })
   })
   const { servers: members } = configurationOf(content.members)
-  // Start answering log status requests now. Other peers may need this peer's answer before they can bootstrap the
-  // cluster that it wants to join.
+  // Start answering log status requests now. This peer may be joining a cluster that does not exist yet, and the peers
+  // that bootstrap that cluster may be waiting for this peer's answer.
   logStatuses.setOwn(() => ({ log: content.log, group, members, isNew: false }))
   const order = {
     addresses: isResumed ? (intent?.addresses ?? []) : requested,
@@ -202,7 +202,8 @@ async function applyDecision(
       const { target, addresses, keepsLog, shouldReportLoss } = decision
       const isEmpty = disk.members.length === 0
       if (shouldReportLoss) logger.warn(lossText(target))
-      // Do not back up an empty log: it is useless and could rotate out an older backup.
+      // Do not back up an empty log. Such a backup is useless, and backup rotation could delete an older, useful backup
+      // to make room for it.
       if (!keepsLog && (!isEmpty || disk.isGo)) {
         const replaced = await folder.replace(deps.backupsRotate)
         if (replaced !== undefined)
@@ -225,7 +226,10 @@ const replyOf = (deps: OpenDeps, addresses: readonly MultiaddrText[], timeoutMs:
     throw err
   })
 
-/** Moves aside a log that never held any data, because raft refuses to bootstrap a cluster on a used log. */
+/**
+ * Moves a raft log that never held any data to a backup directory. This is needed because raft only bootstraps a
+ * cluster on a log that has never been used.
+ */
 async function discardEmptyLog(
   { folder, logger, backupsRotate }: OpenDeps,
   log: OwnLog,
@@ -247,8 +251,8 @@ const lossText = ({ address }: Target): string =>
   'are up to form a quorum. Until then, this peer does not count towards the quorum'
 
 /**
- * Warns about peers that `init_peerset` lists but that are not in the peerset of the raft log. The log takes
- * precedence, but the operator evidently expected those peers to be members.
+ * Warns about peers that are in `init_peerset` but not in the peerset stored in the raft log. The log takes precedence,
+ * but the operator evidently expected those peers to be members.
  */
 function warnAboutNonMembers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenDeps): void {
   const members = raft.status().configuration.servers.map(({ id }) => id)

@@ -4,8 +4,8 @@ import { FileStorage, type RaftInitialState } from '@cluster/raft'
 type StoredLog = Omit<RaftInitialState, 'applied'>
 
 /**
- * This peer's raft log. `peek` reads it before raft starts, and `open` then hands raft the same content without a
- * second read.
+ * This peer's raft log. `peek` reads the log before raft starts and caches its content. `open` later returns the cached
+ * content to raft, so that the log is read only once.
  */
 export class OwnLog extends FileStorage {
   #stored: Promise<StoredLog> | undefined
@@ -42,8 +42,8 @@ export function contentOf({ entries, snapshot, hardState }: StoredLog): LogConte
   const members = latest?.servers.map(({ id }) => id) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
-  // `hasTermOnly` causes the log to be discarded, so it stays false if `hardState.since` is set. That field marks a
-  // peer that its cluster has readmitted after it lost its log. Such a peer also has a term but no entries, and it must
-  // keep the term.
+  // A log with `hasTermOnly` gets discarded, so do not set that flag if `hardState.since` is set. `since` means that
+  // this peer lost its log and was then readmitted to its cluster. Its log also has a term but no entries, and that
+  // term must be kept.
   return { log, members, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
 }

@@ -38,8 +38,8 @@ export class PeersetCheck {
   }
 
   /**
-   * Resolves when the peerset request to each currently connected member has succeeded or failed. This can take longer
-   * than the leader election.
+   * Requests the peerset of each connected member, and resolves when all these requests have succeeded or failed. This
+   * can take longer than the leader election.
    */
   async settled(): Promise<void> {
     this.#requestAll()
@@ -78,8 +78,8 @@ export class PeersetCheck {
   #compare(peer: PeerId, theirs: readonly PeerId[]): void {
     const { self, members, addressesOf, onMismatch } = this.#deps
     const ours = members()
-    // Report a mismatch even for equal peersets if they omit this peer. That happens when this peer's log already
-    // contains its own removal.
+    // Equal peersets also count as a mismatch if this peer is in neither. That happens when this peer's log already
+    // contains the entry that removed it.
     const isListed = theirs.includes(self)
     if (isListed && theirs.length === ours.length && ours.every((id) => theirs.includes(id))) return
     onMismatch({

@@ -3,9 +3,9 @@ import { errorText } from '@cluster/interface'
 import type { Base } from './prepare-peer.ts'
 
 /**
- * Writes the cluster id to a file as soon as raft knows it. The file informs operators, and preserves the id if the log
- * is lost. If raft has no id, `reported` is written instead: the id that a member sent when this peer joined. Returns a
- * function that stops watching raft.
+ * Writes the cluster id to a file as soon as raft knows the id. Operators can read the file, and it preserves the id if
+ * the log is lost. If raft has no id, writes `reported` instead, which is the id that a member sent when this peer
+ * joined. Returns a function that stops watching raft.
  */
 export function persistClusterId(
   base: Base,

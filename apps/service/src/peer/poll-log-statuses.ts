@@ -12,8 +12,8 @@ const POLL_MS = 200
 const REQUERY_MS = 2_000
 
 /**
- * The ways in which a peer without a log can start. Of the other `StartStep` types, `go-on` (resume) only applies to
- * peers with a log, and `ask` means that more replies are needed.
+ * The ways in which a peer without a log can start. Two `StartStep` types are excluded: `go-on` (resume), which needs a
+ * log, and `ask`, which means that there is no decision yet.
  */
 export type Decided = Exclude<StartStep, { type: 'ask' | 'go-on' }>
 

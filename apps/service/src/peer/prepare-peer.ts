@@ -90,11 +90,13 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   const duplicateIdentity = Promise.withResolvers<string>()
   const known: Base['known'] = { members: [] }
   const onDuplicateReport = (location: string, from: string) => {
-    // A report of a duplicate identity makes this peer exit, so only accept it from a member. A peer without a log
-    // knows no members yet, so it accepts the report from any peer.
+    // Another peer reports that a second process is using this peer's identity. Such a report makes this peer exit, so
+    // accept it only from a member. The exception is when this peer has no log and so knows no members: it then accepts
+    // the report from any peer.
     if (known.members.length === 0 || known.members.includes(from)) duplicateIdentity.resolve(location)
   }
-  // Register all protocols before the first connection: Go peers cache the first identify response.
+  // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
+  // identify response, so they would miss protocols registered later.
   await Promise.all([
     rpc.offer(),
     transport.offer(),

@@ -50,8 +50,8 @@ export interface RunningPeer {
 }
 
 /**
- * Timeout for leaving the cluster on shutdown. Other writes wait for a leader for a configurable time. Leaving uses
- * this short, fixed timeout instead, because the shutdown has to wait for it.
+ * Timeout for leaving the cluster on shutdown. It is short and fixed because it delays the shutdown. The configurable
+ * time that other writes wait for a leader does not apply.
  */
 const LEAVE_TIMEOUT_MS = 10_000
 
@@ -162,9 +162,9 @@ class Running implements RunningPeer {
     ipfs.onManyChanges(() => peer.cluster.publishMetrics())
     this.#stopping.signal.throwIfAborted()
     this.#isRunning = true
-    // Shut down on a fatal raft error or on corrupt data. These listeners are added only after all components have
-    // started, so that the shutdown stops all of them. No failure is missed: a listener is also called for one that
-    // happened before it was added.
+    // Shut down on a fatal raft error or on corrupt data. These listeners are added after all components have started,
+    // so that the shutdown stops every component. An earlier failure is not missed: a listener is still called if the
+    // failure happened before the listener was added.
     peer.raft.onFatal((err) => this.#end(err))
     peer.state.onDamage((err) => this.#end(err))
     const { membership } = peer
@@ -263,8 +263,8 @@ class Running implements RunningPeer {
     logger.info('peer no longer in peerset. Initiating shutdown')
     const end = () => {
       if (isOut()) {
-        // A peer that is removed before it was ever ready exits with an error, so that its supervisor knows that a
-        // restart will not help.
+        // If the peer was removed before it ever became ready, exit with an error. That tells the process supervisor
+        // that a restart will not help.
         this.#end(this.#isReady ? undefined : new ClusterError('REMOVED', {}))
         return
       }
@@ -289,8 +289,8 @@ class Running implements RunningPeer {
       () => undefined,
       (err: unknown) => err,
     )
-    // Move the raft directory aside if this peer has left or was removed. Keep it if the peer was added back since its
-    // removal, because its log may then hold acknowledged writes.
+    // Move the raft directory to a backup if this peer has left the cluster or was removed. Leave the directory in
+    // place if the peer has since been added back, because its log may then hold acknowledged writes.
     if (left || (this.#wasRemoved && !this.#isMember)) {
       await folder.rememberRemoval()
       const kept = await folder.replace(options.config.consensus.raft.backups_rotate)
@@ -300,7 +300,10 @@ class Running implements RunningPeer {
     if (stopped !== undefined) throw stopped
   }
 
-  /** Leaves the cluster if configured to. The last peer never leaves, because it holds the only copy of the state. */
+  /**
+   * Leaves the cluster if the peer is configured to leave on shutdown, and returns whether it left. The last peer never
+   * leaves, because it holds the only copy of the state.
+   */
   async #leave(): Promise<boolean> {
     const { options, settings } = this.#base
     if (!settings.cluster.leaveOnShutdown || !this.#isReady || !this.#isMember) return false

@@ -15,8 +15,9 @@ interface LogStatusWaiting {
   /** Whether this peer used to have a raft log and has lost it. */
   readonly isLost: boolean
   /**
-   * True if every peer in `from` is an initial peer of the cluster being bootstrapped. If false, a peer in `from` may
-   * be permanently gone, so the log line also tells the operator how to start without it.
+   * True if every peer in `from` is an initial peer of the cluster being bootstrapped. Any other peer may be
+   * permanently gone. So if this is false, the log message also tells the operator how to start without waiting for
+   * those peers.
    */
   readonly areInitialPeers: boolean
 }
@@ -100,7 +101,7 @@ export class WaitingReport {
     const parts = [`${what}: ${this.#upText()}`, this.missingText()]
     if (!areInitialPeers)
       parts.push(
-        'If they are gone, or have no log either, stop this peer and run `state cleanup` to start from scratch',
+        'If those peers are gone, or have no log either, stop this peer and run `state cleanup` to start from scratch',
       )
     return parts.filter((text) => text !== '').join('. ')
   }

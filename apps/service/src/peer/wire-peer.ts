@@ -28,8 +28,8 @@ export async function wirePeer(base: Base, { log, bootstrap, admission }: Openin
   let peer: ComposedPeer | undefined
   const hasPeerset = () => peer !== undefined && peer.membership.peers().length > 0
   await folder.create()
-  // Read the cluster id from its file. An unreadable file only causes a warning, because the raft log also contains the
-  // id, unless an earlier release wrote the log.
+  // Read the cluster id from its file. If the file is unreadable, only log a warning, because the raft log also
+  // contains the id. (Logs written by earlier releases do not.)
   base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
     logger.child('cluster').warn(errorText(err))
   })
@@ -41,8 +41,9 @@ export async function wirePeer(base: Base, { log, bootstrap, admission }: Openin
     logger,
     raftStorage: log,
     raftTransport: transport,
-    // While a joining peer has no peerset yet, let `admission` filter its raft messages. The peer would otherwise
-    // follow the first leader that contacts it, which could be the leader of a former cluster that still lists it.
+    // Until a joining peer has received a peerset, `admission` filters its incoming raft messages. Without the filter,
+    // the peer would follow the first leader that contacts it. That leader could belong to a cluster that the peer used
+    // to be in.
     admits: (request: Request) => admission === undefined || hasPeerset() || admission.admits(request),
     stateStores: levelStores(folder.statePath),
     ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),

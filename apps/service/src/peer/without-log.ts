@@ -9,8 +9,8 @@ import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
 
 /**
- * A peer without a log first waits for replies from all peers that may have one. After this fraction of
- * `wait_for_leader_timeout`, replies from a majority are enough.
+ * A peer without a raft log first waits for replies from all peers that may have a log. Once this fraction of
+ * `wait_for_leader_timeout` has passed, replies from a majority are enough.
  */
 const WAIT_FOR_ALL_FRACTION = 1 / 3
 /** Waits shorter than this are not logged. */
@@ -136,8 +136,8 @@ async function rememberLoss(deps: OpenDeps, { record }: Plan, through: readonly 
   const [{ members, group } = { members: [], group: undefined }] = statuses
   const [peer = self] = through
   const ids = [...new Set(statuses.flatMap((status) => status.members.map(({ id }) => id)))]
-  // Once the members are saved on disk, this peer never bootstraps a new cluster, even if a later start reaches no peer
-  // that has the log.
+  // Save the members on disk. From then on, this peer never bootstraps a new cluster, even if it is restarted and
+  // cannot reach any peer that has the log.
   await folder.writeStartNote({ ...record, members: ids, isAnew: false })
   logStatuses.setOwn(() => ({ log: 'lost', group, members, isNew: false }))
   logger.warn(
@@ -147,7 +147,10 @@ async function rememberLoss(deps: OpenDeps, { record }: Plan, through: readonly 
   return { peer, address, info: { clusterPeers: ids }, clusterId: group, cluster: new Set(ids) }
 }
 
-/** Builds the error for when `peer` already has a cluster, or would bootstrap one with a different peerset. */
+/**
+ * Builds the error to throw when the remote `peer` already belongs to a cluster, or intends to bootstrap one with a
+ * different peerset than this peer.
+ */
 function mismatchError(peer: PeerId, { self, network, logStatuses }: OpenDeps, { list }: Plan): ClusterError {
   const address = network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
   const { log, members = [] } = logStatuses.received.get(peer) ?? {}

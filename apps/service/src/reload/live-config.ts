@@ -7,8 +7,8 @@ import { fileOf } from '../config/write.ts'
 import { isLive } from './live-keys.ts'
 
 /**
- * A listener that applies a reloaded configuration, in which only reloadable keys have changed. It returns any changes
- * that it finds outside service.json, such as a renewed TLS certificate.
+ * A listener that applies a reloaded configuration. Only the reloadable keys differ from the previous configuration.
+ * The listener returns any changes that it finds outside service.json, such as a renewed TLS certificate.
  */
 type Apply = (config: ServiceConfig) => Promise<readonly ConfigChange[]>
 
@@ -46,8 +46,8 @@ export class LiveConfig {
   /** Reloads the files. Throws CONFIG_INVALID, CONFIG_MISSING or CONFIG_UNREACHABLE, in which case nothing changes. */
   reload(): Promise<ConfigReload> {
     const reloading = this.#latest.then(() => this.#reload())
-    // `#latest` only makes the next reload wait for this one, so it ignores errors. The caller receives them through
-    // `reloading`.
+    // Ignore errors here, because `#latest` only serves to make the next reload wait for this one. The caller still
+    // receives the errors through `reloading`.
     this.#latest = reloading.catch(() => undefined)
     return reloading
   }

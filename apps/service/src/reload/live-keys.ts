@@ -18,8 +18,8 @@ function inCluster(key: string): string {
 }
 
 /**
- * Matches the keys of TLS files. A reload can change their paths but cannot set or clear them, because TLS cannot be
- * enabled or disabled while a server is listening.
+ * Matches the settings that hold the paths of TLS files. A reload can replace one path with another, but cannot add or
+ * remove a path, because TLS cannot be enabled or disabled while a server is listening.
  */
 const TLS_KEYS = /\.ssl_(cert|key)_file$/
 

@@ -46,7 +46,10 @@ export async function* exportedLines(
   }
 }
 
-/** Replaces the stored pinset with the content of a raft snapshot that is newer than it. */
+/**
+ * Replaces the stored pinset with the content of a raft snapshot. Used when the snapshot is newer than the stored
+ * pinset.
+ */
 async function restore(state: PinState, storage: RaftStorage, meta: SnapshotMeta): Promise<void> {
   const source = await storage.newestSnapshot()
   if (source === undefined) return

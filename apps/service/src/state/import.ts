@@ -64,9 +64,9 @@ export async function importState(request: ImportRequest): Promise<number> {
 }
 
 /**
- * Replaces the state of a stopped peer with a new cluster whose members are `voters` and whose pinset is the given pin
- * records. Returns the number of pins. The new state is built in a separate directory and only replaces the old one
- * when it is complete. The old state is kept as a backup.
+ * Replaces the state of a stopped peer with the state of a new cluster. `voters` are its members, and the given pin
+ * records are its pinset. Returns the number of pins. The new state is built in a separate directory and only replaces
+ * the old one when it is complete. The old state is kept as a backup.
  */
 export async function replaceState(
   peer: LoadedPeer,
@@ -107,15 +107,15 @@ const given = ({ replicationFactorMin: min, replicationFactorMax: max, allocatio
 })
 
 /**
- * The log index of the snapshot that an import creates, as in Go. It must be the same on all voters, because their logs
- * start after it.
+ * The log index of the snapshot that an import creates. Go uses the same index. All voters must use the same value,
+ * because their logs continue from this index.
  */
 const FIRST_INDEX = 2
 
 /**
- * Returns the metadata of the snapshot that holds the imported pins. If there is only one voter, the snapshot gets a
- * log index above `replaced`, the last index of the old state. That way, a `GET /events` client that resumes from an
- * index of the old state is told to reread the whole pinset.
+ * Returns the metadata of the snapshot that holds the imported pins. `replaced` is the last log index of the old state.
+ * If there is only one voter, the snapshot gets a higher index than that. A `GET /events` client that resumes from an
+ * old index is then told to reread the whole pinset.
  */
 const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta => ({
   index: voters.length === 1 ? Math.max(FIRST_INDEX, replaced + 1) : FIRST_INDEX,
@@ -148,8 +148,9 @@ async function buildState(
       await state.close()
     }
     await sink.commit()
-    // Generate a cluster id now if this peer is the only voter. Without an id, it would follow or vote for a peer of
-    // its former cluster. A cluster with several voters gets its id from its first leader instead.
+    // Generate a cluster id now if this peer is the only voter. Without an id, this peer would accept raft messages
+    // from its former cluster, and could follow or vote for a peer of that cluster. A cluster with several voters gets
+    // its id from its first leader instead.
     const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
     await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
   } finally {

@@ -6,7 +6,8 @@ import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { rejectNewerData } from '../upgrade/format-marker.ts'
 
 /**
- * Parses comma-separated peer ids, or addresses that end in one. Throws a UsageError that names the flag and the item.
+ * Parses a comma-separated list of peer ids. An item may also be a multiaddress that ends in a peer id. For an invalid
+ * item, throws a UsageError that names the flag and the item.
  */
 export function parsePeerIds(text: string, flag = '--peers'): readonly PeerId[] {
   const items = text.split(',').map((item) => item.trim())
@@ -32,9 +33,9 @@ export interface Recovery {
 }
 
 /**
- * Turns the surviving peers of a cluster that has permanently lost its quorum into a new cluster, keeping this peer's
- * data. Run it on each survivor with the same lists while all of them are stopped. The result has a new cluster id, so
- * that former members with old data cannot rejoin.
+ * Recovers from a permanent loss of quorum by forming a new cluster from the surviving peers. This peer keeps its data.
+ * Stop all surviving peers, and run this on each of them with the same survivors and readmitted peers. The new cluster
+ * gets a new cluster id, so that former members with old data cannot rejoin.
  */
 export async function recoverPeerset(
   { config, identity }: LoadedPeer,

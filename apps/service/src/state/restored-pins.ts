@@ -7,7 +7,10 @@ export interface Factors {
   readonly max: number | undefined
 }
 
-/** Returns undefined if neither flag is given. Throws UsageError. */
+/**
+ * Validates the flags that override the replication factors. Returns undefined if neither flag is given. Throws
+ * UsageError.
+ */
 export function parseFactors(min: number | undefined, max: number | undefined): Factors | undefined {
   for (const [flag, value] of Object.entries({ 'replication-min': min, 'replication-max': max }))
     if (value !== undefined && value < 1) throw new UsageError(`--${flag} is ${value}. Fix: use 1 or more`)
@@ -18,7 +21,8 @@ export function parseFactors(min: number | undefined, max: number | undefined): 
 
 /**
  * Overrides a pin's replication factors. If only `min` or only `max` is given, the other factor changes only as far as
- * needed to keep min <= max. Pins that are replicated to all peers fit any cluster and are left unchanged.
+ * needed to keep min <= max. A pin that is replicated to all peers is left unchanged, because that setting works for
+ * any cluster size.
  */
 export function withFactors(pin: Pin, { min, max }: Factors): Pin {
   if (pin.replicationFactorMin <= 0) return pin
@@ -29,7 +33,7 @@ export function withFactors(pin: Pin, { min, max }: Factors): Pin {
 
 /**
  * Counts the pins in a backup that the operator should be warned about: expired pins, and pins that need more than one
- * replica. A restored cluster starts with a single peer.
+ * replica. The latter will be under-replicated at first, because a restored cluster starts with a single peer.
  */
 export class RestoreNotes {
   readonly #nowMs: number
@@ -45,8 +49,8 @@ export class RestoreNotes {
     const now = nanosOf(this.#nowMs)
     for (const { type, expireAt, replicationFactorMin: min } of pins) {
       const hasExpired = expireAt !== undefined && expireAt < now
-      // Count expired sharded content only once, by its meta pin (the pin of its root CID), because the shards expire
-      // together with that pin. A meta pin has no replicas of its own, so it is never counted as needing more peers.
+      // Sharded content has one pin per shard and a meta pin for its root CID. They all expire together, so count only
+      // the meta pin as expired. A meta pin has no replicas of its own, so it never counts as needing more peers.
       if (hasExpired && (type === PinType.data || type === PinType.meta)) this.#expired++
       if (hasExpired || type === PinType.meta || min <= 1) continue
       this.#needingOthers++

@@ -52,7 +52,7 @@ export async function runImport(command: ImportCommand): Promise<void> {
   }
 }
 
-/** Opens the file before anything is changed, and only once, because it may be a pipe. */
+/** Opens the input file. Call this before changing any state, and call it only once, because the file may be a pipe. */
 async function openFile(file: string): Promise<Readable> {
   try {
     const opened = await open(file)

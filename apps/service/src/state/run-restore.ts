@@ -16,7 +16,7 @@ import { withStoppedPeer } from './with-peer.ts'
 
 export interface RestoreCommand {
   session: Session
-  /** A file, a pipe, or `-` for `input`. */
+  /** The path of a file or a pipe, or `-` to read from `input`. */
   file: string
   isDryRun: boolean
   factors?: Factors | undefined
@@ -26,8 +26,8 @@ export interface RestoreCommand {
 }
 
 /**
- * Verifies a backup, reports what it would change, and makes the stopped peer the only voter of a cluster with its
- * pins.
+ * Verifies a backup and reports what restoring it would change. Then makes the stopped peer the only voter of a new
+ * cluster that has the pins from the backup.
  */
 export async function runRestore(command: RestoreCommand): Promise<void> {
   const { session, file, isDryRun, factors, say, input, output } = command
@@ -78,8 +78,8 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
     }
     return [`: ${counts.added} added, ${counts.changed} changed, ${counts.removed} removed`, ...notes.lines()]
   } catch (err) {
-    // Continue if the peer's current state is unreadable, which may be the very reason for the restore. If the error
-    // came from the backup instead, reading the backup below throws it again.
+    // Continue if the peer's current state is unreadable, since that may be the reason for the restore. The error may
+    // also have come from the backup. In that case, it is thrown again when the backup is read below.
     if (!isClusterError(err)) throw err
     const notes = new RestoreNotes(systemClock.now())
     for await (const _ of wanted(notes));

@@ -6,7 +6,7 @@ export const tracingSection = about(
   z.strictObject({
     enable_tracing: about(
       z.boolean().prefault(false),
-      'Whether to export request traces, which span all peers involved, to a collector. `daemon --tracing` also enables this.',
+      'Whether to export request traces to a collector. A trace covers all peers that handle the request. `daemon --tracing` also enables this.',
     ),
     otlp_endpoint: about(
       z

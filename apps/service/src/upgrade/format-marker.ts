@@ -8,8 +8,8 @@ import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
 
 /**
- * The on-disk format version, incremented whenever earlier releases can no longer read the data.
- * 1: the first release, which writes no marker file. 2: the log contains the cluster id.
+ * The version of the on-disk format. It is incremented whenever earlier releases can no longer read the data. Format 1
+ * is that of the first release, which writes no marker file. Format 2 adds the cluster id to the raft log.
  */
 export const DATA_FORMAT = 2
 
@@ -29,7 +29,8 @@ export async function dataFormatOf(folder: RaftFolder): Promise<FormatMarker | u
   try {
     return FormatMarker.parse(JSON.parse(await readFile(file, 'utf8')))
   } catch {
-    // An unreadable marker is rewritten. That is safe, because the log itself rejects files from a newer version.
+    // Treat an unreadable marker as the oldest format, so that the marker is rewritten. This is safe even for data from
+    // a newer version, because opening the raft log rejects such data too.
     return OLDEST
   }
 }

@@ -7,7 +7,7 @@ import { loadConfig } from '../../src/config/load.ts'
 import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile, problemsOf, read } from './golden-file.ts'
 
-/** Key, value (undefined removes the key), and the single expected problem. */
+/** Each row has a key, the value to set (undefined removes the key), and the one problem that must be reported. */
 const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['cluster', undefined, 'cluster: is missing'],
   ['cluster.listen_multiaddress', undefined, 'cluster.listen_multiaddress: is missing'],

@@ -214,7 +214,7 @@ describe('environment variables', () => {
   })
 
   it("mean the same in Go's syntax and as JSON", () => {
-    // `__proto__` has a special meaning in JavaScript.
+    // Exclude `__proto__`, because it has a special meaning as a key of a JavaScript object.
     const word = fc.stringMatching(/^[a-zA-Z0-9/._-]{1,9}$/).filter((text) => text !== '__proto__')
     fc.assert(
       fc.property(fc.dictionary(word, word), fc.array(word), (map, list) => {

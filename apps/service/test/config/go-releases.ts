@@ -15,9 +15,9 @@ const under = (section: string, values: Readonly<Record<string, Json | undefined
   Object.fromEntries(Object.entries(values).map(([key, value]) => [`${section}.${key}`, value]))
 
 /**
- * The service.json that each Go release's `init` wrote for raft, as changes from the previous release. The values come
- * from `Default` and `ToJSON` in each config.go at the tags of github.com/ipfs-cluster/ipfs-cluster. Releases that are
- * not listed wrote the same file as their predecessor.
+ * The service.json that `init` wrote for raft in each Go release. Each entry lists only the differences from the
+ * previous release, and releases without differences are omitted. The values come from `Default` and `ToJSON` in each
+ * config.go at the tags of github.com/ipfs-cluster/ipfs-cluster.
  */
 const CHANGES: Readonly<Record<string, Change>> = {
   '0.3.0': {
@@ -234,7 +234,7 @@ export function goReleases(): ReadonlyArray<readonly [string, JsonObject]> {
   const file: JsonObject = {}
   return Object.entries(CHANGES).map(([release, change]) => {
     for (const [path, value] of Object.entries(change)) {
-      // Clone the value, because the changes of later releases would otherwise modify `CHANGES` itself. Keys set to
+      // Clone the value, so that applying later releases does not modify objects inside `CHANGES`. Keys set to
       // undefined are dropped by `JSON.stringify` below.
       setAt(file, path.split('.'), structuredClone(value) as Json)
     }

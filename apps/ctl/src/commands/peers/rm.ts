@@ -45,7 +45,7 @@ const VIEW: ProgressView<PeerRemoval> = {
     lastReplicasText(lastReplicas),
     stuckText(stuck),
     stuck?.count
-      ? 'to remove the peer anyway and lose its replicas of the pins that cannot move, run the command again with --force'
+      ? 'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
       : '',
     waitingFor ? `waiting for: ${waitingFor}` : '',
   ],
@@ -58,7 +58,8 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     if (last.wasMember === false) warnNotMember(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
   } catch (err) {
-    // Earlier releases respond with an error if the peer is not a member. Treat that as a warning too.
+    // Earlier releases respond with an error if the peer to remove is not a member. Print only a warning, as for a
+    // current release.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
     if (!isUnknownRoute(err)) throw err
     // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.

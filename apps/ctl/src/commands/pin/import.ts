@@ -6,8 +6,8 @@ import { terminalConfirm } from '../../confirm.ts'
 import { BaseCommand } from '../base-command.ts'
 
 /**
- * Minimum delay between two passes over the source with `--follow`. If a pass takes longer than this, the delay is as
- * long as that pass took.
+ * Minimum delay between two passes over the source with `--follow`. After a slower pass, the delay equals the duration
+ * of that pass.
  */
 const MIN_INTERVAL_MS = 5_000
 
@@ -105,8 +105,8 @@ is safe to interrupt: run it again to resume.`
       try {
         await importer.run(progress)
       } catch (err) {
-        // An error in the first pass ends the command. In later passes of `--follow`, an unreachable source or cluster
-        // is retried.
+        // An error in the first pass ends the command. In later passes of `--follow`, the error is only logged, and the
+        // next pass tries again.
         if (isFirst) throw err
         report.log(`error${err instanceof ClientError ? ` ${err.doing}` : ''}: ${errorText(err)}`)
       } finally {

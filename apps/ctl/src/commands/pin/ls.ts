@@ -43,8 +43,8 @@ information about the pins, use "status".`
 }
 
 /**
- * Type names are case-insensitive, since listings show them in uppercase. Unknown names are ignored, as in Go, but a
- * filter with only unknown names is an error.
+ * Parses a filter of pin types. Type names are case-insensitive, since listings show them in uppercase. Unknown names
+ * are ignored, as in Go, but a filter with only unknown names is an error.
  */
 function filterOf(text: string): number {
   const bits = text.split(',').reduce((sum, name) => sum | (pinTypeOf(name.trim().toLowerCase()) ?? 0), 0)

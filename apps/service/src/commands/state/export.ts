@@ -16,7 +16,7 @@ Then run "state cleanup" and "state import" to create a new cluster from them.`
     damaged: Flags.boolean({ description: 'skip a corrupt log or snapshot' }),
   }
 
-  /** In this command `-f` means `--file`, so `--force` loses its short name. */
+  /** In this command, `-f` is short for `--file`, so redefine `--force` without a short name. */
   static override baseFlags = {
     ...BaseCommand.baseFlags,
     force: Flags.boolean({ hidden: true, description: 'no effect; accepted for compatibility' }),

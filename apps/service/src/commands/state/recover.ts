@@ -7,10 +7,12 @@ export class StateRecover extends BaseCommand {
 Use this when a cluster has permanently lost its quorum. It replaces the peerset
 with this peer and those given with --peers. All data on this peer is kept.
 
-Stop all surviving peers, run this command on each with the same lists, then
-start them. Peers with empty disks rejoin automatically if --readmit lists
-them. A peer with old data is not readmitted: run "state cleanup" on it, then
-start it with --bootstrap. Pins that only the lost peers had are lost.`
+Stop all surviving peers. Run this command on each of them, with the other
+survivors in --peers and with the same --readmit list. Then start them.
+
+Peers with empty disks rejoin automatically if --readmit lists them. A peer with
+old data is not readmitted: run "state cleanup" on it, then start it with
+--bootstrap. Pins that only the lost peers had are lost.`
 
   static override flags = {
     peers: Flags.string({ description: 'comma-separated ids of the other surviving peers' }),

@@ -10,7 +10,8 @@ changes and removes. --dry-run lists those pins without changing anything.
 
 Afterwards this peer is the only member of a new cluster, regardless of
 init_peerset. Start it, run "state cleanup" on the other peers, and start them
-with --bootstrap. Their pins are not reallocated until repin_grace_period ends.
+with --bootstrap. Pins that are allocated to the other peers are not reallocated
+until repin_grace_period ends.
 
 If the cluster is running, use "ipfs-cluster-ctl restore" instead, which needs
 no downtime.`
@@ -24,12 +25,12 @@ no downtime.`
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
-      description: 'replace the minimum replication factor of every pin, except those with -1',
+      description: 'replace the minimum replication factor of every pin, except pins that are replicated to all peers',
     }),
     'replication-max': Flags.integer({
       aliases: ['rmax'],
       description:
-        'replace the maximum replication factor of every pin, except those with -1. A minimum above this value is lowered to it',
+        'replace the maximum replication factor of every pin, except pins that are replicated to all peers. A minimum above this value is lowered to it',
     }),
   }
 

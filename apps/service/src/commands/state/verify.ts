@@ -5,7 +5,8 @@ export class StateVerify extends BaseCommand {
   static override summary = 'check that the raft log, the pinset and IPFS are consistent'
   static override description = `
 Reads all data of this stopped peer, rebuilds the pinset from the log, and
-compares it with the stored pinset. Then compares that with the pins in IPFS.
+compares it with the stored pinset. Then compares the stored pinset with the
+pins in IPFS.
 
 Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.
 "ipfs-cluster-ctl verify" checks the content of running peers.`

@@ -6,7 +6,7 @@ const shape = ipfsHttpConfig.shape
 
 export const ipfshttp = about(
   ipfsHttpConfig.extend({
-    // Remove the default value, because `node_multiaddress` is a required key in Go too.
+    // Make `node_multiaddress` a required key, as it is in Go, by removing its default value.
     node_multiaddress: shape.node_multiaddress.unwrap(),
     unpin_disable: shape.unpin_disable.meta({ hidden: true }),
     authorization: shape.authorization.meta({ hidden: true, secret: true }),
@@ -15,7 +15,10 @@ export const ipfshttp = about(
 )
 export const ipfshttpInit = { node_multiaddress: '/ip4/127.0.0.1/tcp/5001' } satisfies z.input<typeof ipfshttp>
 
-/** Parses a size into bytes. Rejects 0: users may mean "no limit", but the node would store nothing. */
+/**
+ * Parses a size into bytes. Rejects 0, because a user may mean "no limit" by it, whereas the IPFS node would store
+ * nothing.
+ */
 const bytes = z.codec(z.string(), z.number(), {
   decode: (text, ctx) => {
     const count = bytesOf(text)
