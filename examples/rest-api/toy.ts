@@ -18,7 +18,8 @@ const stored = (cid: string): Pin => {
 
 const toy: Partial<ClusterApi> = {
   version: () => '0.0.1-toy',
-  // Every read reports how stale the pinset may be. This toy has no replication, so the age is always 0.
+  // The API reports with every read how stale the pinset may be. This fake cluster has no replication, so the age of
+  // its pinset is always 0.
   stateAge: () => ({ appliedIndex: log.length, ageMs: 0 }),
   readBarrier: async () => {},
   pin: async (pin) => {

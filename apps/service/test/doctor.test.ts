@@ -42,7 +42,7 @@ async function doctor(folder: string, env: Record<string, string> = {}) {
   return { code, lines, about }
 }
 
-/** Starts a host that looks like another peer to a dial. */
+/** Starts a libp2p host that can be dialed like another cluster peer. */
 async function otherPeer(secret: Uint8Array): Promise<string> {
   const { privateKey, id } = await generateIdentity()
   const config = {
@@ -65,7 +65,7 @@ async function otherPeer(secret: Uint8Array): Promise<string> {
 const goldenSecret = (): Uint8Array =>
   Uint8Array.from(Buffer.from(String((goldenFile().cluster as { secret: string }).secret), 'hex'))
 
-/** The address of a member of the cluster to join. */
+/** The address of a peer in the cluster that this peer wants to join. */
 const ADDRESS = '/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 
 describe('doctor', () => {

@@ -22,7 +22,7 @@ const pin = (index: number, cid: string, name: string): Entry =>
 const unpin = (index: number, cid: string): Entry => command(index, encodeLogOp({ type: 'unpin', pin: pinOf(cid) }))
 const goldenId: string = JSON.parse(goldenText('identity.json')).id
 
-/** Creates a stopped peer with this log, applied up to index `applied`. */
+/** Creates a stopped peer whose raft log contains `entries`. The peer has applied them up to index `applied`. */
 async function peerWith(entries: readonly Entry[], applied: number) {
   const folder = temporaryFolder()
   mkdirSync(folder, { recursive: true })

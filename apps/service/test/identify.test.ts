@@ -61,7 +61,7 @@ async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   })
 }
 
-/** Returns the identify response that the peer at this address sends to a host with the secret. */
+/** Returns the libp2p identify response of the peer at `address`, as seen by a host that has the cluster secret. */
 async function identified(address: string): Promise<IdentifyResult> {
   const { id, privateKey } = await generateIdentity()
   const logger = new MemoryLogger()

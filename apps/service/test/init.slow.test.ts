@@ -39,7 +39,7 @@ const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')
 
 /**
- * Edits a service.json written by Go so that it has our `init` defaults where they differ from Go's
+ * Takes a service.json written by Go, and replaces Go's defaults with those of our `init` command where the two differ
  * (docs/compatibility.md).
  */
 const withOurDefaults = (text: string): string =>
@@ -57,8 +57,8 @@ async function replay({ argv, env, stdin }: GoldenRun) {
 
 describe('init matches the recordings of Go', () => {
   /**
-   * Each case has the name of a recorded run of Go's `init`, and what the configuration directory contains before the
-   * run.
+   * Each case is a pair: the name of a recorded run of Go's `init`, and the content of the configuration directory
+   * before that run.
    */
   const cases: ReadonlyArray<readonly [string, 'nothing' | 'raft' | 'identity' | 'service']> = [
     ['svc-init-raft', 'nothing'],

@@ -45,7 +45,7 @@ async function startNetwork(folder = temporaryFolder()): Promise<{ network: Netw
   return { network, id: identity.id }
 }
 
-/** Serves the `ID` call, as every cluster peer does regardless of its consensus. */
+/** Serves the `ID` RPC, which every cluster peer serves, whichever consensus component it uses. */
 async function serveId({ network, id }: { network: Network; id: PeerId }): Promise<void> {
   const server = new RpcServer({
     libp2p: network.host,
@@ -145,11 +145,12 @@ it('an unlisted peer counts as removed, unless the members now have another clus
   expect(await end('one')).toMatchObject({ code: 'REMOVED' })
   expect(await end(undefined)).toMatchObject({ code: 'REMOVED' })
   expect(await end('recovered')).toBeUndefined()
-  // The peer does not count as removed if the member was rolled back to an old copy of its data. Such a member reports
-  // a lower log index, or a different pinset digest.
+  // A member that was rolled back to an old copy of its data is not believed when it says that this peer was removed.
+  // Such a member is recognized by its lower log index or its different pinset digest.
   expect(await end('one', { index: 6, digest: 'ours' })).toBeUndefined()
   expect(await end('one', { index: 7, digest: 'theirs' })).toBeUndefined()
-  // Index 0 means that the member no longer has a digest to compare, so its report of the removal is believed.
+  // Index 0 means that the member no longer has a pinset digest to compare. This peer then believes the member that it
+  // was removed.
   expect(await end('one', { index: 0, digest: '' })).toMatchObject({ code: 'REMOVED' })
 })
 

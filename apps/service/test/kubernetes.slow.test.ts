@@ -21,7 +21,7 @@ function scriptOfThePage(ports: readonly number[]): string {
   )
 }
 
-/** One pod of the StatefulSet. Its volume outlives it. */
+/** One pod of the StatefulSet. The pod's volume is kept when the pod stops. */
 class Pod {
   readonly volume: string
   log = ''

@@ -6,7 +6,8 @@ import { changed } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
 /**
- * Loads all modules of a peer, creates each IPFS node in turn, and prints which embedded-node modules each one loads.
+ * A script that loads all modules of a peer, and then creates each kind of IPFS node in turn. After each one, it prints
+ * which modules of the embedded IPFS node have been loaded.
  */
 const LOADED = `
   import { registerHooks } from 'node:module'

@@ -81,8 +81,8 @@ describe('the directory lock', () => {
   it('rejects a read-only file such as root leaves behind, which would not exclude other processes', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
-    // Root can write to any file, so a test running as root hands the directory to the user `nobody`, who takes the
-    // lock.
+    // Root can write to any file. So if the test runs as root, it gives the directory to the user `nobody` and takes
+    // the lock as that user.
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
     expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
       /cluster\.lock: it is not writable by this user: remove the lock file/,

@@ -22,7 +22,7 @@ const order = (peers: string[], more: Partial<JoinOrder> = {}): JoinOrder => ({
 })
 const resumed = (peers: string[]) => order(peers, { isResumed: true, isRepeated: true })
 
-/** Builds B's reply. */
+/** Builds the reply that peer B sends to this peer. */
 const reply = (clusterPeers: string[], clusterId?: string): Target => ({
   peer: B,
   address: at(B),

@@ -5,7 +5,10 @@ import { join } from 'node:path'
 
 const APP = join(import.meta.dirname, '..')
 
-/** Builds the program into `folder` as it is shipped, with the bin file next to the bundle. Returns the bin file. */
+/**
+ * Builds the program into `folder` in the layout of a release: the executable is next to the bundle. Returns the path
+ * of the executable.
+ */
 export function buildProgram(folder: string): string {
   execFileSync(process.execPath, ['build.ts', join(folder, 'dist')], { cwd: APP })
   for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(folder, name), { recursive: true })

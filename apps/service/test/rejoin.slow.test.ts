@@ -7,7 +7,8 @@ it('a peer that was removed while offline rejoins with --bootstrap, as its log a
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
   await (await a.start()).ready
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
-  // Run once while the leader still tries to notify the peer of its removal, and once after it has given up.
+  // Run the scenario twice: while the leader is still trying to tell the peer that it was removed, and after the leader
+  // has given up.
   for (const isForgotten of [false, true]) {
     await c.stop()
     const before = a.logged.length

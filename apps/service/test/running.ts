@@ -150,7 +150,7 @@ export class TestPeer {
     for (const name of readdirSync(this.folder)) rmSync(join(this.folder, name), { recursive: true })
   }
 
-  /** Runs `state recover` on this stopped peer as the only survivor. */
+  /** Runs `state recover` on this stopped peer, treating it as the only surviving member of the cluster. */
   async recover(readmitted: readonly TestPeer[]): Promise<void> {
     const peer = { config: this.#config(), identity: this.#identity }
     await recoverPeerset(peer, { survivors: [], readmitted: readmitted.map(({ id }) => id) }, this.logger)

@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
-/** A fake newer Node that rejects one flag and otherwise prints its arguments. */
+/**
+ * A script that imitates a newer Node version. It fails if it is given `--no-parallel-scavenge`, and otherwise prints
+ * its arguments.
+ */
 const NODE = `#!/bin/sh
 case "$*" in *--no-parallel-scavenge*) exit 9 ;; esac
 echo "$@"

@@ -224,8 +224,8 @@ describe('state cleanup', () => {
     const folders: string[] = JSON.parse(goldenText('folders.json'))[
       'after 8 rounds of start, pin, stop, state cleanup -f'
     ]
-    // The entries match Go's, plus two files that Go does not write: `raft.format` (the data format version) and
-    // `raft.start` (which allows the peer to bootstrap a new cluster).
+    // The directory has the same entries as with Go, plus two files. `raft.format` stores the version of the data
+    // format, and `raft.start` allows the peer to bootstrap a new cluster.
     expect(kept).toEqual(['raft.format', ...folders.filter((name) => name.startsWith('raft')), 'raft.start'])
     expect(await new RaftFolder(at('raft')).startNote()).toMatchObject({ isAnew: true })
     expect(readFileSync(at('raft.old.0/round'), 'utf8')).toBe('7')

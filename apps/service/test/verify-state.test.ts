@@ -51,7 +51,7 @@ it('compares the log, pinset and IPFS of a stopped peer, and reports each differ
     'PASS pinset: 1 pins match the log',
     `WARN IPFS: lacks 1 of the 1 pins allocated to this peer: ${A}`,
   ])
-  // Add a pin to the stored pinset that is not in the raft log.
+  // Write a pin directly to the stored pinset, without a matching entry in the raft log.
   await apply(entry(4, B))
   expect((await verify())[1]).toBe(`FAIL pinset: 1 pins do not match the log: ${B}`)
   expect(existsSync(`${path}.verify`)).toBe(false)

@@ -24,8 +24,9 @@ const HELP = ['help', 'h']
 const VERSION = { version: { type: 'boolean', char: 'v' } } as const
 
 /**
- * Finds the command in a command line. As in Go, the order is: global flags, command, its flags and arguments. Throws
- * FlagError for an invalid flag before the command, and UnknownCommand.
+ * Finds the command in a command line. As in Go, the global flags come first, then the command, then the command's
+ * flags and arguments. Throws FlagError if a flag before the command is invalid, and UnknownCommand if there is no such
+ * command.
  */
 export function readCommandLine(words: readonly string[], grammar: Grammar): Invocation {
   const known = flagNames(grammar.globals, VERSION)
@@ -57,8 +58,8 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
 }
 
 /**
- * Returns the leading arguments of `next` that name a subcommand of the command `id`. If several subcommands match, the
- * longest one wins.
+ * Returns the words at the start of `next` that form the name of a subcommand of `id`. If several subcommands match,
+ * the longest name wins.
  */
 function subcommandOf(id: string, next: readonly string[], { commands }: Grammar): readonly string[] {
   const end = next.findIndex(isFlag)

@@ -35,8 +35,8 @@ const namesOf = (flags: Flags) =>
     )
 
 /**
- * Returns the flags to offer after a command (`flags`), and the names of all flags that take a value there
- * (`withValue`). If one of the command's `own` flags has the same name as a global flag, the command's flag wins.
+ * Returns the flags to suggest after a command (`flags`), and the names of all flags that take a value after that
+ * command (`withValue`). A flag in `own` overrides a global flag of the same name.
  */
 const flagsOf = (own: Flags, globals: Flags): Pick<Position, 'flags' | 'withValue'> => {
   const flags = namesOf(own)
@@ -219,7 +219,7 @@ ${lines.join('\n')}
 `
 }
 
-/** Returns a shell script that completes a program's commands and flags, and file names. */
+/** Returns a shell script that provides tab completion for a program's commands, its flags and file names. */
 export const completionScript = (shell: Shell, program: ProgramHelp): string => {
   const scripts = { bash, zsh, fish }
   return scripts[shell](program.name, positionsOf(program), everywhere(program))

@@ -9,7 +9,7 @@ type FlagDefinitions = Readonly<Record<string, FlagDefinition>>
 
 /** An oclif command that parses flags as Go's flag package does, with the same errors (docs/go/cli.md#flags). */
 export abstract class GoCommand extends Command {
-  /** How the help shows the arguments, such as `<CID|Path>`. Defaults to their names. */
+  /** How the help text shows the command's arguments, such as `<CID|Path>`. By default it shows the argument names. */
   static argsUsage?: string
 
   #program: Program | undefined

@@ -22,7 +22,10 @@ export interface GivenFlag {
 
 const HELP = { name: 'help', isSwitch: true }
 
-/** Collects the names of flags. On a conflict the first definition wins. `help` and `h` are always added. */
+/**
+ * Builds the map from every name of a flag to its long name. If two flags share a name, the first definition wins.
+ * `help` and `h` are always included.
+ */
 export function flagNames(...all: readonly FlagShapes[]): FlagNames {
   const names = new Map<string, { name: string; isSwitch: boolean }>()
   for (const shapes of all) {
@@ -64,7 +67,10 @@ function parseBoolFlag(text: string, written: string): boolean {
   throw new FlagError(`invalid boolean value ${JSON.stringify(text)} for -${written}: parse error`)
 }
 
-/** Reads a command's flags and arguments in any order. Everything after `--` is an argument. Stops at `--help`. */
+/**
+ * Parses a command's flags and arguments, which may appear in any order. Everything after `--` is an argument. Parsing
+ * stops at `--help`.
+ */
 export function readWords(
   words: readonly string[],
   names: FlagNames,

@@ -15,7 +15,7 @@ export interface CommandHelp {
   summary?: string | undefined
   description?: string | undefined
   hidden?: boolean
-  /** How the help shows the arguments, such as `<CID|path>`. Defaults to their names. */
+  /** How the help text shows the command's arguments, such as `<CID|path>`. By default it shows the argument names. */
   argsUsage?: string
   args?: Readonly<Record<string, { name?: string }>>
   flags?: Readonly<Record<string, FlagHelp>>
@@ -29,7 +29,7 @@ export interface ProgramHelp {
   version: string
   about: string
   examples?: string
-  /** Descriptions of command groups, by the first word of their commands. */
+  /** The description of each command group. The key is the first word of the commands in that group. */
   topics: Readonly<Record<string, string>>
   commands: Readonly<Record<string, CommandHelp>>
   globals: Readonly<Record<string, FlagHelp>>

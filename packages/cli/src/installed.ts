@@ -17,7 +17,10 @@ const readPackage = (folder: string): Json => {
   }
 }
 
-/** Returns the packages installed in a directory, each with the requested version or path. */
+/**
+ * Returns the packages installed in a directory. Each package name maps to the version or path that was requested at
+ * installation.
+ */
 export const installed = (folder: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(objectOf(readPackage(folder).dependencies)).map(([name, wanted]) => [name, String(wanted)]),

@@ -11,7 +11,7 @@ import type { CommandClass } from './run-command.ts'
 export interface PluginHost {
   /** The directory in which npm installs the plugins. */
   readonly folder: string
-  /** A module that plugins can import to use exports of the program, such as its base command. */
+  /** A module through which plugins can import parts of the program, such as its base class for commands. */
   readonly api: { readonly name: string; readonly exports: Readonly<Record<string, unknown>> }
 }
 
@@ -51,8 +51,8 @@ export async function pluginsOf(
 }
 
 /**
- * Adds the commands of the installed plugins to a program. They never override built-in commands. `warn` is called for
- * each plugin that fails to load.
+ * Adds the commands of the installed plugins to a program. A plugin's command never overrides a built-in command.
+ * `warn` is called for each plugin that fails to load.
  */
 export async function withPlugins<P extends Program>(
   program: P,
@@ -67,7 +67,8 @@ export async function withPlugins<P extends Program>(
   for (const { name, why } of failures) warn(`the plugin ${name} cannot be loaded: ${why}`)
   return {
     ...program,
-    // Built-in commands override plugin commands and come first in the help.
+    // If two commands have the same name, the built-in one wins over the plugin's. Built-in commands are also listed
+    // first in the help.
     commands: { ...program.commands, ...commands, ...program.commands },
     topics: { ...topics, ...program.topics },
     config,

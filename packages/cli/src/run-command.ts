@@ -38,7 +38,7 @@ export async function runCommand(
     // `new Class` does not compile: oclif types every command class as its abstract `Command`.
     const instance: unknown = Reflect.construct(Class, [argv, config])
     if (instance instanceof GoCommand) return instance.execute(program)
-    // For a plain oclif command, intercept the help flags, so that the calling program prints the help instead of
+    // For a plain oclif command, intercept `--help` and `-h`. The help is then printed by the calling program, not by
     // oclif.
     if (argv.some((word) => word === '--help' || word === '-h')) throw new HelpRequested()
     return Reflect.apply(Class.run, Class, [argv, config])

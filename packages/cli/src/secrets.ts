@@ -12,7 +12,10 @@ const BYTES_MAX = 64 * 1024
 
 type Environment = Record<string, string | undefined>
 
-/** Sets each secret variable from its `_FILE` counterpart. Throws UsageError, whose message never contains a secret. */
+/**
+ * For each `NAME_FILE` environment variable of a secret, reads the file and sets the variable `NAME` to its content.
+ * Throws UsageError, whose message never contains a secret.
+ */
 export function readSecretFiles(env: Environment): void {
   for (const [name, path] of Object.entries(env)) {
     const variable = SECRET.exec(name)?.[1]

@@ -30,7 +30,7 @@ const program: ProgramHelp = {
   },
 }
 
-/** For each shell, how to make it print its completions for the given words without a terminal. */
+/** For each shell, the command that prints the shell's completions for `words`. These commands need no terminal. */
 const DRIVERS: Readonly<Record<Shell, (script: string, words: readonly string[]) => readonly string[]>> = {
   bash: (script, words) => [
     '-c',

@@ -40,7 +40,7 @@ const program: Program = {
 }
 const pjson = { name: 'tool', version: '1.0.0', oclif: { bin: 'tool' } }
 
-/** Creates a directory laid out as by npm, with the given files for each package. */
+/** Creates a plugin directory with the layout that npm uses, and writes the given files into each package. */
 const hostWith = (packages: Readonly<Record<string, Readonly<Record<string, string>>>>): PluginHost => {
   const folder = mkdtempSync(join(tmpdir(), 'plugins-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -42,7 +42,10 @@ const pinAt = (n: number): Pin => {
 
 const rss = (): string => `${Math.round(process.memoryUsage.rss() / 1e6)} MB RSS`
 const started = (): { ms: number; cpu: NodeJS.CpuUsage } => ({ ms: performance.now(), cpu: process.cpuUsage() })
-/** Prints wall time, throughput, and the CPU time of all threads, which is less sensitive to other load. */
+/**
+ * Prints the wall time, the throughput and the CPU time of all threads. Other load on the machine affects the CPU time
+ * less than the wall time.
+ */
 const report = (what: string, count: number, from: ReturnType<typeof started>): void => {
   const seconds = (performance.now() - from.ms) / 1000
   const { user, system } = process.cpuUsage(from.cpu)

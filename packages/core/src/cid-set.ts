@@ -13,13 +13,14 @@ const PARTITIONS = 256
 const PAGE_BYTES = 4096
 
 /**
- * A set of CIDs that uses 11 to 21 bytes per entry, where a million strings would take 150 MB. It stores 63-bit
- * fingerprints. The chance of a collision between two lists of a million CIDs is one in ten million.
+ * A compact set of CIDs. It stores only a 63-bit fingerprint of each CID, and uses 11 to 21 bytes per entry. As
+ * strings, a million CIDs would take 150 MB. For two lists of a million CIDs each, the chance of a collision is one in
+ * ten million.
  */
 export class CidSet {
   /**
-   * The hash tables. Each is created on first use, because many `CidSet` instances stay empty, such as most of those
-   * that a replica check creates.
+   * The hash tables. Each is created on first use, because many sets stay empty. For example, most of the sets created
+   * during a check of the cluster's replicas are never filled.
    */
   readonly #partitions: (Partition | undefined)[] = []
   #size = 0
@@ -88,8 +89,8 @@ class Partition {
   }
 
   /**
-   * Whether a slot of the hash table is unused. Zero can mark that, since the second word of a fingerprint is never
-   * zero.
+   * Whether a slot of the hash table is unused. An unused slot has zero as its second word, which is never the case for
+   * a fingerprint.
    */
   #isEmpty(slot: number): boolean {
     return this.#slots[slot * FINGERPRINT_WORDS + 1] === 0

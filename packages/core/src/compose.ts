@@ -46,7 +46,7 @@ import { PinState } from './state/pin-state.ts'
 import { StatePinTracker } from './tracker/pin-tracker.ts'
 import { TracedPins } from './tracker/traced-pins.ts'
 
-/** How long reads wait for a freshly started peer to catch up before they are rejected. */
+/** How long a read request waits for a freshly started peer to catch up. After this time, the request is rejected. */
 const READ_WAIT_MS = 5_000
 
 export type { PeerAdapters, PeerSettings }
@@ -70,9 +70,9 @@ export interface ComposedPeer extends Startable {
 }
 
 /**
- * Opens the pinset and assembles a peer. If the peer has no raft log and `bootstrap` is given, it bootstraps a new
- * cluster of the servers in `bootstrap`. A peer that has a log resumes from it. Throws DATA_DAMAGED, DISK_FAILED,
- * WRONG_CLUSTER.
+ * Opens the pinset and assembles a peer. A peer that has a raft log resumes from that log. If there is no log and
+ * `bootstrap` is given, the peer creates a new cluster that consists of the servers in `bootstrap`. Throws
+ * DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
  */
 export async function composePeer(
   adapters: PeerAdapters,
@@ -96,7 +96,8 @@ export async function composePeer(
   const closeState = () => state.close().finally(() => history.close())
   const isRestart = state.appliedIndex() > 0
   const raftGate = new TransportGate(adapters.raftTransport)
-  // `comparison` is declared further down. Using it here is safe, since `raftGate` lets no request through until then.
+  // `comparison` is declared further down. Using it here is safe, because `raftGate` lets no request through before
+  // `comparison` exists.
   const admits = (request: Request): boolean =>
     !comparison.distrusts(request.from) && (adapters.admits?.(request) ?? true)
   const watch = new CommitWatch(raftGate.transport, admits)
@@ -320,7 +321,8 @@ export async function composePeer(
   let starting = Promise.resolve()
   const startTasks = async () => {
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
-      // Refuse to start a task once `stop` has begun: `stop` would miss the task, and close the storage that it uses.
+      // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
+      // storage while the task is using it.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       assertNotDiverged(quarantine.divergence)
       await task.start()

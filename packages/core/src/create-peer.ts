@@ -59,7 +59,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
   const self = overrides.self ?? adapters.self
   const stored = folder === undefined ? inMemory() : await inFolder(folder, { self, clock, logger })
   const voters = (initPeerset ?? [self]).map((id) => ({ id, suffrage: 'voter' as const }))
-  // Keep the process alive with an idle interval, since the timers of the peer's clock do not.
+  // Keep the process alive with a timer that does nothing. The peer's other timers do not prevent Node from exiting.
   const alive = setInterval(() => undefined, 2 ** 30)
   const stops = [() => ipfs.stop()]
   const stopAll = async () => {
@@ -101,7 +101,8 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
     await peer.startTasks()
     return { ...peer, stop }
   } catch (err) {
-    // Clean up, and rethrow the original error. Errors during the cleanup are ignored, since they only follow from it.
+    // Stop what has been started, and rethrow the original error. Errors during this cleanup are ignored, since they
+    // are only consequences of the original error.
     await stop().catch(() => undefined)
     throw err
   }

@@ -13,8 +13,8 @@ describe('the service.json that each release of Go wrote', () => {
     expect(config.api.restapi?.http_listen_multiaddress).toEqual(['/ip4/127.0.0.1/tcp/9094'])
     expect(config.pin_tracker.stateless.concurrent_pins).toBe(10)
     const texts = warnings.map(({ text }) => text)
-    // Before Go release 0.8, the IPFS proxy was configured in the `ipfshttp` section. Such files get an extra warning,
-    // because the proxy now only runs with an `api.ipfsproxy` section.
+    // Before Go release 0.8, the IPFS proxy was configured in the `ipfshttp` section. A service.json from those
+    // releases gets an extra warning, because the proxy now runs only if there is an `api.ipfsproxy` section.
     const [major = 0, minor = 0] = release.split('.').map(Number)
     const hadProxyElsewhere = major === 0 && minor < 8
     expect(texts.filter((text) => text.startsWith('obsolete keys')).length).toBeLessThanOrEqual(1)

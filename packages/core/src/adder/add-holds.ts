@@ -38,9 +38,9 @@ export interface AddHoldsDeps {
 }
 
 /**
- * An add pins its root only at the end, so IPFS could garbage-collect its blocks before that. To prevent this, the
- * connector pins temporary "hold" nodes that link to the blocks. This class unpins a hold node once the real pins exist
- * or the add has failed (docs/content.md).
+ * An add (upload) pins its root only at the end, so IPFS could garbage-collect the uploaded blocks before then. To
+ * prevent this, the IPFS connector pins temporary DAG nodes ("hold nodes") that link to the blocks. This class unpins
+ * each hold node once the content itself is pinned or the add has failed (docs/content.md).
  */
 export class AddHolds implements Startable {
   readonly #deps: AddHoldsDeps
@@ -59,8 +59,8 @@ export class AddHolds implements Startable {
   }
 
   /**
-   * Call this before IPFS pins temporary hold nodes. It records the nodes in the ledger of cluster-made pins, so that
-   * they can still be found and unpinned after a crash.
+   * Call this before IPFS pins the temporary DAG nodes that protect an upload's blocks. It records those nodes in this
+   * peer's ledger of IPFS pins, so that they can still be found and unpinned after a crash.
    */
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
     for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
@@ -73,7 +73,8 @@ export class AddHolds implements Startable {
   }
 
   /**
-   * Finds the temporary hold nodes that were pinned before this peer restarted, and resumes the work of unpinning them.
+   * Finds the temporary pins that protected uploads before this peer restarted, and resumes the work of removing those
+   * pins.
    */
   async start(): Promise<void> {
     for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
@@ -93,12 +94,13 @@ export class AddHolds implements Startable {
   async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
     const { ipfs, ledger, clock, logger } = this.#deps
     const { signal } = this.#stopped
-    // Ignore the error if the peer is stopping. The hold node then stays recorded on disk, and is unpinned after the
-    // next start.
+    // Ignore the error if this peer is stopping. The temporary pin then stays recorded on disk, and is removed after
+    // the next start.
     const unlessStopped = (err: unknown) => {
       if (!signal.aborted) logger.error('cannot tell whether an add still needs its temporary pin', { cid, err })
     }
-    // Wait for the request that pins the hold node. If the unpin overtook it, the node would stay pinned forever.
+    // Wait for the request that creates the temporary pin. If the unpin request reached IPFS first, that pin would
+    // never be removed.
     await unlessAborted(requestEnded, signal).catch(unlessStopped)
     using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
     while (!signal.aborted) {
@@ -166,7 +168,7 @@ export class AddHolds implements Startable {
     return response
   }
 
-  /** Returns the CIDs that a temporary hold node links to, or an empty list if IPFS never stored the node. */
+  /** Returns the CIDs that the temporary DAG node `cid` links to, or an empty list if IPFS never stored that node. */
   async #linksOf(cid: CidText, { signal }: AbortOptions): Promise<readonly CidText[]> {
     try {
       const node: unknown = decode(await this.#deps.ipfs.blockGet(cid, { isOffline: true, ...(signal && { signal }) }))

@@ -21,7 +21,7 @@ import { NodeMaker } from './nodes.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
 
-/** Maximum number of an add's output items (results and progress) to buffer until the client reads them. */
+/** Maximum number of results and progress updates that an add buffers until the client reads them. */
 const OUTPUTS_MAX = 16
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
@@ -110,7 +110,7 @@ interface Job {
   emit: (output: AddedOutput) => Promise<void>
 }
 
-/** Runs the add, and blocks IPFS garbage collection until the pin is committed or the add has failed. */
+/** Runs the add. IPFS garbage collection is blocked until the add's pin is committed or the add has failed. */
 async function storeWithHold(job: Job): Promise<void> {
   const release = await job.deps.intake.hold({ signal: job.signal })
   try {
@@ -174,6 +174,9 @@ const sender =
   (peer, blocks, signal) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
-/** Returns the allocations to report in an output. A progress output, which has no CID, reports none. */
+/**
+ * Returns the allocations to include in one output item of an add. Returns undefined for a progress update, which has
+ * no CID.
+ */
 const allocationsFor = ({ cid }: Pick<AddedOutput, 'cid'>, allocations: readonly string[]) =>
   cid === undefined ? undefined : allocations

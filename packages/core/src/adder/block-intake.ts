@@ -12,8 +12,9 @@ import { Deadline, pause, within } from '@cluster/runtime'
 /** How long garbage collection waits for running adds. New adds are blocked meanwhile. */
 const WAIT_MS = 60_000
 /**
- * How long to wait for an add's pin to be committed once its blocks are stored on this peer. The peer that runs the add
- * may still be waiting for other receivers or for a leader. After this timeout, the add counts as failed.
+ * How long to wait for an add's pin to be committed after the blocks have been stored on this peer. The commit can be
+ * late because the uploading peer may still be waiting for other destination peers or for a leader. After this timeout,
+ * the add counts as failed.
  */
 const PIN_TIMEOUT_MS = 60_000
 
@@ -24,20 +25,22 @@ export interface IntakeOptions {
    */
   readonly onHold?: BlockPutOptions['onHold']
   /**
-   * Whether this peer is leaving the cluster or has left. If so, it rejects new blocks, since it could end up with the
-   * only replica.
+   * Whether this peer is leaving the cluster or has left. Such a peer rejects new blocks, because it could end up with
+   * the only copy of them.
    */
   readonly isLeaving?: () => boolean
 }
 
 /**
- * Receives the blocks of adds and stores them in IPFS. Garbage collection could delete these blocks as long as they are
- * not pinned, so adds and garbage collection never run at the same time (docs/content.md).
+ * Receives the blocks of uploads (adds) and stores them in IPFS. Until these blocks are pinned, garbage collection
+ * could delete them. Adds and garbage collection therefore never run at the same time (docs/content.md).
  */
 export class BlockIntake {
   readonly #ipfs: IpfsConnector
   readonly #clock: Clock
-  /** The number of running local adds plus open block streams from other peers. */
+  /**
+   * The number of adds running on this peer, plus the number of block streams that it is receiving from other peers.
+   */
   #open = 0
   /**
    * For each block stream received from another peer, oldest first: the CID of its last block, and the time it ended.
@@ -68,8 +71,8 @@ export class BlockIntake {
   }
 
   /**
-   * Waits until no garbage collection is running, and then blocks garbage collection for the duration of an add. Call
-   * the returned function to unblock it, when the add's pin is committed or the add has failed.
+   * Waits until no garbage collection is running, and then prevents garbage collection from starting. Returns a
+   * function that allows it again. Call that function when the add's pin is committed or the add has failed.
    */
   async hold(options: AbortOptions): Promise<() => void> {
     while (this.#closed !== undefined) await this.#reopened(this.#closed, options)
@@ -103,9 +106,9 @@ export class BlockIntake {
   }
 
   /**
-   * Prepares for garbage collection: resolves once no add depends on unpinned blocks, and blocks new adds until the
-   * returned function is called. Throws GC_MUST_WAIT if an add takes too long. `untilPinned` resolves when the pinset
-   * allocates a CID to this peer. `isAlone` means that there is no other peer that could be adding.
+   * Prepares for garbage collection. Resolves once no add depends on unpinned blocks, and throws GC_MUST_WAIT if an add
+   * takes too long. New adds have to wait until the returned function is called. `untilPinned` must resolve when a CID
+   * is allocated to this peer. Set `isAlone` if the cluster has no other peer that could be running an add.
    */
   async close(
     untilPinned: (cid: CidText, options: { signal: AbortSignal }) => Promise<void>,

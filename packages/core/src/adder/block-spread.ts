@@ -22,7 +22,7 @@ const BLOCK_OVERHEAD = 1024
 const DEDUP_WINDOW = 2
 /** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
 const YIELD_INTERVAL_MS = 2
-/** A destination peer is dropped if it accepts no block for this long while holding up the other destinations. */
+/** A destination peer is dropped if it accepts no block for this long and thereby delays the other destinations. */
 const STALL_TIMEOUT_MS = 30_000
 const CHECK_MS = 5_000
 
@@ -54,8 +54,9 @@ export interface SpreadDeps {
 }
 
 /**
- * Sends each block of an add to all destination peers concurrently. A destination that fails or holds up the others is
- * dropped, and fetches the content later, when it pins the root. The add fails only if all destinations have failed.
+ * Sends each block of an add to all destination peers concurrently. A destination is dropped if it fails or delays the
+ * others. A dropped peer fetches the content later, when it pins the root. The add fails only if all destinations have
+ * failed.
  */
 export class BlockSpread {
   readonly #destinations: readonly Destination[]
@@ -156,7 +157,8 @@ export class BlockSpread {
   #endStalled(): void {
     const now = this.#clock.monotonic()
     const alive = this.#destinations.filter(({ failure }) => failure === undefined)
-    // If all destinations are stalled, as they are during garbage collection, none is dropped.
+    // Drop a stalled destination only if it delays others. If all are stalled, for example by garbage collection, none
+    // is dropped.
     const holdsUpOthers = this.#awaited.size < alive.length
     for (const destination of alive) {
       const { channel, taken, movedAt, control } = destination

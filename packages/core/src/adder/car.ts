@@ -21,9 +21,9 @@ const refuse = (why: string, cause?: unknown): never => {
 }
 
 /**
- * Verifies each block of a CAR against its CID and passes it to `put`. The root need not be in the CAR. Returns the
- * final output of the response; the caller fills in the name of the upload. With `isRootLast`, the root block is passed
- * last.
+ * Verifies each block of a CAR file against its CID, and passes the block to `put`. The file need not contain its root
+ * block. With `isRootLast`, the root block is passed last. Returns the add's result for the client, in which the caller
+ * must fill in the name of the upload.
  */
 export async function importCar(
   upload: AsyncIterable<Uint8Array>,

@@ -10,7 +10,10 @@ export class Channel<T> implements AsyncIterable<T> {
   #readable = () => {}
   #writable = () => {}
 
-  /** `capacity` is in the unit of `weightOf`. A single value always fits, whatever its weight. */
+  /**
+   * `capacity` limits the total weight of the buffered values, as measured by `weightOf`. A single value is accepted
+   * even if its weight exceeds `capacity`.
+   */
   constructor(capacity: number, weightOf: (value: T) => number = () => 1) {
     this.#capacity = capacity
     this.#weightOf = weightOf

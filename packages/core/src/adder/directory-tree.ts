@@ -3,7 +3,7 @@ import { UnixFS } from 'ipfs-unixfs'
 import { hamtDirectory } from './hamt.ts'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
-/** A directory whose names and CIDs total more bytes than this is encoded as a HAMT. */
+/** A directory is encoded as a HAMT if the names and CIDs of its entries add up to more than this many bytes. */
 const FLAT_MAX = 256 * 1024
 
 class Directory {

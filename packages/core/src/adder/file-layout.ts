@@ -4,7 +4,7 @@ import type { Node, NodeMaker } from './nodes.ts'
 
 /** Maximum links per node: as many as fit into 8 KiB at 47 bytes each. */
 const LINKS_MAX = 174
-/** The number of subtrees of each depth that a node of a trickle DAG has. */
+/** In a trickle DAG, a node links to this many subtrees of one depth before it moves on to the next depth. */
 const DEPTH_REPEAT = 4
 
 export type Layout = (chunks: AsyncIterable<Chunk>, make: NodeMaker, rawLeaves: boolean) => Promise<Node>

@@ -6,7 +6,7 @@ import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
-/** Progress is reported each time this many more bytes of a file have been read. */
+/** While a file is read, progress is reported once per this many bytes. */
 const PROGRESS_STEP = 262_144
 
 /** Maximum directory depth, far above any real upload. Each level costs a block and an output line. */
@@ -74,8 +74,8 @@ function componentsOf(path: string): readonly string[] {
 async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
   for await (const { path, node } of tree.close(make)) {
     const isRoot = path === root
-    // Skip the empty path unless it is the wrapping directory: otherwise it is only the artificial parent of the
-    // top-level directories, and not part of the upload.
+    // The directory with the empty path is reported only if the upload is wrapped in a directory. Otherwise it is an
+    // artificial parent of the top-level directories, and not part of the upload.
     if (path !== '' || isRoot)
       await emit({ name: path, cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
     if (isRoot) return node

@@ -5,8 +5,8 @@ import { planPin } from '../cluster/pin.ts'
 import { needsOf, withNeeds } from '../part-needs.ts'
 
 /**
- * Manages the pins that one sharded add creates for its shards and its cluster DAG. While the add runs, the metadata of
- * each of these pins names the add, so that no other operation removes the pin.
+ * Manages the pins that one sharded add creates for its shards and its cluster DAG. While the add runs, its name is
+ * stored in the metadata of each of these pins. That stops other operations from removing them.
  */
 export class PartPins {
   readonly #deps: ClusterDeps
@@ -35,9 +35,9 @@ export class PartPins {
   }
 
   /**
-   * Call this when the add has ended. If `root` is in the pinset, the add's shards and cluster DAG are handed over to
-   * that root, and any of them that a Go peer has unpinned meanwhile are pinned again. If `root` is not in the pinset,
-   * they are unpinned, except for those that another root or another add needs.
+   * Call this when the add has ended. If `root` is in the pinset, the add's shards and cluster DAG nodes are marked as
+   * needed by a root. Any that a Go peer has unpinned meanwhile are pinned again. If `root` is not in the pinset, the
+   * shards and nodes are unpinned, unless another root or another add needs them.
    */
   async release(root: Pin | undefined, options: AbortOptions): Promise<void> {
     const { state } = this.#deps
@@ -52,8 +52,8 @@ export class PartPins {
   }
 
   /**
-   * Marks the add as ended, even if `release` has failed, so that other peers know that the add no longer needs its
-   * shards.
+   * Marks the add as ended, so that other peers know that the add no longer needs its shards. This works even if
+   * `release` has failed.
    */
   end(): void {
     this.#add.end()

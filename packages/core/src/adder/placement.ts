@@ -31,8 +31,9 @@ export async function placementOf(
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
   const chosen = everywhere ? eligiblePeers(deps) : await allocatePin(deps, pin, [], { ...options, size })
-  // With `local`, the blocks are stored only on this peer, so this peer has to be allocated. If the user has named
-  // other peers, this peer is appended to them, and is deallocated again once the named peers hold the pin.
+  // With the `local` option, the blocks are stored only on this peer, so the pin must be allocated to this peer. If the
+  // user has requested other peers, this peer is allocated in addition to them. It loses its allocation once the
+  // requested peers have pinned the content.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
   const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
   if (!everywhere) inFlight.add(allocations, size)

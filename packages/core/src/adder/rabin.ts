@@ -36,9 +36,9 @@ export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSize
 }
 
 /**
- * Returns the length of the first chunk in `buffer`. The fingerprint has up to 53 bits, of which `high` holds bits 32
- * and up. For each chunk, the fingerprint restarts from a window that contains only the byte 1, at `WINDOW` bytes
- * before the earliest possible boundary.
+ * Returns the length of the first chunk in `buffer`. The rolling fingerprint has up to 53 bits, and `high` stores bits
+ * 32 and up. For each chunk, fingerprinting starts anew, `WINDOW` bytes before the earliest possible boundary. At that
+ * point the window contains only the byte 1.
  */
 function boundary(buffer: Uint8Array, { min, avg, max }: RabinSizes): number {
   const mask = 2 ** Math.floor(Math.log2(avg)) - 1
@@ -54,8 +54,8 @@ function boundary(buffer: Uint8Array, { min, avg, max }: RabinSizes): number {
     slot = (slot + 1) % WINDOW
     low ^= OUT.low[dropped] ?? 0
     high ^= OUT.high[dropped] ?? 0
-    // The next byte shifts out bits 45 to 52 of the fingerprint. Use them to look up their remainder in the `MOD`
-    // table.
+    // Appending the next byte pushes bits 45 to 52 out of the fingerprint. Those bits are the index into `MOD`, the
+    // table of their remainders.
     const index = (high >>> 13) & 0xff
     high = (high << 8) | (low >>> 24)
     low = (low << 8) | byte

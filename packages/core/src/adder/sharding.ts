@@ -124,8 +124,8 @@ export class Sharder {
     const write = async (to: AbortOptions): Promise<Pin> => {
       await catchUp(deps, to)
       const stored = await deps.state.get(root.cid)
-      // Remember the stored pin as an earlier version only if its cluster DAG differs. A pin with the same cluster DAG
-      // may have been written by this very add, in an attempt whose response was lost.
+      // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
+      // the current add may have written that pin itself, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
       return (await planPin(deps, root, to)).pin
     }
@@ -144,14 +144,15 @@ export class Sharder {
   }
 
   /**
-   * Aborts a failed add, and unpins the shards and cluster DAG nodes that only this add needed. They would otherwise
-   * stay pinned forever, since no root refers to them. Never rejects.
+   * Aborts a failed add, and unpins the shards and cluster DAG nodes that only this add needed. No root refers to them,
+   * so they would otherwise stay pinned forever. This method never throws.
    */
   async undo(why: unknown): Promise<void> {
     this.#current?.spread.abandon(why)
     const { clock, logger } = this.#deps.deps
     try {
-      // The root may be pinned after all, if only the response to that write was lost. `release` then keeps the shards.
+      // The write that pins the root may have succeeded, with only its response lost. In that case `release` keeps the
+      // shards pinned.
       await within(clock, UNDO_LIMIT_MS, {}, (options) => this.#pins.release(this.#root, options))
     } catch (err) {
       logger.error('cannot unpin the shards of a failed add; they stay pinned', { cids: this.#pins.cids, err })

@@ -26,8 +26,8 @@ export interface AdoptDeps {
 export interface AdoptOptions {
   readonly former: FormerState | undefined
   /**
-   * Whether the current cluster once had exactly this peer's former pinset: the pinset that this peer had before it was
-   * removed from the cluster or reset with `state cleanup`. If so, a pin that is missing now was unpinned, not lost.
+   * Whether the current cluster once had exactly the pinset that this peer had before it was removed or reset with
+   * `state cleanup`. If so, a pin that has disappeared from the pinset since then was unpinned on purpose, not lost.
    */
   readonly isSameHistory: boolean
   readonly signal: AbortSignal
@@ -46,14 +46,15 @@ interface Candidate {
   readonly cid: CidText
   readonly status: IpfsPinStatus
   /**
-   * The state to record in the ledger of cluster-made pins: `adopted` if the IPFS pin may lack the cluster's pin name.
+   * The state to record for this pin in the peer's ledger of IPFS pins. It is `adopted` if the pin may lack the name
+   * that the cluster gives to its pins in IPFS.
    */
   readonly mark: 'held' | 'adopted'
 }
 
 /**
- * Finds the IPFS pins that the cluster created, but that are missing from this peer's ledger of cluster-made pins. Each
- * of those pins that is safe to unpin is added to the ledger.
+ * Finds the IPFS pins that the cluster created, but that are missing from this peer's ledger (its record of such pins).
+ * A pin that is found is added to the ledger if the tracker can safely unpin it.
  */
 export async function* adopt(
   deps: AdoptDeps,
@@ -76,22 +77,23 @@ export async function* adopt(
 }
 
 /**
- * Whether the pinset entry `pin` explains an IPFS pin with this status (direct or recursive). A meta pin explains none,
- * since it is never pinned in IPFS.
+ * Whether the pinset entry `pin` would create an IPFS pin of the type `status` (direct or recursive). Always false for
+ * a meta pin, which is never pinned in IPFS.
  */
 const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
   pin !== undefined && pin.type !== PinType.meta && (pin.maxDepth === 0) === (status === IpfsPinStatus.direct)
 
 /**
- * Maps each ledger state that means "IPFS has the pin" to the state that means "not confirmed yet". The unconfirmed
- * state is recorded if the pinset has changed a pin from direct to recursive or back, because the old IPFS pin must
- * then not count as a replica.
+ * Maps each ledger state that means "IPFS has the pin" to the matching state that means "not confirmed yet". The latter
+ * is recorded when a pin has changed from direct to recursive or back. IPFS then still has the old type of pin, which
+ * must not count as a replica.
  */
 const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
 
 /**
- * Yields each IPFS pin that the cluster created, once. Such a pin either has the cluster's pin name, or is listed in
- * this peer's former ledger of cluster-made pins (from before the peer was removed or reset with `state cleanup`).
+ * Yields each IPFS pin that the cluster created, without duplicates. Such a pin is recognized by its name in IPFS, or
+ * by an entry in this peer's old ledger. That ledger lists the IPFS pins that the peer had created before it was
+ * removed or reset with `state cleanup`.
  */
 async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { state, ledger, ipfs } = deps

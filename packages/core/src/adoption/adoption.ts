@@ -11,7 +11,7 @@ import { doubtAbout, type HistoryDeps } from './history.ts'
 import type { AdoptionStage, AdoptionStore } from './store.ts'
 
 const POLL_MS = 250
-/** Milliseconds between two scans for earlier cluster pins. Each scan lists the pins in IPFS. */
+/** Milliseconds between two scans of IPFS for pins that this peer created before it rejoined the cluster. */
 const PASS_INTERVAL_MS = 10_000
 
 export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
@@ -28,9 +28,10 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
 }
 
 /**
- * A peer records the IPFS pins that it creates in a ledger. When the peer rejoins with a new ledger, the pins that it
- * created earlier are missing from that ledger (docs/content.md#when-a-peer-rejoins). This task finds and records those
- * pins, and leaves unpinning them to the tracker. Start this task before the tracker, which also writes to the ledger.
+ * A peer keeps a ledger of the IPFS pins that it creates. A peer that rejoins the cluster starts a new ledger, which
+ * lacks the pins that it created earlier (docs/content.md#when-a-peer-rejoins). This task finds those pins and adds
+ * them to the ledger, so that the tracker can unpin them. Start this task before the tracker, which also writes to the
+ * ledger.
  */
 export class Adoption implements Startable {
   readonly #deps: AdoptionDeps
@@ -43,8 +44,8 @@ export class Adoption implements Startable {
   #due = Promise.withResolvers<void>()
   #hasWarned = false
   /**
-   * Whether a scan of IPFS has added pins to the ledger of cluster-made pins that the tracker has not processed yet.
-   * This stays true even if that scan failed afterwards.
+   * True if a scan of IPFS has added ledger entries, and the tracker has not processed those entries yet. It stays true
+   * even if the scan fails later.
    */
   #hasNewEntries = false
   #running: Promise<void> | undefined
@@ -84,8 +85,9 @@ export class Adoption implements Startable {
     let isFailing = false
     for (let stage = first; stage !== 'done' && !signal.aborted; ) {
       try {
-        // Let the tracker finish its startup comparison first. The tracker takes over the pins of a replaced Go peer
-        // only if the ledger of cluster-made pins is still empty, and the scan below adds entries.
+        // Wait until the tracker has compared the pinset with IPFS at startup. If this peer replaces a Go peer, the
+        // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
+        // entries to the ledger.
         while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
         this.#due = Promise.withResolvers()
         stage = await this.#pass(stage, signal)
@@ -104,7 +106,8 @@ export class Adoption implements Startable {
   }
 
   /**
-   * Scans IPFS once for earlier cluster pins, and returns the next stage. An interrupted scan can safely be repeated.
+   * Scans IPFS once for pins that this peer created before it rejoined, and returns the next `AdoptionStage`. An
+   * interrupted scan can safely be repeated.
    */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
     const { store, state, ledger } = this.#deps
@@ -123,8 +126,9 @@ export class Adoption implements Startable {
     }
     // This call is made only for its side effect: reading the ledger flushes its buffered entries to disk.
     await hasEntries(ledger)
-    // Mark the pinset that this peer had before it rejoined as outdated. Keep it only if the current cluster is empty
-    // and unrelated: such a cluster may have been bootstrapped by mistake, and the peer may yet rejoin its old cluster.
+    // Mark this peer's old pinset (from before it rejoined) as outdated, unless the current cluster is empty and has a
+    // different history. Such a cluster may have been bootstrapped by mistake, and this peer may still return to its
+    // old cluster.
     if (isSameHistory || state.count > 0) await store.retireFormer()
     const next = this.#orphans.size > 0 ? 'named' : 'done'
     await store.setStage(next)

@@ -5,10 +5,10 @@ import type { PinLedger } from '../tracker/ledger.ts'
 const WITH_NAME = { claimed: 'started', adopted: 'held' } as const
 
 /**
- * On its first start, the tracker marks every allocated CID as `claimed`: an IPFS pin of that CID then counts as the
- * cluster's even without the cluster's pin name, since a Go peer may have created it. This function withdraws the claim
- * for each CID that has no unnamed pin in IPFS. Otherwise a user's later `ipfs pin add` would be mistaken for a cluster
- * pin.
+ * On its first start, the tracker marks every allocated CID as `claimed`. An IPFS pin of such a CID belongs to the
+ * cluster even if it has no name, since a Go peer may have created it. This function removes the mark from each CID
+ * that has no unnamed pin in IPFS. Otherwise, if a user later ran `ipfs pin add` for that CID, the user's pin would be
+ * mistaken for the cluster's.
  */
 export async function withdrawClaims(
   { ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins'> },
@@ -21,8 +21,8 @@ export async function withdrawClaims(
     for await (const entries of ledger.list(options)) {
       const claims = entries.filter(([, mark]) => mark === 'claimed' || mark === 'adopted')
       if (claims.length > 0 && !isListed) {
-        // List all pins before the named ones. In the reverse order, a named pin that the tracker creates between the
-        // two listings would be mistaken for an unnamed pin.
+        // First list all pins, and then the named pins. The tracker may create a named pin between the two listings. In
+        // the reverse order, that pin would be mistaken for an unnamed one.
         for await (const { cid } of ipfs.pinLs(options)) pinned.add(cid)
         for await (const { cid } of ipfs.namedPins(options)) named.add(cid)
         isListed = true

@@ -14,7 +14,10 @@ import { hasEntries } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
 
-/** A marker file in the directory of an old ledger of cluster-made pins. It means that this ledger is out of date. */
+/**
+ * The name of a marker file. If it exists in the directory of an old ledger (the record of the IPFS pins that this peer
+ * created), that ledger is out of date.
+ */
 const RETIRED = 'RETIRED'
 
 interface Deps {
@@ -23,8 +26,9 @@ interface Deps {
 }
 
 /**
- * An `AdoptionStore` on disk. It stores the progress of the scan for earlier cluster pins next to the ledger's files,
- * and reads the peer's former pinsets from the `raft.old.N` directories. Its methods throw DISK_FAILED.
+ * An `AdoptionStore` on disk. Next to the ledger's files, it saves how far this peer has got in finding the IPFS pins
+ * that it created before it rejoined. It reads the peer's old pinsets from the `raft.old.N` directories. Its methods
+ * throw DISK_FAILED.
  */
 export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
   const file = join(folder.ledgerPath, ADOPTION_FILE)
@@ -37,15 +41,16 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
     },
     setStage: (stage) =>
       onDisk(file, async () => {
-        // Fsync LevelDB's log files first, which LevelDB does not do itself. Otherwise a power failure could keep the
-        // new stage but lose the ledger entries written before it.
+        // Fsync LevelDB's log files first, because LevelDB does not. Otherwise, after a power failure, the new stage
+        // could be on disk while the ledger entries written before it are lost.
         for (const name of await readdir(folder.ledgerPath))
           if (name.endsWith('.log')) await syncPath(join(folder.ledgerPath, name))
         await writeDurably(file, `${stage}\n`)
       }),
     async openFormer() {
       for (const backup of withLedger()) {
-        // If this backup's ledger is outdated or corrupt, give up. Older backups lack what has been pinned since.
+        // If this backup's ledger is outdated or corrupt, do not fall back to an older backup. Its ledger would lack
+        // the pins that were created later.
         if (existsSync(join(backup.ledgerPath, RETIRED)) || (await damageIn(backup.ledgerPath)) !== undefined) break
         const former = await openFormer(backup, deps)
         if (former !== undefined) return former
@@ -74,8 +79,8 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
 }
 
 /**
- * Opens the pinset and the ledger of cluster-made pins in an old raft directory. Returns undefined if that ledger is
- * empty.
+ * Opens two databases in an old raft directory: the pinset, and the ledger of the IPFS pins that this peer created.
+ * Returns undefined if the ledger is empty.
  */
 async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState | undefined> {
   await using opened = new AsyncDisposableStack()

@@ -16,10 +16,10 @@ export interface HistoryDeps {
 const OTHER_HISTORY = 'the current cluster never had the pinset that this peer had before it rejoined'
 
 /**
- * Checks whether the current cluster once had exactly the pinset that this peer had before it left. If so, a pin that
- * has disappeared since was unpinned rather than lost. Returns undefined if that is proven, and otherwise the reason
- * for doubt. A matching cluster ID alone proves nothing, since the ID survives a restore from a copy of the data
- * directories. Throws if the members that could know are unreachable.
+ * Checks whether the current cluster once had exactly the pinset that this peer had before it left. If so, any pin that
+ * has disappeared since then was unpinned on purpose, not lost. Returns undefined if the pinsets are proven to match,
+ * and otherwise the reason for doubt. A matching cluster ID is no proof, because a cluster that is restored from copies
+ * of its data directories keeps its ID. Throws if the members that could confirm the match are unreachable.
  */
 export async function doubtAbout(
   { clusterId, point }: Pick<FormerState, 'clusterId' | 'point'>,
@@ -41,7 +41,7 @@ export async function doubtAbout(
   for await (const reply of callAll(deps.others(), compare, { clock, signal })) {
     if ('value' in reply && reply.value.index === point.index)
       return reply.value.digest === point.digest ? undefined : OTHER_HISTORY
-    // RPC_FAILED also counts as a reply, because it is what Go peers return: they do not implement this RPC.
+    // Count RPC_FAILED as a reply too. Go peers return that error because they do not implement this RPC.
     if ('value' in reply || isClusterError(reply.error, 'RPC_FAILED')) hasReply = true
     else failure = reply.error
   }

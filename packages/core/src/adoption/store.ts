@@ -12,8 +12,8 @@ export const ADOPTION_STAGES = ['former', 'named', 'done'] as const
 export type AdoptionStage = (typeof ADOPTION_STAGES)[number]
 
 /**
- * The pinset and the ledger of cluster-made pins that a peer had before it was removed from the cluster or reset with
- * `state cleanup`.
+ * The state that a peer had before it was removed from the cluster or reset with `state cleanup`: its pinset, and its
+ * ledger of the IPFS pins that it had created.
  */
 export interface FormerState extends AsyncDisposable {
   /** The ID of the cluster that the peer belonged to; undefined if Go peers bootstrapped that cluster. */
@@ -26,8 +26,8 @@ export interface FormerState extends AsyncDisposable {
 
 export interface AdoptionStore {
   /**
-   * How far the scan for earlier cluster pins has got. Undefined if none has started for the current ledger, because
-   * the ledger is new or was written by an earlier release.
+   * Returns the stage of the scan for IPFS pins that this peer created before it rejoined. Returns undefined if no scan
+   * has started for the current ledger, because that ledger is new or was written by an earlier release.
    */
   stage(): Promise<AdoptionStage | undefined>
   /**
@@ -35,11 +35,11 @@ export interface AdoptionStore {
    */
   setStage(stage: AdoptionStage): Promise<void>
   /**
-   * Opens the most recent `FormerState` (an old pinset and its ledger of cluster-made pins) whose ledger is not empty.
-   * Returns undefined if there is none, or if `retireFormer` has marked that state as outdated.
+   * Opens the most recent `FormerState` in which the ledger lists at least one IPFS pin. Returns undefined if there is
+   * no such state, or if `retireFormer` has marked it as outdated.
    */
   openFormer(): Promise<FormerState | undefined>
-  /** Makes `openFormer` ignore all former states that exist now. */
+  /** Marks all old pinsets and ledgers that exist now as outdated, so that `openFormer` ignores them. */
   retireFormer(): Promise<void>
   /**
    * Writes the CIDs of orphans (cluster-made IPFS pins that are missing from the pinset) to a file for the operator,

@@ -42,7 +42,10 @@ interface Classes {
   refused: { peer: PeerId; why: string }[]
 }
 
-/** Classifies the peers. Current allocations keep their order. Peers that have left or lack a metric are rejected. */
+/**
+ * Sorts the peers into classes for allocation. The peers that already have the pin keep their order. A peer is rejected
+ * if it has left the cluster or lacks a metric.
+ */
 function classify(input: AllocationInput, names: readonly string[]): Classes {
   const classes: Classes = { current: [], priority: [], candidates: [], refused: [] }
   const holders = names.map((name) => ({ name, peers: new Set(input.metrics.get(name)?.map(({ peer }) => peer)) }))

@@ -59,8 +59,8 @@ export class Balance {
     for (const from of sources) {
       for (const to of targets) {
         const gain = this.#excess(from) - this.#excess(to)
-        // Skip a move that gains too little. With an imbalance of only one pin, that pin would move back and forth
-        // forever.
+        // Skip a move that barely improves the balance. If two peers differed by only one pin, that pin would otherwise
+        // move back and forth between them forever.
         if (gain <= 1 + TOLERANCE * (this.#goals.get(to) ?? 0) || gain <= (best?.gain ?? 0)) continue
         if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
       }

@@ -26,9 +26,10 @@ interface Pending {
 }
 
 /**
- * Counts the pins recently allocated to each peer. A peer's free space only shrinks when the content arrives, so
- * without this count all pins until then would go to the peer with the most free space. The allocating peer learns
- * neither when the content has arrived nor, in many cases, its size, so the count simply decays exponentially.
+ * Counts the pins that were recently allocated to each peer. A peer's free space shrinks only when the content arrives.
+ * Without this count, every new pin would go to the peer with the most free space until then. The count decays
+ * exponentially, because the allocating peer is not told when the content has arrived, and often does not know its
+ * size.
  */
 export class InFlight {
   readonly #clock: Clock
@@ -68,9 +69,9 @@ export class InFlight {
   }
 
   /**
-   * Lowers the allocation weight (the score in the metric) of peers that were recently given pins, by dividing the
-   * weight by one plus the number of those pins. New pins are thus spread in proportion to the weights, even in a
-   * burst.
+   * Lowers the weight (the allocation score) in the metric of each peer that was recently given pins. The weight is
+   * divided by `1 + n`, where `n` is the number of those pins. Even a burst of new pins is thus spread in proportion to
+   * the weights.
    */
   discount(metrics: readonly Metric[]): readonly Metric[] {
     return metrics.map((metric) => {

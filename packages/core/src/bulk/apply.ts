@@ -33,8 +33,8 @@ export interface BulkRequest {
 type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
 
 /**
- * Applies a bulk change: reads and verifies the whole input, applies the additions, then the removals. Nothing is
- * removed if an addition failed. Safe to repeat after an interruption.
+ * Applies a bulk change to the pinset. The whole input is read and verified first. Then pins are added, and finally
+ * pins are removed. Nothing is removed if an addition has failed. An interrupted change can safely be repeated.
  */
 export async function* applyBulkChange(
   deps: ClusterDeps,
@@ -58,8 +58,8 @@ export async function* applyBulkChange(
   let isRecorded = false
   const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
     const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
-    // Report the operation ID only once the history has recorded the operation. A Go leader drops the ID from writes,
-    // and the operation can then not be undone.
+    // Report the operation ID only once the undo history has recorded the operation. A Go leader strips the ID from the
+    // log entries, and in that case the operation cannot be undone.
     isRecorded ||= history.hasRecorded(operation.id)
     return steps.map(({ pin, change, what }, i): RestoredPin => {
       const { cid, name } = pin
@@ -85,8 +85,9 @@ export async function* applyBulkChange(
 }
 
 /**
- * Returns the warning to show for a removal when some peers keep no history. If the leader keeps none, the removal
- * cannot be undone. If none of the pin's allocated peers keeps one, its content is freed without a grace period.
+ * Returns the warning to show for an unpin if some peers keep no undo history. If the leader keeps no history, the
+ * unpin cannot be undone. If no peer that the pin is allocated to keeps a history, the content is freed without a grace
+ * period.
  */
 function removalNote({ consensus }: ClusterDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
   if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'

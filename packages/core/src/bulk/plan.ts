@@ -4,7 +4,10 @@ import type { HistoryStores, TemporaryStore } from '../history/stores.ts'
 import { isPart } from '../part-needs.ts'
 
 export type Step =
-  /** `isRequest` marks a new pin request, as opposed to a restored pin, which keeps its timestamp and allocations. */
+  /**
+   * `isRequest` is true for a new pin request. Otherwise the pin is being restored, and keeps its timestamp and
+   * allocations.
+   */
   | { readonly change: 'add' | 'change'; readonly pin: Pin; readonly what: string; readonly isRequest?: boolean }
   | { readonly change: 'keep' | 'remove'; readonly pin: Pin; readonly what: string }
 

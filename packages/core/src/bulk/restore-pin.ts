@@ -18,7 +18,8 @@ export async function restorePin(
   const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
   const members = consensus.peers()
   const stored = await state.get(cid)
-  // An existing pin keeps its allocations. `pinUpdate` is cleared because it would copy another pin's options.
+  // If the CID is already pinned, keep its current allocations. Clear `pinUpdate`, which would otherwise cause the
+  // options of another pin to be copied.
   const preferred = stored === undefined ? former.allocations.filter((peer) => members.includes(peer)) : []
   const isPreset = min > 0 && preferred.length >= min && preferred.length <= max
   const request = {

@@ -19,7 +19,7 @@ import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
-/** Streams a backup that includes every write acknowledged before the call. */
+/** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
 export async function* backupOf(deps: ClusterDeps, options: AbortOptions = {}): AsyncGenerator<string> {
   await catchUp(deps, options)
   const time = new Date(deps.clock.now()).toISOString()
@@ -65,9 +65,9 @@ async function planRestore(
   } finally {
     await view.close()
   }
-  // When an add (upload) finishes, it marks its shards as belonging to a root, and then its cluster DAG nodes. So a
-  // backup can contain an unmarked node whose root is in the backup too. That add had already stored all its content,
-  // so its shards and nodes are restored.
+  // When a sharded upload finishes, it pins its root and then marks its other pins as belonging to that root: first the
+  // shards, then the cluster DAG nodes. A backup taken in between contains the root together with an unmarked node.
+  // Such an upload had already stored all its content, so restore its shards and nodes too.
   const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
   const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
   for (const part of unrooted) {

@@ -8,9 +8,9 @@ import { isPart, needsOf } from '../part-needs.ts'
 import { restorePin } from './restore-pin.ts'
 
 /**
- * Restores shards that a restored root needs but that the plan of the bulk change lacks. This happens when two roots
- * share a shard: the shard stays pinned when the first root is removed, and is unpinned later with the second root. The
- * missing shard is then looked up in the history.
+ * Restores the shards that a restored root needs, if the bulk change does not include them. This can happen when two
+ * roots share a shard. Removing the first root leaves the shard pinned, and removing the second root unpins it. To
+ * restore only the first root, the shard has to be looked up in the undo history.
  */
 export class ShardCheck {
   readonly #deps: ClusterDeps

@@ -72,7 +72,7 @@ export class Capacity implements Startable {
     await this.sizes.stop()
   }
 
-  /** Applies changes of the pinset. */
+  /** Updates the size and space tracking after the pinset has changed. */
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
       this.sizes.apply(change)
@@ -80,7 +80,7 @@ export class Capacity implements Startable {
     }
   }
 
-  /** Records a measurement of the disk informer. */
+  /** Records a free-space measurement that the disk informer has made. */
   measured(space: Space): void {
     this.#gauge.update(space)
     this.own.measured(space)

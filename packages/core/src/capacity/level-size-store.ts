@@ -21,7 +21,10 @@ export class LevelSizeStore implements SizeStore {
   readonly #buffer: WriteBuffer<StoredSize | undefined>
   /** Resolves to undefined if the database cannot be opened or has been closed. */
   #level: Promise<Level | undefined> | undefined
-  /** All CIDs that have or had an entry in the database. Pin listings skip the database lookup for any other CID. */
+  /**
+   * All CIDs that have, or once had, an entry in the database. When pins are listed, a CID that is not in this set is
+   * not looked up in the database.
+   */
   readonly #index = new CidSet()
   #isIndexed = false
   #hasWarned = false

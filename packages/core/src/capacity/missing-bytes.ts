@@ -23,7 +23,10 @@ const MARGIN = 0.25
 const LIMIT_MS = 3_000
 /** Sample offsets advance by this fraction of the DAG's size, which spreads them evenly for any number of samples. */
 const GOLDEN_RATIO = 0.618_033_988_749_895
-/** A UnixFS leaf block exceeds its content by fewer bytes than this, whereas a node with links exceeds it by more. */
+/**
+ * Tells leaves from inner nodes in a UnixFS file. For a leaf, the encoded size exceeds the content size by less than
+ * this many bytes. For an inner node, the difference is larger.
+ */
 const LEAF_OVERHEAD_MAX = 32
 const LEVELS_MAX = 64
 
@@ -38,7 +41,10 @@ interface Subtree {
   readonly cid: CidText
   readonly start: number
   readonly size: number
-  /** Derived from the link in the parent node. A leaf has no links, so the sampler does not need to download it. */
+  /**
+   * Whether the subtree is a single leaf block, judging by the link in its parent. A leaf has no links, so the sampler
+   * does not need to download it.
+   */
   readonly isLeaf: boolean
 }
 
@@ -48,9 +54,10 @@ interface Visited {
 }
 
 /**
- * Estimates how many bytes of a dag-pb DAG are not stored locally, erring on the low side. It samples paths from the
- * root to evenly spread leaves, so the cost is independent of the DAG's size. Leaves that are already stored or are
- * duplicates need no space. Stops after fetching `fetchBytesMax`. Returns 0 if there are too few samples.
+ * Estimates how many bytes of a dag-pb DAG are not stored locally, erring on the low side. It follows paths from the
+ * root to a sample of evenly spaced leaves, so its cost does not depend on the DAG's size. A leaf does not count if it
+ * is already stored or duplicates another leaf. Sampling stops once `fetchBytesMax` bytes have been fetched. Returns 0
+ * if there are too few samples.
  */
 export async function estimateMissingBytes(
   deps: SamplerDeps,

@@ -3,8 +3,8 @@ import { isFull, type Space } from './space.ts'
 import { heldNote, NO_SPACE_MAX, type SpaceReport } from './space-report.ts'
 
 /**
- * After a pin has failed for lack of disk space, this peer's pings report the failure for this long, so that peers that
- * were offline also raise the alert.
+ * How long this peer keeps reporting in its pings that a pin has failed for lack of disk space. Peers that were offline
+ * at the time of the failure can then still raise an alert.
  */
 const REPORT_MS = 3_600_000
 /** Debounce interval for publishing changes. */
@@ -62,7 +62,7 @@ export class OwnSpace {
     if (before === undefined || isFull(before) !== isFull(space)) this.#fullChanged()
   }
 
-  /** Records how much removed content this peer keeps during the grace period in which a removal can be undone. */
+  /** Records how much unpinned content this peer is still storing so that the unpins can be undone. */
   holds(held: NonNullable<SpaceReport['held']>): void {
     const before = this.#held
     this.#held = held.pins > 0 ? held : undefined

@@ -1,10 +1,16 @@
 import { type Pin, PinType } from '@cluster/interface'
 import type { SizeStore } from './size-store.ts'
 
-/** The depth to which a pin's size is counted. The meta pin of sharded content counts the whole DAG. */
+/**
+ * Returns the DAG depth down to which a pin's blocks count towards its size. For the meta pin of sharded content, the
+ * whole DAG counts.
+ */
 export const sizedDepth = ({ type, maxDepth }: Pin): number => (type === PinType.meta ? -1 : maxDepth)
 
-/** The pin sizes that this peer knows. CID and depth determine a size, so peers need no consensus on it. */
+/**
+ * The pin sizes that this peer knows. A size depends only on the CID and the pin depth, so it does not have to go
+ * through consensus.
+ */
 export class PinSizes {
   readonly #store: SizeStore
 

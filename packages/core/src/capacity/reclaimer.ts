@@ -4,8 +4,8 @@ import type { AbortOptions, Clock, Logger, Timer } from '@cluster/interface'
 const DEBOUNCE_MS = 500
 const PAUSE_MS = 60_000
 /**
- * Garbage collection blocks pins and adds. The pause before the next collection is therefore the duration of the last
- * collection times this factor.
+ * The pause between two garbage collections is this multiple of the time that the last one took. The pause is needed
+ * because pinning and uploading have to wait while a collection runs.
  */
 const PAUSE_FACTOR = 10
 

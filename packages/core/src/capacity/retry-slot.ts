@@ -10,15 +10,16 @@ export interface RetryCandidate {
 }
 
 /**
- * When several pins have filled the disk together, this class lets only one of them retry at a time. A pin that fits on
- * the disk by itself then succeeds. A pin that is more likely to fit preempts the running pin. Without preemption the
- * same pin would win every time, because retries always arrive in the same order.
+ * When several downloads have filled the disk together, this class lets only one of those pins retry at a time. A pin
+ * then succeeds if the disk has room for its content alone. The running pin is preempted by any pin that is more likely
+ * to succeed. Without preemption, the same pin would get the turn every time, because retries always arrive in the same
+ * order.
  */
 export class RetrySlot {
   readonly #waiting = new Set<CidText>()
   #current: RetryCandidate | undefined
 
-  /** Whether the pin may run now. If so, call `end` afterwards. */
+  /** Returns whether the pin may be retried now. If it returns true, call `end` when the retry has finished. */
   take(candidate: RetryCandidate): boolean {
     const current = this.#current
     const loser = current === undefined || goesBefore(candidate, current) ? current : candidate
@@ -31,7 +32,8 @@ export class RetrySlot {
   }
 
   /**
-   * Ends the candidate's retry. If its content has fit on the disk, releases all waiting pins and returns their CIDs.
+   * Ends the candidate's retry. If the disk had room for its content (`hasFit`), the other pins no longer have to wait
+   * for their turn, and their CIDs are returned.
    */
   end(candidate: RetryCandidate, { hasFit }: { hasFit: boolean }): readonly CidText[] {
     if (this.#current === candidate) this.#current = undefined

@@ -2,7 +2,10 @@ import type { AbortOptions, Clock, IpfsConnector, Logger } from '@cluster/interf
 import { within } from '@cluster/runtime'
 import { measureSpace, type Space, type SpaceDeps } from './space.ts'
 
-/** A measurement stays valid until a download at this rate (1 GB/s) could have used up the available space. */
+/**
+ * The assumed maximum download rate (1 GB/s). A free-space measurement stays valid for as long as it would take to fill
+ * that space at this rate.
+ */
 const BYTES_PER_MS = 1_000_000
 const MIN_AGE_MS = 250
 const MAX_AGE_MS = 30_000
@@ -31,8 +34,9 @@ export class RoomGauge {
   /** Records a free-space measurement, such as one made by the disk informer. */
   update({ free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
-    // For an external IPFS daemon, only the free disk space counts: Kubo does not enforce StorageMax, and many
-    // repositories are far larger than that setting. Only the connector for an external daemon has `ownerOf`.
+    // For an external IPFS daemon, use only the free disk space and ignore StorageMax. Kubo does not enforce that
+    // setting, and many repositories far exceed it. An external daemon is recognized by its connector's `ownerOf`
+    // method.
     const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
     this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)

@@ -23,8 +23,8 @@ const ROUND_MS = 100
 const PINS_PER_ROUND = 100
 const READS_PER_ROUND = 5
 /**
- * More pin changes than this between two lookup rounds indicate bulk pinning. Lookups then slow down to one round per
- * `BULK_ROUND_MS`, so that they do not compete with the pinning.
+ * If more than this many pins change between two rounds of size lookups, a bulk change is probably running. The rounds
+ * then run only once per `BULK_ROUND_MS`, so that they do not compete with it.
  */
 const BULK_CHANGES = 20
 const BULK_ROUND_MS = 1_000
@@ -61,8 +61,8 @@ export class SizeLearner implements Startable {
   #timerDueAt = Number.POSITIVE_INFINITY
   #round: Promise<void> | undefined
   /**
-   * True while all blocks of a local replica are being read to compute its size. That can take hours, so only one
-   * replica is read at a time, and lookup rounds do not wait for it.
+   * True while this peer is reading all blocks of a pin to compute its size. That can take hours, so it is done for one
+   * pin at a time, and other size lookups continue meanwhile.
    */
   #isWalking = false
   #isStarted = false

@@ -16,7 +16,10 @@ import { SizeLearner, type SizeLearnerDeps } from './size-learner.ts'
 import { SizeSources, type SizeSourcesDeps } from './size-sources.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'
 
-/** Maximum root blocks that `pin add` reads per second, so that bulk pinning is not slowed down by IPFS. */
+/**
+ * Maximum number of root blocks per second that are read to find the sizes of new pins. The limit keeps these IPFS
+ * requests from slowing down bulk pinning.
+ */
 const PEEKS_PER_SECOND = 20
 /** Maximum peers that `sizeOf` queries concurrently. */
 const QUERIED_PEERS_MAX = 3
@@ -29,7 +32,10 @@ export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 
   livePeers: () => readonly PeerId[]
 }
 
-/** Provides pin sizes to the APIs, the allocator and other peers. Listings use cached sizes and never wait. */
+/**
+ * Provides the sizes of pins to the APIs, the allocator and other peers. When pins are listed, only cached sizes are
+ * used, so a listing never waits for a lookup.
+ */
 export class SizeService implements Startable {
   readonly known: PinSizes
   readonly #deps: SizeServiceDeps
@@ -66,7 +72,7 @@ export class SizeService implements Startable {
     }
   }
 
-  /** Drops the cached sizes of removed pins whose content is no longer kept for undo. */
+  /** Drops the cached sizes of removed pins. Call this once their content is no longer kept for undoing the removal. */
   forget(cids: readonly CidText[]): void {
     for (const cid of cids) this.#deps.store.delete(cid)
   }

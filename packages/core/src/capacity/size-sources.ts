@@ -18,8 +18,8 @@ import type { StoredSize } from './size-store.ts'
 const RPC_TIMEOUT_MS = 2_000
 const SKIP_UNREACHABLE_MS = 15_000
 /**
- * How long to skip a peer that does not support the pin size RPC. Go peers and earlier releases do not, but they may be
- * upgraded.
+ * How long to stop querying a peer that does not support the RPC for pin sizes, such as a Go peer or an earlier
+ * release. The peer is then tried again, since it may have been upgraded.
  */
 const SKIP_REFUSING_MS = 600_000
 const ROOT_TIMEOUT_MS = 500
@@ -62,7 +62,7 @@ export class SizeSources {
     }
   }
 
-  /** False for a while after a call to the peer has failed. */
+  /** Whether `peer` may be asked for pin sizes. Returns false for a while after a call to it has failed. */
   mayQuery(peer: PeerId): boolean {
     return (this.#skippedUntil.get(peer) ?? Number.NEGATIVE_INFINITY) <= this.#deps.clock.monotonic()
   }

@@ -20,13 +20,13 @@ import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
 
 /**
- * With more free bytes than this, a pin's size is checked only once its download is running. Small pins finish before
- * that check, which saves an IPFS request.
+ * If more than this many bytes are free, a pin's size is not checked until its download is running. A small pin
+ * finishes before the check is due, which saves an IPFS request.
  */
 const AMPLE_ROOM = 1_000_000_000
 /**
- * Timeout for fetching the root block to read a pin's size. On timeout the pin starts without a known size: the pin
- * request waits longer (`pin_timeout`) and also dials the pin's origins.
+ * Timeout for fetching a pin's root block in order to read its size. After the timeout, pinning starts without a known
+ * size. Pinning may still find the block, because it waits longer (`pin_timeout`) and also dials the pin's origins.
  */
 const ROOT_WAIT_MS = 1_000
 const CHECK_INTERVAL_MS = 250
@@ -38,8 +38,8 @@ const MORE_ROOM = 1.1
  */
 const REMEMBER_MS = 6 * 3_600_000
 /**
- * Delay before retrying a pin that has run out of disk space twice, although its size suggests that it fits. The delay
- * doubles with each further failure.
+ * Delay before retrying a pin that has run out of disk space twice, even though its declared size is less than the
+ * available space. The delay doubles with each further failure.
  */
 const FIRST_BACKOFF_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
@@ -53,7 +53,7 @@ export interface SpaceGuardDeps extends SamplerDeps {
   ipfs: IpfsConnector
   gauge: Pick<RoomGauge, 'recent' | 'now'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
-  /** Called once for a pin that does not fit, not for each retry. */
+  /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
   onNoSpace: (pin: Pin, why: string) => void
   /** Called when a pin or an add has used up the space and left unpinned blocks behind. */
   onFilled: () => void
@@ -92,7 +92,10 @@ interface Fetch {
   isShared: boolean
 }
 
-/** Keeps pins from filling the disk: they fail with IPFS_NO_SPACE before or while they download. */
+/**
+ * Prevents downloads from filling the disk. A pin that needs too much space fails with IPFS_NO_SPACE, either before or
+ * during its download.
+ */
 export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
   readonly #refusals = new Map<CidText, Refusal>()
@@ -170,13 +173,13 @@ export class SpaceGuard {
     } catch (err) {
       this.#retrySlot.end(candidate, { hasFit: false })
       if (preempted.signal.aborted && !options.signal?.aborted) return false
-      // The pin failed for a reason other than space, for example because it has no provider. Forget that it filled the
-      // disk, or each of its retries would block the retries of other pins.
+      // The pin failed for a reason other than disk space, such as a missing provider. Forget that this pin once filled
+      // the disk. Otherwise each of its retries would make other pins wait for their turn.
       if (!isClusterError(err, 'IPFS_NO_SPACE')) this.forget(cid)
       throw err
     }
-    // The retry fit on the disk, so let all pins that were waiting for their turn run again. Retrying them one at a
-    // time would complete only one pin per retry interval.
+    // The retry has succeeded, so allow all the waiting pins to run again. If they were still retried one at a time,
+    // only one pin would complete per retry interval.
     for (const other of this.#retrySlot.end(candidate, { hasFit: true })) this.#refusals.delete(other)
     return true
   }
@@ -255,8 +258,9 @@ export class SpaceGuard {
   }
 
   /**
-   * Returns a reason to stop the pin if its missing content does not fit. Only recursive dag-pb pins are checked,
-   * because only dag-pb declares its size and allows a cheap estimate of how much is already stored.
+   * Returns a reason to stop the pin if the content that it still has to fetch exceeds the available space. Only
+   * recursive dag-pb pins are checked. Other codecs neither declare a DAG's size nor allow a cheap estimate of how much
+   * is already stored.
    */
   async #checkSize(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
     const { gauge } = this.#deps
@@ -284,7 +288,8 @@ export class SpaceGuard {
   }
 
   /**
-   * Throws IPFS_NO_SPACE, unless all the content is already stored locally: then it is pinned, which needs no space.
+   * Rejects a pin with IPFS_NO_SPACE. If all its content is already stored locally, the pin needs no space, and is
+   * pinned instead.
    */
   async #refuse(pin: Pin, stop: Stop, options: PinCallOptions): Promise<void> {
     const { cid } = pin
@@ -316,8 +321,9 @@ export class SpaceGuard {
 }
 
 /**
- * Returns the free bytes required before retrying a pin that filled the disk. The first failure may be due to other
- * downloads or programs, so a pin that might fit on its own gets one retry without more space.
+ * Returns how many bytes must be free before a pin that filled the disk is retried. Other downloads or programs may
+ * have caused the first failure. So if the disk might have room for this pin alone, the first retry does not require
+ * additional space.
  */
 function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): number {
   const mayFit = !isRetry && (size === undefined ? isShared : size <= roomAtStart)

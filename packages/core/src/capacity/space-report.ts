@@ -2,14 +2,14 @@ import type { Metric } from '@cluster/interface'
 import * as z from 'zod'
 import { formatBytes } from './space.ts'
 
-/** Maximum number of pins that a ping reports as having recently failed for lack of space. */
+/** A ping lists the pins that have recently failed for lack of space. This is the maximum length of that list. */
 export const NO_SPACE_MAX = 5
 
 const reportSchema = z.object({
   /** Bytes of the published free space that are not available to pins. */
   reserve: z.number().nonnegative().optional(),
   is_full: z.boolean().optional(),
-  /** Content of bulk removals that IPFS still keeps, so that the removals can be undone. */
+  /** The content that was unpinned in bulk, and that IPFS still stores so that the unpins can be undone. */
   held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
   /** Pins that recently failed for lack of space. `at` is in Unix milliseconds. */
   no_space: z

@@ -12,7 +12,10 @@ export interface SpaceDeps {
 /** The space of this peer's IPFS repository, in bytes. */
 export interface Space {
   readonly used: bigint
-  /** The smaller of what the storage limit and the disk allow. Negative if the limit is exceeded. */
+  /**
+   * The free bytes under the repository's storage limit, or the free bytes on the disk if those are fewer. Negative if
+   * the storage limit is exceeded.
+   */
   readonly free: bigint
   readonly freeOnDisk: bigint | undefined
   /** The part of `free` that is not available to pins. */
@@ -20,8 +23,8 @@ export interface Space {
 }
 
 /**
- * Measures the repository's space. If `reserveBytes` is undefined, 5% of the capacity (at most 1 GB) is kept free of
- * pins.
+ * Measures the used and free space of the IPFS repository. `reserveBytes` is the space that pins may not use. It
+ * defaults to 5% of the capacity, but at most 1 GB.
  */
 export async function measureSpace(
   { ipfs, freeBytes }: SpaceDeps,

@@ -18,8 +18,9 @@ export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER
 /** Used instead of a peer ID in records that apply to the whole cluster. */
 export const WHOLE_CLUSTER = 'cluster'
 /**
- * How long admin records (drain, maintenance and so on) about a former member are kept. A peer that missed the member's
- * removal still has outdated records, and the kept records must override those.
+ * How long the admin records (drain, maintenance and so on) of a removed member are kept. A peer that missed the
+ * removal still has outdated records for that member. The newer records must be kept so that they can override the
+ * outdated ones.
  */
 const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 /** Maximum number of records sent to other peers, newest first. They must fit into a ping. */
@@ -29,7 +30,7 @@ const time = z.number().int().nonnegative()
 export const adminRecord = z.object({
   peer: z.string().min(1).max(128),
   what: z.enum(KINDS),
-  /** When the record expires, in Unix milliseconds. 0 if an operator revoked it. */
+  /** When the record expires, in Unix milliseconds. It is 0 if an operator has ended the state early. */
   until: time,
   /** When the record was created, in Unix milliseconds. The last write wins. */
   saidAt: time,
@@ -37,7 +38,7 @@ export const adminRecord = z.object({
   isLenient: z.boolean().optional(),
   /** For `rebalance`: maximum pins moved per second. */
   perSecond: z.number().positive().optional(),
-  /** For a revoked `rebalance`: an operator cancelled it before it finished. */
+  /** For a `rebalance` that has ended: true if an operator cancelled it before it finished. */
   isCancelled: z.boolean().optional(),
 })
 /** Desired state that lives outside the pinset, such as "this peer is draining". */
@@ -59,9 +60,9 @@ export interface AdminStatesDeps {
 }
 
 /**
- * The desired state of each peer, as last-write-wins records. Every peer stores all records on disk and gossips them in
- * its pings, so they survive restarts and leader changes. They are kept out of the raft log because Go peers could not
- * read such entries.
+ * The desired state of each peer (such as drained or in maintenance), stored as last-write-wins records. Every peer
+ * saves all records to disk and gossips them in its pings, so the records survive restarts and leader changes. They are
+ * not written to the raft log, because Go peers could not read such entries.
  */
 export class AdminStates {
   readonly #deps: AdminStatesDeps
@@ -91,7 +92,10 @@ export class AdminStates {
     return records.sort((a, b) => b.saidAt - a.saidAt).slice(0, SHARED_MAX)
   }
 
-  /** Returns the record unless it has expired or been revoked. */
+  /**
+   * Returns the record that puts `peer` in the state `what`. Returns undefined if there is none, or if that state has
+   * expired or was ended early.
+   */
   get(what: AdminStateKind, peer: PeerId): AdminRecord | undefined {
     const record = this.#records.size === 0 ? undefined : this.#records.get(keyOf({ what, peer }))
     return record !== undefined && record.until > this.#deps.clock.now() ? record : undefined
@@ -158,8 +162,8 @@ export class AdminStates {
   }
 
   /**
-   * Revokes the records about former members, so that a peer that rejoins starts out active. Every peer derives the
-   * same revocation, and any later record set by an operator overrides it.
+   * Ends the admin states (drain, maintenance and so on) of former members, so that a peer that rejoins starts out
+   * active. Every peer computes the same records for this. Any record that an operator sets later overrides them.
    */
   revokeRecordsOf(isGone: (peer: PeerId) => boolean): void {
     const open = [...this.#records.values()].filter(
@@ -174,7 +178,7 @@ export class AdminStates {
 
   /** Resolves when pending writes have finished. */
   async stop(): Promise<void> {
-    // Only wait here: `set` and `merge` have already reported any write error.
+    // Ignore write errors here, because `set` and `merge` have already reported them.
     await this.#writing.catch(() => undefined)
   }
 

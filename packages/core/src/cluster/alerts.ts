@@ -17,7 +17,10 @@ export class AlertLog {
   }
 }
 
-/** Creates an alert of a kind that Go lacks. It is shaped like an expired metric, the only alert Go clients know. */
+/**
+ * Creates a kind of alert that Go peers never raise. It has the format of an alert about an expired metric, because Go
+ * clients understand no other format.
+ */
 export const alertOf = ({ name, peer, value }: Pick<Alert, 'name' | 'peer' | 'value'>, clock: Clock): Alert => {
   const at = now(clock)
   return {

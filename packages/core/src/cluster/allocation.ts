@@ -6,15 +6,16 @@ import type { ClusterDeps } from './deps.ts'
 /** How long to wait for metrics from reachable members before rejecting a pin for lack of peers. */
 const FRESH_METRICS_WAIT_MS = 5_000
 /**
- * After a peer fails to publish its metrics on request, allocations stop waiting for that peer's metrics for this long.
+ * If a peer was asked to publish its metrics and did not, this peer allocates pins without waiting for those metrics
+ * for this many milliseconds.
  */
 const METRICS_BACKOFF_MS = 30_000
 
 type Excluded = ReadonlyMap<PeerId, string>
 
 /**
- * Allocates a pin, preferring peers with room for `size` bytes. If there are too few candidates, it first requests
- * metrics from the members that have none, as is the case right after a restart.
+ * Allocates a pin, preferring peers with room for `size` bytes. If there are too few candidates, it first asks the
+ * members whose metrics are missing to publish them. Metrics are typically missing right after a restart.
  */
 export async function allocatePin(
   deps: ClusterDeps,
@@ -31,10 +32,10 @@ export async function allocatePin(
 }
 
 /**
- * Allocates a pin. `size` is only a hint: it may be overestimated, and some of the content may already be stored. If
- * too few peers have enough free space, a second attempt ignores the space that running downloads will take, and a
- * third attempt ignores `size`. Peers that already have the pin, or that the user named, are never excluded for lack of
- * space.
+ * Allocates a pin, using `size` only as a hint: the size may be overestimated, and some of the content may already be
+ * stored. There are up to three attempts to find enough peers with free space. The second ignores the space that
+ * running downloads will take, and the third ignores `size`. A peer is never excluded for lack of space if it already
+ * has the pin or the user requested it.
  */
 function allocateBySize(
   deps: ClusterDeps,
@@ -135,8 +136,8 @@ function withoutRoom(
 }
 
 /**
- * Asks the members that lack metrics to publish them. Resolves when all reachable ones have done so, or on timeout.
- * Returns the unreachable members, with the reason.
+ * Asks each member whose metrics this peer lacks to publish them. Resolves when all reachable members have done so, or
+ * on timeout. Returns the unreachable members, each with the reason.
  */
 export async function freshMetrics(
   deps: ClusterDeps,

@@ -59,7 +59,7 @@ export class Auditor {
     if (found === undefined || found.bad === 0) return
     const isHeld = held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct
     const hasFailed = (await tracker.status(cid, options)).status === TrackerStatus.pinError
-    // Repair only a completed pin, or a failed pin with a corrupt block, which may be the reason why it failed.
+    // Repair the pin in only two cases: pinning had completed, or pinning failed and a corrupt block may be the cause.
     if (!isHeld && !(hasFailed && found.hasCorruptBlock)) return
     if (!hasFailed)
       logger.error(

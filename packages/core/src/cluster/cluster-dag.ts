@@ -10,8 +10,8 @@ import { changePart } from './part-changes.ts'
 /** Timeout for reading a cluster DAG. It can be short because every peer's IPFS daemon pins the DAG. */
 export const DAG_READ_TIMEOUT_MS = 10_000
 /**
- * Number of cluster DAGs read concurrently. Garbage collection waits for these reads, and reading a lost DAG takes the
- * full timeout.
+ * Number of cluster DAGs that are read concurrently. Reading them one by one would delay garbage collection, which
+ * waits for all of them: each lost DAG takes the full timeout.
  */
 const READ_CONCURRENCY = 32
 
@@ -34,8 +34,8 @@ export async function partsOf(
 }
 
 /**
- * Whether this is the top node of a cluster DAG whose other nodes may be unpinned. Go peers and earlier releases pin
- * only the top node.
+ * Whether `pin` is the top node of a cluster DAG whose lower nodes might not be pinned. Go peers and earlier releases
+ * pin only the top node.
  */
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 

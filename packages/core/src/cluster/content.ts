@@ -28,9 +28,9 @@ export async function fileAt(deps: Deps, path: string, options: AbortOptions = {
 }
 
 /**
- * Streams a file's content. The UnixFS exporter reads blocks ahead, but does not handle rejections of those reads, so a
- * failed read would crash the process. When a read fails or is aborted, the promise that the exporter gets is therefore
- * left pending, and the error is thrown directly to the consumer of the stream.
+ * Streams a file's content. The UnixFS exporter prefetches blocks without handling errors, so a failed prefetch would
+ * crash the process with an unhandled rejection. When a block read fails or is aborted, the exporter therefore gets a
+ * promise that never settles. The error is thrown directly to the consumer of the stream.
  */
 async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
   const control = new AbortController()

@@ -78,7 +78,7 @@ export interface ClusterDeps {
   allocator: Allocator
   inFlight: InFlight
   capacity: Capacity
-  /** When each peer last failed to publish its metrics on request, in monotonic milliseconds. */
+  /** For each peer, the last time that it was asked to publish its metrics and did not, in monotonic milliseconds. */
   metricsTimedOutAt: Map<PeerId, number>
   informers: readonly Informer[]
   remote: RemotePeers
@@ -86,13 +86,16 @@ export interface ClusterDeps {
   host: HostInfo
   comparison: PinsetComparison
   peerStatus: () => PeerStatus
-  /** Set while this peer is out of service because its pinset differs from the majority's. */
+  /**
+   * Returns the details if this peer is out of service because its pinset differs from the majority's, and undefined
+   * otherwise.
+   */
   divergence: () => PeerStatus['diverged']
   stateAge: () => StateAge
   clock: Clock
   /**
-   * The clock for deadlines that delete data. Unlike `clock`, it does not immediately follow a forward jump of the
-   * system time.
+   * The clock for deadlines after which data is deleted. Unlike `clock`, it does not immediately follow a forward jump
+   * of the system time.
    */
   steadyClock: Pick<Clock, 'now'>
   random: Random

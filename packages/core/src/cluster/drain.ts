@@ -13,9 +13,9 @@ import { catchUp } from './pin.ts'
 import { polls } from './watch.ts'
 
 /**
- * Marks a peer as draining and reports progress until other peers hold all of its pins. If this call is interrupted,
- * the reconciler continues the drain. `isDryRun` changes nothing. Throws NOT_A_MEMBER, PEER_NEEDED, CANCELLED,
- * DISK_FAILED.
+ * Marks a peer as draining, and yields progress updates until other peers have replicas of all its pins. If this call
+ * is interrupted, the reconciler continues the drain. With `isDryRun`, nothing is changed. Throws NOT_A_MEMBER,
+ * PEER_NEEDED, CANCELLED, DISK_FAILED.
  */
 export async function* drainPeer(
   deps: ClusterDeps,
@@ -26,8 +26,8 @@ export async function* drainPeer(
   assertMember(deps, peer)
   const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
     using survey = await surveying
-    // Fail if `peer` has left the cluster: the replica reports then do not cover it, so its drain would wrongly look
-    // complete.
+    // Fail if `peer` has left the cluster. Only members are asked which replicas they have, so the drain of a
+    // non-member would wrongly look complete.
     if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
     return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
@@ -59,7 +59,7 @@ export async function* drainPeer(
   }
 }
 
-/** Computes the pin counts (moved, pending and so on) that a peer's drain or removal reports as progress. */
+/** Counts how many pins have moved, are pending and so on, for the progress updates of a peer's drain or removal. */
 export class DepartureProgress {
   #allocated: number
 

@@ -26,8 +26,8 @@ import { endKilledAdds, unpinRoot } from './unpin.ts'
  * Unpins expired pins. A pin counts as expired only if a majority of the members' clocks agree, so that one wrong clock
  * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
  *
- * The same pass also unpins replaced pins and the shards of uploads whose peer was killed, and pins all nodes of
- * cluster DAGs written by old releases.
+ * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
+ * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
  */
 export async function unpinExpired(
   deps: ClusterDeps,
@@ -51,7 +51,10 @@ export async function unpinExpired(
     }
     return closest.isClosest(self, cid, participantsOf('expiry', agreeing, deps))
   }
-  /** Catches up and re-reads the pin: while this peer lagged, a user may have pinned it again. */
+  /**
+   * Catches up with the raft log and reads the pin again. While this peer was behind, a user may have pinned the CID
+   * again.
+   */
   const stillOurs = async (cid: CidText, options: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, options)
     const pin = await state.get(cid)
@@ -88,8 +91,8 @@ export async function unpinExpired(
     logger.error('cannot unpin the shards left behind by uploads whose peer was killed', { pins: killed.length, err })
   }
   await unpinReplaced(deps, replaced, { signal })
-  // Log at info level only: right after startup, no majority can confirm an expiry, simply because the pings that carry
-  // the other peers' clock times have not arrived yet.
+  // Log at info level only, because this is normal right after startup. The other peers' clock times come with their
+  // pings, and no majority can confirm an expiry until those pings have arrived.
   if (disputed > 0)
     logger.info('keeping pins that have expired by the local clock but not by the clocks of a majority', {
       pins: disputed,
@@ -99,7 +102,8 @@ export async function unpinExpired(
 
 /** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */
 function peersPast(time: UnixNanos, { consensus, monitor, self, settings }: ClusterDeps): readonly PeerId[] {
-  // A ping carries its expiry time, so subtracting its TTL gives the sender's clock.
+  // A ping carries its expiry time. Subtracting the ping's TTL gives the time on the sender's clock when the ping was
+  // sent.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))
   return consensus.peers().filter((peer) => peer === self || past.has(peer))

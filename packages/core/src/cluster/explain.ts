@@ -161,7 +161,10 @@ function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerE
   }
 }
 
-/** Returns what the peer's pending operation is waiting for, or undefined if the status already explains it. */
+/**
+ * Returns what the peer's pending pin or unpin operation is waiting for. Returns undefined if the pin's status already
+ * gives the reason.
+ */
 function waitingFor(
   { clock, monitor, self }: ClusterDeps,
   { ipfsAway, paused, operation }: TrackerExplanation,

@@ -2,8 +2,8 @@ import type { ReadGate } from '../consensus/read-gate.ts'
 import type { ControlledTracker } from './deps.ts'
 
 /**
- * Wraps the tracker for requests from users and other peers. Statuses are derived from the pinset, so status requests
- * wait at the same `ReadGate` as pinset reads.
+ * Wraps the tracker for requests from users and other peers. A pin's status is derived from the pinset. So, like a read
+ * of the pinset, a status request waits at the `ReadGate` until this peer has caught up.
  */
 export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): ControlledTracker => ({
   async status(cid, options) {

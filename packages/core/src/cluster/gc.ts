@@ -49,10 +49,10 @@ export async function collectGarbage(deps: ClusterDeps, options: LocalOption = {
 }
 
 /**
- * Collects the blocks that no pin or add needs (docs/content.md#garbage-collection). New pins and adds are paused
- * meanwhile. Before collecting, every pin allocated to this peer whose content is already local is pinned in IPFS. Some
- * IPFS versions start collecting only when running pins have finished, so pins that make no progress are requeued. If
- * any of these steps fails, nothing is collected.
+ * Deletes the blocks that no pin or upload needs (docs/content.md#garbage-collection). Pinning and uploading are paused
+ * meanwhile. First, IPFS is told to pin any content that is allocated to this peer and already stored locally. Stalled
+ * pin operations are put back in the queue, because some IPFS versions start collecting only when no such operation is
+ * running. If any of these steps fails, nothing is deleted.
  */
 export async function collectLocalGarbage(deps: ClusterDeps, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = deps

@@ -48,7 +48,8 @@ export class OwnIdentity {
   }
 
   /**
-   * Returns the IPFS ID and addresses, at most `CACHE_TTL_MS` old. Concurrent callers share a request. Never rejects.
+   * Returns the ID and addresses of the IPFS node. The result is cached for up to `CACHE_TTL_MS`, and concurrent
+   * callers share one request. Never rejects.
    */
   ipfsIdentity(): Promise<IpfsId> {
     if (this.#request === undefined || this.#clock.monotonic() >= this.#freshUntil) {

@@ -12,7 +12,10 @@ export const livePeers = ({ consensus, monitor, self }: ClusterDeps): readonly P
 /** A task that one peer performs for the whole cluster. Only earlier releases still use `repinning`. */
 export type Task = 'expiry' | 'repinning'
 
-/** The tasks that a peer with these settings opts out of. Its pings list them, so other peers do not rely on it. */
+/**
+ * Returns the cluster-wide tasks that a peer with these settings does not perform. The peer lists those tasks in its
+ * pings, so that other peers do not expect it to perform them.
+ */
 export const skippedTasksOf = ({ followerMode, disableRepinning }: ClusterSettings): readonly Task[] => [
   ...(followerMode ? (['expiry'] as const) : []),
   ...(followerMode || disableRepinning ? (['repinning'] as const) : []),

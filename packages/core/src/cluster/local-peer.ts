@@ -26,7 +26,8 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     async peerAdd(added, { from, ...options }) {
       if (from !== added && !consensus.peers().includes(from))
         throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
-      // Log only requests to add another peer. A peer that asks to add itself is logged later, once it has been added.
+      // Log the request only if the caller asks to add a different peer. If the caller asks to add itself, that is
+      // logged later, once it has been added.
       if (from !== added) logPeerRequest(deps, 'add', added, { by: { user: undefined, address: from } })
       return addPeer(deps, added, options)
     },

@@ -23,8 +23,8 @@ export function logUnpinned({ logger }: Deps, pin: Pin, { why, ...options }: { w
 }
 
 /**
- * Logs a request to change the peerset. The change itself is logged by raft on every peer, possibly much later, because
- * a peer's pins are copied to other peers before it is removed.
+ * Logs a request to add or remove a peer. Every peer logs the resulting peerset change separately, when raft applies
+ * it. For a removal that can be much later, because the departing peer's pins are first copied to other peers.
  */
 export function logPeerRequest(
   { logger }: Deps,

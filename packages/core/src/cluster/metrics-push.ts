@@ -22,8 +22,8 @@ export interface MetricsPushDeps {
   /** The cluster-wide tasks that this peer opts out of. */
   leavesToOthers: () => readonly string[]
   /**
-   * Whether this peer's IPFS node had exactly the pins that it should have, according to this peer's last replica
-   * report.
+   * Whether this peer's IPFS node had exactly the pins allocated to it, the last time that this peer reported which
+   * replicas it has.
    */
   isInSync: () => boolean
   adminStates: AdminStates
@@ -32,7 +32,7 @@ export interface MetricsPushDeps {
   logger: Logger
 }
 
-/** Minimum interval between two publications of this peer's metrics that other peers have requested. */
+/** Other peers can ask this peer to publish its metrics. This peer does so at most once per this interval. */
 const REQUEST_INTERVAL_MIN_MS = 1_000
 
 /**
@@ -88,8 +88,8 @@ export class MetricsPush implements Startable {
   }
 
   /**
-   * Call this when this peer's IPFS no longer matches the pinset. If the last ping claimed that it does (`in_sync`), a
-   * new ping is sent immediately, because other peers rely on that claim.
+   * Call this when the pins in this peer's IPFS node no longer match the pinset. If the last ping said that they match
+   * (`in_sync`), a new ping is sent immediately, because other peers rely on that flag.
    */
   retractInSync(): void {
     if (this.#claimedInSync) this.#ping.trigger()
@@ -130,8 +130,9 @@ const pingMetric = ({
 })
 
 /**
- * Publishes an informer's valid metrics, retrying after a quarter of their TTL on failure. A drained peer records its
- * metrics locally without publishing them, so that Go peers, which skip peers without metrics, allocate no pins to it.
+ * Publishes an informer's valid metrics. After a failure, it retries once a quarter of their TTL has passed. A drained
+ * peer only records its metrics locally. Go peers then allocate no pins to it, because they skip peers that publish no
+ * metrics.
  */
 async function inform(
   informer: Informer,

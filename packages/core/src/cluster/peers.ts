@@ -36,8 +36,8 @@ export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): 
 }
 
 /**
- * Returns a hint for a peer that is unreachable although it has a valid ping. That peer is probably behind a NAT that
- * maps to a different port, or it has exited within the 30 seconds for which its last ping stays valid.
+ * Returns a hint for a peer that is unreachable although its last ping is still valid. Probably the peer is behind a
+ * NAT that changes its port. It may also have just exited, since a ping stays valid for 30 seconds.
  */
 function hintFor({ monitor }: ClusterDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
   const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)

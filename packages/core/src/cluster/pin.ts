@@ -43,16 +43,17 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
 }
 
 /**
- * Returns write options that tag a pin write as an operation for the undo history, but only if there is a user name to
- * record. The history can derive all other details of the operation from the pin itself.
+ * Returns the options for writing a pin. If the request has a user name, the options tag the write as an operation, so
+ * that the undo history records the name. Otherwise no tag is needed, because the history can derive all other details
+ * from the pin.
  */
 const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
 
 /**
- * Validates a pin request and returns the resulting pin, with cluster defaults and allocations applied. Has no side
- * effects. `gained` lists the newly allocated peers. An unchanged pin is still committed, because that makes every peer
- * check it again.
+ * Validates a pin request and returns the resulting pin, with the cluster's defaults and the allocations filled in. Has
+ * no side effects. `gained` lists the newly allocated peers. The pin is committed even if it is unchanged, because the
+ * commit makes every peer check the pin again.
  */
 export async function planPin(
   deps: ClusterDeps,
@@ -62,7 +63,7 @@ export async function planPin(
   assertWritable(deps)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
-  // An update copies options from the old pin, so this peer needs its latest version.
+  // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await catchUp(deps, options)
   const existing = await deps.state.get(request.cid)
   const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
@@ -78,8 +79,8 @@ export async function planPin(
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
   const size = await deps.capacity.sizes.peek(pin, options)
   const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
-    // If an upload's peer has left and no other peer can replace it, keep the original allocations rather than fail:
-    // the content is already stored.
+    // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
+    // allocations rather than fail, because the content is already stored.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
     throw err
   })
@@ -169,8 +170,8 @@ export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions)
 }
 
 /**
- * Returns the stored pin for a CID. On a miss, catches up and checks again, because a client may pin and then unpin
- * through a follower that has not applied the pin yet. Throws PIN_NOT_FOUND.
+ * Returns the stored pin for a CID. If there is none, this peer catches up with the log and looks again. A client may
+ * unpin right after pinning, before this follower has applied the pin. Throws PIN_NOT_FOUND.
  */
 export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
   const { state } = deps
@@ -183,8 +184,9 @@ export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortO
 }
 
 /**
- * Builds the pin for an update, copying the options of `from`, which stays pinned (docs/go/cluster.md#updating). If the
- * CID is already pinned (`existing`) with a later expiry, a greater depth or more replicas, those values are kept.
+ * Builds the new pin for a pin update by copying the options of the old pin `from`, which stays pinned
+ * (docs/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
+ * greater depth or more replicas, those values are kept.
  */
 async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
   const { state, clock } = deps

@@ -36,13 +36,13 @@ export interface PinsetComparisonDeps {
 
 const INTERVAL_MS = 60_000
 /**
- * The comparison interval while a member's pinset differs from this peer's. It is short because a peer that has not
- * replied yet may decide which pinset has the majority.
+ * The interval between comparisons while a member's pinset differs from this peer's. It is short because the reply of
+ * one more peer may settle which pinset the majority has.
  */
 const DIFFERING_INTERVAL_MS = 5_000
 /**
- * A recorded difference between this peer's pinset and a non-member's pinset is forgotten when the non-member has sent
- * no comparison request for this long.
+ * If a non-member's pinset differs from this peer's, the difference is remembered for this long after the non-member's
+ * last comparison request.
  */
 const NON_MEMBER_TTL_MS = 3 * INTERVAL_MS
 /**
@@ -54,9 +54,9 @@ const DIFFERENCES_MAX = 100
 const indexOf = ({ index, entry }: PinsetPoint): number => entry?.index ?? index
 
 /**
- * Whether two peers have the same pinset at the same log index; undefined if unknown. A peer that has crashed no longer
- * has the digests for earlier indexes. In that case the terms are compared: different terms for the same applied entry
- * also prove that the logs have diverged.
+ * Whether two peers have the same pinset at the same log index; undefined if that is unknown. After a crash, a peer no
+ * longer has its pinset digests for earlier indexes. The raft terms of the entry at that index are then compared
+ * instead: different terms also prove that the logs have diverged.
  */
 function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
   if (indexOf(a) !== indexOf(b)) return undefined
@@ -125,12 +125,12 @@ export class PinsetComparison implements Startable {
   }
 
   /**
-   * Whether raft must ignore requests from `peer`. Applies only while some pinsets are known to differ from this
+   * Whether raft must ignore requests from `peer`. Always false unless some peer's pinset is known to differ from this
    * peer's.
    *
-   * A voter with a different pinset is ignored as long as the remaining voters could form a majority. Otherwise it
-   * could win this peer's vote before the remaining voters are up. A voter whose pinset has not been compared yet is
-   * ignored until the next comparison finishes, which may show that this peer has diverged.
+   * A voter with a different pinset is ignored as long as the other voters could form a majority without it. Otherwise
+   * it could win this peer's vote before the other voters are up. A voter whose pinset has not been compared yet is
+   * ignored until the next comparison finishes, because that comparison may show that this peer itself has diverged.
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
@@ -180,9 +180,9 @@ export class PinsetComparison implements Startable {
     const call = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
       const theirs = await remote.comparePinset(peer, ours, options)
       const { index, ledTerm = lastTerm } = theirs
-      // After a crash the digests for earlier indexes are gone, so compare terms instead. A majority voted in the term
-      // of this peer's last log entry. If a majority now follows a leader of an earlier term, their disks must have
-      // been rolled back.
+      // After a crash, this peer has no pinset digests for earlier indexes, so compare raft terms instead. This peer's
+      // last log entry proves that a majority once voted in that entry's term. If a majority now follows a leader of an
+      // earlier term, their disks must have been restored to an older state.
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
       if (!this.#compare(peer, theirs)) return undefined
       // A lagging peer does not have our latest log index yet, so send it our digest at the index that it has reached.
@@ -224,7 +224,8 @@ export class PinsetComparison implements Startable {
     const call = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
     for await (const answer of callAll([...differing.keys()], call, { clock, signal })) {
       if (!('value' in answer) || agrees(ours, answer.value) !== false) continue
-      // After a crash some peers know only the entry's term, so group peers by both digest and term.
+      // Group the peers both by pinset digest and by the raft term of the compared log entry. A peer that has crashed
+      // may know only the term.
       const { digest, entry } = answer.value
       for (const key of [digest, entry && entry.term !== ours.entry?.term && `term ${entry.term}`]) {
         if (!key) continue

@@ -9,9 +9,9 @@ import type { QuarantineStore } from './quarantine.ts'
 const content = z.object({ index: z.number(), majority: z.array(z.string()), file: z.string().optional() })
 
 /**
- * Stores the files of a peer whose pinset has diverged. The marker `diverged.json` lives in the raft directory, so it
- * is discarded together with the diverged pinset. The backup of the pins is saved next to that directory, so that
- * `state cleanup` does not move it away from the path shown to the operator.
+ * Stores the files of a peer whose pinset has diverged. The marker file `diverged.json` is inside the raft directory,
+ * so it is discarded together with the diverged pinset. The backup of the pins is outside that directory. `state
+ * cleanup` therefore does not move the backup, and the path that was shown to the operator stays valid.
  */
 export function quarantineFiles(folder: string): QuarantineStore & { forget(): Promise<void> } {
   const marker = join(folder, 'diverged.json')

@@ -19,7 +19,10 @@ export interface QuarantineStore {
 }
 
 export interface QuarantineDeps {
-  /** Without a store no pins are saved, and the divergence is detected again after a restart. */
+  /**
+   * Where the divergence and a backup of the pins are saved. If this is unset, nothing is saved, and the divergence has
+   * to be detected again after a restart.
+   */
   readonly quarantine?: QuarantineStore | undefined
   readonly state: Pick<PinState, 'view' | 'appliedIndex'>
   readonly raft: Pick<RaftNode, 'entriesAfter'>
@@ -114,7 +117,8 @@ export class Quarantine {
     const logger = this.#logger
     const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }
     const backup = async function* (signal: AbortSignal) {
-      // After a crash, acknowledged pins may exist only in the log, so include its unapplied tail.
+      // Include the raft log entries that are not applied yet. After a crash, an acknowledged pin may exist only in
+      // those entries.
       const tail = raft.entriesAfter(state.appliedIndex())
       const view = await state.view()
       const records = () => withLogTail(view.records({ signal }), view.index, tail, logger)

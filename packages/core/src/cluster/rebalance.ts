@@ -72,8 +72,8 @@ async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: bo
 }
 
 /**
- * Counts the moves that are still copying: pins that existed before the rebalance, and whose new peer has not confirmed
- * its replica yet.
+ * Counts the pins that are still being copied to a new peer. Such a pin existed before the rebalance, and its new peer
+ * has not confirmed a replica yet.
  */
 async function transfersOf(
   deps: ClusterDeps,
@@ -82,7 +82,8 @@ async function transfersOf(
   options: AbortOptions,
 ) {
   using survey = await deps.replicas.survey(options)
-  // A move's source peer keeps its replica until the move completes, but cannot report that replica while it is down.
+  // The peer that a pin is moving away from keeps its replica until the move completes. While that peer is down, it
+  // cannot report the replica.
   const isSourceDown = [...survey.reports.values()].some(
     ({ peer, confirms }) => !confirms && (sources.includes(peer) || isExpectedBack(deps, peer)),
   )
@@ -96,8 +97,8 @@ async function transfersOf(
       const isRetained = [...replicas.values()].includes('retained')
       const isOpen = (peer: string) => {
         const state = replicas.get(peer) ?? 'unknown'
-        // A peer that is down counts as the target of an unfinished move only if a former holder still retains its
-        // replica.
+        // If an allocated peer is down, its state is unknown. Assume that the pin is still moving to that peer only if
+        // a previously allocated peer still keeps a replica.
         return state === 'unknown' ? isRetained : state !== 'pinned'
       }
       if (!targets.some(isOpen)) continue

@@ -12,8 +12,8 @@ import { polls } from './watch.ts'
 const WAIT_MS = 30_000
 
 /**
- * Evicts peers that are unreachable or no longer members: the reconciler replaces them without a grace period, even
- * with `disable_repinning`. Resolves when every pin that can be reallocated has been.
+ * Marks the peers that are unreachable or no longer members as evicted. The reconciler then reallocates their pins
+ * without a grace period, even if `disable_repinning` is set. Resolves when no more pins can be reallocated.
  */
 export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): Promise<void> {
   const { replicas, adminStates } = deps

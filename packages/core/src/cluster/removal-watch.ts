@@ -14,9 +14,10 @@ export interface RemovalWatchDeps {
 }
 
 /**
- * Finds out whether this peer's removal from the cluster is committed. A TypeScript leader tells the removed peer, but
- * a Go leader sends the removal entry and nothing after it (docs/go/raft.md#rules). With a Go leader, this peer
- * therefore polls the remaining voters: the entry is committed once a majority of the new peerset has it.
+ * Finds out whether this peer's removal from the cluster is committed. A TypeScript leader notifies the removed peer of
+ * the commit. A Go leader only sends the log entry of the removal, and then stops contacting the peer
+ * (docs/go/raft.md#rules). With a Go leader, this peer therefore polls the remaining voters. The removal is committed
+ * once a majority of them have that entry.
  */
 export class RemovalWatch implements Startable {
   readonly #deps: RemovalWatchDeps

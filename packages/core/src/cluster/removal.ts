@@ -44,9 +44,9 @@ export async function removePeer(
 }
 
 /**
- * Marks a peer as leaving and reports progress until the reconciler has removed it, which happens even if this call is
- * interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member succeeds. Throws LAST_PEER,
- * PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
+ * Marks a peer as leaving, and yields progress updates until the reconciler has removed the peer. The removal continues
+ * even if this call is interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member
+ * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
  */
 export async function* removalOf(
   deps: ClusterDeps,
@@ -67,8 +67,8 @@ export async function* removalOf(
   }
   const first = await assess(deps, peer, { ...how, readsAll: true })
   const isAbrupt = isForced || !first.isReachable
-  // If a graceful removal of `peer` is already in progress, only report its progress and skip the checks below. That
-  // removal waits until its preconditions are met, instead of failing.
+  // If a graceful removal of `peer` is already in progress, only report its progress and skip the checks below. A
+  // removal that has begun does not fail on those checks: it waits until they pass.
   const isWatching = !isAbrupt && adminStates.has('leave', peer)
   if (!isWatching && first.refusal !== undefined) throw first.refusal
   if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
@@ -76,7 +76,8 @@ export async function* removalOf(
   try {
     yield* depart(deps, reconciler, peer, { first, isAbrupt, isLenient, ...options })
   } catch (err) {
-    // Revoke the removal. Otherwise the peer would leave once the quorum allows it, although the caller got an error.
+    // Cancel the pending removal. Otherwise the peer would be removed later, as soon as the cluster has a quorum
+    // without it, although the caller got an error.
     if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unset)
     throw err
   }
@@ -126,7 +127,10 @@ async function* depart(
   yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, short, why, ...warning }]
 }
 
-/** Implements `leave_on_shutdown`. If the peer cannot leave in time, it stays a member with its previous state. */
+/**
+ * Implements `leave_on_shutdown`. If this peer cannot leave in time, it stays a member, and returns to the admin state
+ * (such as drained or active) that it had before.
+ */
 export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
   const { self, adminStates } = deps
   const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, self))
@@ -148,7 +152,7 @@ export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, opt
 interface Assessment {
   readonly departure: Departure
   readonly isReachable: boolean
-  /** Set if the cluster would have no quorum without the peer. */
+  /** The error to throw if the cluster would have no quorum without the departing peer. */
   readonly refusal: ClusterError | undefined
   readonly waitingFor: string | undefined
 }
@@ -177,8 +181,8 @@ async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOp
       const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
       yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
     }
-    // When removing itself, this peer stops once it has left and cannot catch up. Keep polling: the reconciler's `left`
-    // promise ends this loop.
+    // If this peer is removing itself, it can no longer catch up with the log once it has left. Skip that step and keep
+    // polling until the reconciler's `left` promise ends this loop.
     if (peer === deps.self && !consensus.peers().includes(peer)) continue
     // Catch up first, because the local peerset may reflect a log entry that is not committed yet.
     await catchUp(deps, options)

@@ -16,8 +16,8 @@ import { statusOfCid } from './status.ts'
 import { unpinRoot } from './unpin.ts'
 
 /**
- * Pins `request` as the replacement of `from`. The old pin's metadata records the new CID, and `unpinReplaced` unpins
- * the old pin once enough peers hold the new one, even after a restart.
+ * Pins `request` as the replacement of the old pin `from`. The new CID is stored in the old pin's metadata, so the
+ * replacement survives a restart. `unpinReplaced` removes the old pin once enough peers have the new content.
  */
 export async function replacePin(
   deps: ClusterDeps,
@@ -54,8 +54,9 @@ export async function replacePin(
 }
 
 /**
- * Unpins replaced pins once enough peers hold their replacement. Every peer runs this check, not only the peer closest
- * to the CID as for expiry. The closest peer may be a Go peer, which would never unpin the old pin.
+ * Removes each replaced pin once enough peers have pinned its replacement. Every peer runs this check. It is not left
+ * to the peer closest to the CID, as pin expiry is, because that may be a Go peer, which would never remove the old
+ * pin.
  */
 export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
   const { logger } = deps
@@ -66,8 +67,8 @@ export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[],
       const by = successorOf(pin) ?? ''
       canUnpin.set(pin.cid, canUnpin.get(by) || (await isHeld(deps, by, options)))
     }
-    // Unpin the oldest version first. If a newer version were unpinned first, its predecessor would find its
-    // replacement gone, and would be kept.
+    // Unpin the oldest version first. A replaced pin is kept if its replacement is gone, so unpinning a newer version
+    // first would leave the older version pinned.
     for (const pin of order) await settle(deps, pin, canUnpin.get(pin.cid) === true, options)
   } catch (err) {
     options.signal?.throwIfAborted()
@@ -89,8 +90,8 @@ async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: A
   const { cid } = pin
   const by = successorOf(pin) ?? ''
   /**
-   * Returns the old pin if its metadata still names `by` as its replacement. Pinning the old CID again removes that
-   * metadata, which keeps the pin.
+   * Returns the old pin if its metadata still says that it is replaced by the CID `by`. If a user pins the old CID
+   * again, that metadata is removed, and the CID stays pinned.
    */
   const marked = async (to: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, to)

@@ -23,7 +23,7 @@ export const clusterKeys = z.object({
       .codec(z.string(), z.string(), { decode: (name) => normalizeName(name) || hostname(), encode: (name) => name })
       .meta({ unsetByEmpty: true })
       .prefault(''),
-    'Human-readable name of this peer. Empty: the hostname.',
+    'Human-readable name of this peer. If empty, the hostname is used.',
   ),
   leave_on_shutdown: about(
     z.boolean().prefault(defaults.leaveOnShutdown),
@@ -32,32 +32,32 @@ export const clusterKeys = z.object({
   state_sync_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.stateSyncIntervalMs)),
     'How often to unpin expired pins and pins whose replacement is complete.',
-    'Longer: such pins are unpinned later. Shorter: the whole pinset is read more often.',
+    'With a longer interval, such pins are unpinned later. With a shorter one, the whole pinset is read more often.',
   ),
   pin_recover_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.pinRecoverIntervalMs)),
     'How often this peer compares the pinset with what its IPFS holds, and retries failed pins.',
-    'Longer: pins that IPFS has lost are restored later. Shorter: IPFS lists all its pins more often.',
+    'With a longer interval, pins that IPFS has lost are restored later. With a shorter one, IPFS lists all its pins more often.',
   ),
   replication_factor_min: about(
     factor.prefault(defaults.replicationFactorMin),
     'Default minimum number of replicas. A pin is rejected if fewer peers are available.',
-    '-1 or 0: pin on all peers.',
+    'With -1 or 0, content is pinned on all peers.',
   ),
   replication_factor_max: about(
     factor.prefault(defaults.replicationFactorMax),
     'Default maximum number of replicas. A pin is allocated to this many peers if they are available.',
-    'Higher: pins survive more failures but use more space. -1 or 0: pin on all peers.',
+    'With a higher number, pins survive more failures but use more space. With -1 or 0, content is pinned on all peers.',
   ),
   monitor_ping_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.monitorPingIntervalMs)),
     'How often this peer sends a ping. Other peers consider it down after two intervals without one.',
-    'Longer: failures are detected later. Shorter: more traffic, and a brief stall looks like a failure.',
+    'With a longer interval, failures are detected later. With a shorter one, there is more traffic, and a brief stall looks like a failure.',
   ),
   peer_watch_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.peerWatchIntervalMs)),
     'How often this peer asks the other peers whether its removal from the cluster is final. Only needed with a Go leader, which does not tell a removed peer.',
-    'Longer: the removed peer shuts down later. Shorter: more requests.',
+    'With a longer interval, a removed peer shuts down later. With a shorter one, it sends more requests.',
   ),
   pin_only_on_trusted_peers: withoutEffect(z.boolean().prefault(false), 'with raft every member is trusted'),
   pin_only_on_untrusted_peers: about(
@@ -71,7 +71,7 @@ export const clusterKeys = z.object({
   repin_grace_period: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(defaults.repinGraceMs)),
     'How long a peer may be down before its pins are reallocated.',
-    'Longer: pins lack a replica for longer. Shorter than a reboot or an upgrade: content is copied needlessly.',
+    'With a longer period, pins lack a replica for longer. If the period is shorter than a reboot or an upgrade, content is copied needlessly.',
   ),
   history_retention: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(history.retentionMs)),
@@ -84,7 +84,7 @@ export const clusterKeys = z.object({
   ),
   removal_grace_period: about(
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
-    'How long this peer protects the content of a bulk removal from garbage collection. `0s`: no protection.',
+    'How long this peer protects the content of a bulk removal from garbage collection. `0s` turns this protection off.',
   ),
   follower_mode: about(
     z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),

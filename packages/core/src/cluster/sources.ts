@@ -40,7 +40,10 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Source
       if ((await remote.blockGet(peer, cid, options)).length === 0) return 'none'
       return (await isPinned(peer, cid, options)) ? 'pin' : 'root'
     })
-  /** Fallback for Go peers: requests the status of each CID, which reveals only the pins allocated to that peer. */
+  /**
+   * Fallback for Go peers: requests the pin status of each CID. This finds only content that is allocated to the
+   * queried peer.
+   */
   const byStatus: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => ((await isPinned(peer, cid, options)) ? 'pin' : 'none'))
   const fallbacks = new Map<PeerId, { query: Query; until: number }>()

@@ -22,9 +22,9 @@ export interface MergeOptions extends AbortOptions {
 }
 
 /**
- * Maximum number of statuses by which one peer's stream may be ahead of the slowest stream. The limit is raised if the
- * streams would deadlock. The limit is small because every minor V8 garbage collection copies the buffered statuses,
- * which takes 10 ms when two streams are each 4,096 statuses ahead.
+ * How many pin statuses one peer's stream may be ahead of the slowest stream. This limit is raised if the streams would
+ * otherwise deadlock. It is small because V8 copies the buffered statuses in every minor garbage collection. That takes
+ * 10 ms when two streams are each 4,096 statuses ahead.
  */
 const AHEAD_MAX = 512
 /** Number of CIDs per output batch. Backpressure applies while more than one batch is waiting. */
@@ -35,8 +35,8 @@ type Statuses = (PinInfo | undefined)[]
 
 /**
  * Merges the status streams of all peers into one object per CID. A CID is complete once every open stream has reported
- * it. TypeScript peers list the pinset in the same order and a peer that gets ahead is paused, so little is buffered.
- * Go peers use a different order, which needs more memory.
+ * it. Little has to be buffered for TypeScript peers: they all list their pins in the same order, and a stream that
+ * gets ahead is paused. Go peers use a different order, so merging their streams needs more memory.
  */
 export async function* mergeStatuses(
   peers: readonly PeerId[],

@@ -20,9 +20,15 @@ import { decodePing } from './identity.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'
 
-/** Idle timeout for a peer's status stream. The peer may scan a large pinset before it finds a match. */
+/**
+ * Idle timeout for a peer's stream of pin statuses. The peer may have to scan much of a large pinset before it finds a
+ * pin that matches the filter.
+ */
 const STATUS_IDLE_MS = 30_000
-/** Idle timeout for a recover stream, which reports only requeued pins and may find few in a large pinset. */
+/**
+ * Idle timeout for a peer's reply to a recover request. The reply lists only the pins that are being retried, so it can
+ * be silent for a long time while a large pinset is scanned.
+ */
 const RECOVER_IDLE_MS = 600_000
 
 export type LocalOption = { local?: boolean } & AbortOptions
@@ -100,7 +106,7 @@ async function gather(deps: ClusterDeps, cid: CidText, { select, call, ...option
   return { ...globalOf(infos), cid, name: pin.name }
 }
 
-/** The status on a peer that a pin is not allocated to. */
+/** Returns the status to report for a peer to which the pin is not allocated. */
 const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
   if (pin === undefined) return TrackerStatus.unpinned
   return pin.type === PinType.meta ? TrackerStatus.sharded : TrackerStatus.remote

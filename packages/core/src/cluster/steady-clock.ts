@@ -1,7 +1,9 @@
 import type { Clock, Logger, Startable } from '@cluster/interface'
 import { Loop } from './loop.ts'
 
-/** A forward jump of the system clock by more than this counts as a clock step. */
+/**
+ * If the system clock moves forward by more than this relative to the monotonic clock, it is considered to have jumped.
+ */
 const STEP_MS = 60_000
 /**
  * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
@@ -30,9 +32,9 @@ export interface TrustedTimeStore {
 }
 
 /**
- * The system time, except that a forward jump takes effect only after an hour. Otherwise a faulty time server could
- * expire pins on all peers at once. With a store, this also holds across restarts: call `load` before the first `now`,
- * and `start` to keep the store current.
+ * A clock that follows the system time, but accepts a forward jump only after an hour. Without the delay, a faulty time
+ * server could make pins expire on all peers at once. If a store is given, the delay also applies across restarts. In
+ * that case, call `load` before the first call to `now`, and call `start` to save the time periodically.
  */
 export class SteadyClock implements Pick<Clock, 'now'>, Startable {
   readonly #clock: Clock
@@ -62,8 +64,8 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
     const aheadMs = this.#clock.now() - last.now
     if (aheadMs <= DOWNTIME_MS) return
     const monotonic = this.#clock.monotonic()
-    // If a clock jump was already distrusted before the restart, continue its countdown instead of starting a new one.
-    // Otherwise a peer that never stays up for an hour would never trust the new time.
+    // If this peer was already waiting to accept a clock jump before it restarted, continue that wait instead of
+    // starting over. Otherwise a peer that never stays up for an hour would never accept the new time.
     const doubt = last.doubt ?? { aheadMs, leftMs: DISTRUST_MS }
     this.#offset = last.now - monotonic
     this.#doubt = { offset: this.#offset + doubt.aheadMs, until: monotonic + Math.min(doubt.leftMs, DISTRUST_MS) }

@@ -20,9 +20,9 @@ export interface SwarmLinksDeps {
 }
 
 /**
- * Connects this peer's IPFS node to those of the other members, using the addresses in their pings. Content is then
- * found on the peers that pin it, without a provider lookup in the IPFS network. A node that is new or has changed its
- * address is connected immediately.
+ * Connects this peer's IPFS node to the IPFS nodes of the other members, using the addresses in the members' pings.
+ * IPFS can then fetch content from those nodes without a provider lookup. If an IPFS node is new or has changed its
+ * address, it is dialed immediately.
  */
 export class SwarmLinks implements Startable {
   readonly #deps: SwarmLinksDeps

@@ -80,8 +80,8 @@ export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], opt
   const cids = pins.filter((pin) => hasKilledAdd(deps, pin)).map(({ cid }) => cid)
   const rootsNeed = async () => {
     const rooted = await partsOfRoots(deps, options)
-    // Also keep shards that were already marked as belonging to a root. A Go peer may have pinned such a shard, and Go
-    // peers pin the root only after its shards.
+    // Also keep the shards that were already marked as belonging to a root, even if that root is not in the pinset. A
+    // Go peer may be uploading the content, and Go peers pin the root only after its shards.
     const before = pins.filter((pin) => needsOf(pin).isRooted).map(({ cid }) => cid)
     return new Set([...rooted, ...before])
   }
@@ -107,8 +107,8 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
       const part = await deps.state.get(cid)
       if (part !== undefined) seen.set(cid, part)
     }
-    // Determine the running adds before reading the meta pins. In the opposite order, an add could pin its root and end
-    // in between, and its shards would look unneeded.
+    // First find out which adds are running, and only then read the meta pins. In the opposite order, an add could pin
+    // its root and finish between the two steps. Its shards would then look unneeded.
     const adds = new Map([...seen].map(([cid, part]) => [cid, liveAddsOf(deps, part)]))
     const rooted = await rootsNeed()
     const changed: CidText[] = []
@@ -129,8 +129,8 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
 }
 
 /**
- * A value that changes with each write of a shard's or cluster DAG node's pin. It includes the timestamp because Go
- * peers do not update the version number.
+ * Returns a string that changes whenever the pin of a shard or cluster DAG node is written. The string includes the
+ * pin's timestamp, because Go peers do not update the pin's version number.
  */
 const stateOf = (part: Pin): string => `${versionOf(part)} ${part.timestamp}`
 const areSame = (a: Needs, b: Needs): boolean => a.isRooted === b.isRooted && a.adds.length === b.adds.length
@@ -163,8 +163,9 @@ async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pr
 }
 
 /**
- * Returns the shards and cluster DAG nodes of all meta pins other than `except`, which may share shards with `except`.
- * Throws if a meta pin's cluster DAG cannot be read, because that pin could need any shard.
+ * Returns the shards and cluster DAG nodes of all meta pins except the one given as `except`. The result may still
+ * include shards of that pin, if other pins share them. Throws if the cluster DAG of a meta pin cannot be read, because
+ * that pin could need any shard.
  */
 async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()

@@ -70,7 +70,7 @@ const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
   error: '',
 })
 
-/** Compares the pins of this peer with what its IPFS has, and starts repairs. */
+/** Checks that this peer's IPFS node has the pins that are allocated to this peer, and starts repairing any faults. */
 export async function verifyHere(
   deps: ClusterDeps,
   { cid, isWhole = false }: VerifyOptions,

@@ -6,7 +6,10 @@ const INTERVAL_MS = 1_000
 /** Polling starts at this short interval, because moving a few small pins finishes almost immediately. */
 const FIRST_INTERVAL_MS = 125
 
-/** Paces a command that polls the reconciler's progress. Each delay is at least as long as the preceding poll took. */
+/**
+ * Yields each time that a command should poll the reconciler for progress. The delay between two polls is at least as
+ * long as the last poll took.
+ */
 export async function* polls({ clock }: ClusterDeps, { signal }: AbortOptions): AsyncIterable<void> {
   for (let intervalMs = FIRST_INTERVAL_MS; ; intervalMs = Math.min(INTERVAL_MS, 2 * intervalMs)) {
     const startedAt = clock.monotonic()

@@ -3,7 +3,10 @@ import type { Index, NodeId, RaftTransport, Request, Term } from '@cluster/raft'
 export interface HeardCommit {
   readonly from: NodeId
   readonly term: Term
-  /** Applying the log up to this index includes every write acknowledged before the leader announced it. */
+  /**
+   * The commit index that the leader announced. Every write that was acknowledged before the announcement is at or
+   * below this index.
+   */
   readonly index: Index
 }
 
@@ -19,7 +22,7 @@ export class CommitWatch {
   #isTracked: (from: NodeId) => boolean = () => true
   #highest: Index = 0
   #heard: HeardCommit | undefined
-  /** The first known entry from the current leader's own term. */
+  /** The first log entry that this peer knows to be from the current leader's term. */
   #own: { readonly term: Term; readonly index: Index } | undefined
 
   /**
@@ -45,8 +48,9 @@ export class CommitWatch {
   }
 
   /**
-   * Sets which leaders' commit indexes to track from now on. The leader of another cluster may still list this peer as
-   * a member and send it requests, but that leader's indexes refer to a different log.
+   * From now on, tracks only the commit indexes of leaders for which `isTracked` returns true. The filter is needed
+   * because the leader of another cluster may still send requests to this peer. That leader's indexes refer to a
+   * different log.
    */
   heed(isTracked: (from: NodeId) => boolean): void {
     this.#isTracked = isTracked
@@ -66,8 +70,8 @@ export class CommitWatch {
   }
 
   /**
-   * Calls `listener` the first time that `heard` holds the commit index of a new term's leader. Returns an unsubscribe
-   * function.
+   * Calls `listener` once per term, when the commit index of that term's leader first becomes available in `heard`.
+   * Returns an unsubscribe function.
    */
   onHeard(listener: () => void): () => void {
     this.#listeners.add(listener)

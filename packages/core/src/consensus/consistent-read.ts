@@ -65,7 +65,9 @@ async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortO
   }
 }
 
-/** Returns the read index on the leader itself. Throws NOT_LEADER, BUSY. */
+/**
+ * Returns the log index that a linearizable read must wait for. Call this only on the leader. Throws NOT_LEADER, BUSY.
+ */
 export async function ownReadIndex(
   raft: Pick<RaftNode, 'readIndex' | 'appliedIndex'>,
   options: AbortOptions = {},

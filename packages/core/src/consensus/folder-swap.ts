@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 import { syncPath } from '@cluster/runtime/files'
 
 /**
- * Names inside a mounted raft directory that are not part of the peer's current state, such as backups and staged
- * directories.
+ * Matches the entries that are not part of the peer's current state, such as backups and staged directories. They are
+ * inside the raft directory if that directory is a mount point.
  */
 const ASIDE = /^(lost\+found|raft\.(old\.\d+|import|next|leaving|arriving))$/
 
@@ -24,8 +24,9 @@ function isMountPoint(folder: string): boolean {
   const stats = statSync(folder, { throwIfNoEntry: false })
   if (stats === undefined) return false
   if (stats.dev !== statSync(dirname(folder)).dev) return true
-  // Detect a bind mount, which can be on the same device as its parent, by renaming a nonexistent file out of the
-  // directory. Across mounts, Linux fails with EXDEV before it checks that the source exists.
+  // A bind mount can be on the same device as its parent. To detect one, try to rename a nonexistent file to a path
+  // outside the directory. If the rename crosses a mount, Linux fails with EXDEV before it checks whether the file
+  // exists.
   try {
     renameSync(join(folder, 'no such file'), `${folder}.no such file`)
     return false
@@ -35,9 +36,10 @@ function isMountPoint(folder: string): boolean {
 }
 
 /**
- * Replaces the content of the raft directory so that a crash leaves either the old state or the new one. A plain
- * directory is renamed. A mount point cannot be renamed, so its entries are moved one by one via `raft.leaving` and
- * `raft.arriving`, and its backups are kept inside it, on the same volume. File system errors are not wrapped.
+ * Replaces the content of the raft directory in such a way that a crash leaves either the old state or the new one. A
+ * plain directory is simply renamed. A mount point cannot be renamed, so its entries are moved one by one via
+ * `raft.leaving` and `raft.arriving`. The backups of a mount point are kept inside it, on the same volume. File system
+ * errors are thrown unchanged.
  */
 export class FolderSwap {
   readonly #path: string
@@ -119,8 +121,9 @@ export class FolderSwap {
   }
 
   /**
-   * Whether the directory's entries must be moved one by one instead of renaming the directory. True for a mount point,
-   * and for a copy of one: the copy contains backups, which a rename would move along with it.
+   * Whether the directory must stay where it is while its entries are moved one by one. This is true for a mount point,
+   * which cannot be renamed. It is also true for a copy of a mount point, because renaming the copy would also move the
+   * backups inside it.
    */
   #isInPlace(): boolean {
     return namesIn(this.#path).some((name) => ASIDE.test(name)) || isMountPoint(this.#path)

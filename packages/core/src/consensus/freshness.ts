@@ -9,8 +9,8 @@ export interface FreshnessDeps {
 }
 
 /**
- * Measures the staleness of the local pinset: the time since this peer last had applied everything the leader had
- * committed. It grows on a peer that is partitioned or whose disk is full.
+ * Measures how stale the local pinset may be: the time since this peer was last fully caught up with the leader's
+ * commit index. This time keeps growing if the peer is partitioned or its disk is full.
  */
 export class Freshness {
   readonly #deps: FreshnessDeps
@@ -18,8 +18,8 @@ export class Freshness {
   /** The last time, in monotonic milliseconds, at which this peer had applied all committed log entries. */
   #freshAt: number | undefined
   /**
-   * The first commit index that the leader announced after `#freshAt` and that is not applied yet, with its arrival
-   * time.
+   * The oldest commit index that the leader has announced since `#freshAt` and that this peer has not applied yet. `at`
+   * is the time when the announcement arrived.
    */
   #pending: { readonly index: Index; readonly at: number } | undefined
   /**

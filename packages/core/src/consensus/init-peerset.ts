@@ -4,7 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 
 export interface InitPeer {
   readonly peer: PeerId
-  /** Its address, if the entry has one. It ends in /p2p/ID. */
+  /** The peer's address, ending in /p2p/ID. Undefined if the `init_peerset` entry is only a peer ID. */
   readonly address: MultiaddrText | undefined
 }
 
@@ -23,7 +23,8 @@ export const initPeerOf = (entry: string): InitPeer | undefined => {
 const canonical = (text: string): PeerId => peerFromBytes(peerToBytes(text))
 
 /**
- * The initial voters of a new cluster: the listed peers and this one, sorted so that all peers write the same entry.
+ * Returns the initial voters of a new cluster: the peers in `initPeerset` plus this peer. They are sorted so that every
+ * peer writes the same first log entry.
  */
 export const initialVoters = (initPeerset: readonly string[], self: PeerId): readonly PeerId[] => {
   const peers = initPeerset.map((entry) => initPeerOf(entry)?.peer).filter((peer) => peer !== undefined)

@@ -6,7 +6,10 @@ import type { RaftNode } from '@cluster/raft'
  * read-modify-write can take, which is a few seconds at most.
  */
 const TRACKED_MAX = 10_000
-/** Entries are evicted in batches: to find the oldest entry of a Map, V8 walks over all deleted entries before it. */
+/**
+ * Entries are evicted in batches of this size. Evicting them one by one would be slow, because V8 walks over all
+ * deleted entries of a Map to find the oldest remaining one.
+ */
 const EVICTION_BATCH = 1_000
 
 interface Write {
@@ -17,14 +20,17 @@ interface Write {
 }
 
 /**
- * Tracks, on the leader, the last log entry that wrote each pin. This makes conditional writes possible: a change that
- * another peer computed is rejected if the pin has been written since.
+ * Tracks, on the leader, the last log entry that wrote each pin. This makes conditional writes possible. When another
+ * peer reads a pin and sends back a change, the leader rejects the change if the pin was written in between.
  */
 export class LatestWrites {
   readonly #raft: Pick<RaftNode, 'status'>
   /** Ordered by last write. */
   readonly #writes = new Map<CidText, Write>()
-  /** Writes up to this log index are no longer tracked, so any pin may have been written by then. */
+  /**
+   * Writes at or below this log index are no longer tracked, so any pin must be assumed to have been written at this
+   * index.
+   */
   #forgotten = 0
   #term = 0
 

@@ -36,7 +36,10 @@ export class Membership {
   readonly #watchers = new Set<() => void>()
   readonly #unsubscribe: (() => void)[]
   readonly #onRemoved = new Set<() => void>()
-  /** The catch-up target: an index that includes everything committed when this process started. */
+  /**
+   * The log index that this peer must apply to be caught up. Everything that was committed when this process started is
+   * at or below this index.
+   */
   #target: number | undefined
   #isReady = false
   #configuration: Configuration | undefined
@@ -52,8 +55,9 @@ export class Membership {
       deps.watch.onHeard(() => this.#update(this.#configuration)),
     ]
     this.#update(deps.raft.status().configuration)
-    // Track the commit index of any member, and of the leader that raft follows, which may have joined while this peer
-    // was offline. If this peer has no peerset yet, track any leader.
+    // Accept a commit index from any member, and also from the leader that raft follows. That leader may not be a known
+    // member, if it joined while this peer was offline. If this peer has no peerset yet, accept a commit index from any
+    // leader.
     deps.watch.heed((from) => this.isMember(from) || this.leader() === from || this.peers().length === 0)
   }
 
@@ -195,8 +199,8 @@ export class Membership {
   }
 
   /**
-   * Calls `listener` when this peer's removal is committed, or immediately if it already is: a leader may report the
-   * removal as soon as the node starts.
+   * Calls `listener` when this peer's removal is committed. If the removal is already committed, `listener` is called
+   * immediately. That can happen because a leader may report the removal as soon as the raft node starts.
    */
   onRemoved(listener: () => void): void {
     this.#onRemoved.add(listener)
@@ -204,8 +208,8 @@ export class Membership {
   }
 
   /**
-   * Returns the voters that can confirm this peer's removal. Empty unless the latest peerset excludes this peer and
-   * there is no leader to report whether that is committed.
+   * Returns the voters to ask whether this peer's removal is committed. The list is empty if this peer is still in the
+   * latest peerset, or if there is a leader that can report the commit.
    */
   successors(): readonly PeerId[] {
     const { raft } = this.#deps
@@ -241,8 +245,8 @@ export class Membership {
   }
 
   /**
-   * Sets `#target`, the index that this peer must apply to be caught up, when this peer is the leader. Once `readIndex`
-   * resolves, a leader has applied everything committed.
+   * Used when this peer is the leader: sets `#target`, the log index that this peer must apply to be caught up. A
+   * leader has applied all committed entries once `readIndex` resolves.
    */
   async #takeOwnTarget(options: AbortOptions): Promise<void> {
     const { raft } = this.#deps

@@ -3,9 +3,9 @@ import type { RaftNode } from '@cluster/raft'
 import { isUpToDate } from '../part-needs.ts'
 
 /**
- * Serializes, on the leader, the writes to pins of shards and cluster DAG nodes. The metadata of such a pin records
- * whether a root needs it, and which running adds do. Each write is a compare-and-swap against the stored pin, so that
- * concurrent updates of that metadata are not lost.
+ * Makes the leader write the pins of shards and cluster DAG nodes one at a time. The metadata of such a pin says
+ * whether a root needs the pin, and which running uploads need it. Each write is a compare-and-swap against the stored
+ * pin, so that concurrent updates of that metadata are not lost.
  */
 export class PartWrites {
   readonly #raft: Pick<RaftNode, 'readIndex'>
@@ -29,7 +29,8 @@ export class PartWrites {
       if (!isUpToDate(pin, await this.#state.get(pin.cid))) throw new ClusterError('PROPOSAL_DROPPED', {})
       await write()
     })
-    // A failure is reported to this write's caller only. The next write just waits for it to settle.
+    // An error is reported only to the caller of this write. The next write waits for this one to finish, and ignores
+    // its outcome.
     this.#last = queued.catch(() => undefined)
     const { promise: aborted, reject } = Promise.withResolvers<never>()
     const onAbort = () => reject(new ClusterError('UNKNOWN_OUTCOME', {}, { cause: signal?.reason }))

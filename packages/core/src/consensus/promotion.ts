@@ -4,9 +4,9 @@ import type { RaftChange, RaftNode } from '@cluster/raft'
 type Raft = Pick<RaftNode, 'id' | 'addMember' | 'onChange'>
 
 /**
- * While this peer is the leader, promotes each non-voter to a voter once it has caught up with the log. A join
- * therefore completes even if the requesting peer or the leader fails, and a new peer that disappears never counts
- * towards the quorum.
+ * While this peer is the leader, promotes each non-voter to a voter once the non-voter has caught up with the log. A
+ * join therefore completes even if the leader, or the peer that requested the join, fails midway. A new peer that
+ * disappears before it has caught up never counts towards the quorum.
  */
 export class Promotion {
   readonly #raft: Raft
@@ -34,7 +34,8 @@ export class Promotion {
     if (role === 'leader') {
       for (const { id, suffrage } of configuration.servers) if (suffrage === 'non-voter') waiting.add(id)
     }
-    // Cancel promotions of peers that were removed or promoted, or all of them if this peer is no longer the leader.
+    // Cancel the pending promotion of each peer that has been removed or is already a voter. Cancel all pending
+    // promotions if this peer is no longer the leader.
     for (const [id, abort] of this.#running) if (!waiting.has(id)) abort.abort()
     for (const id of waiting) if (!this.#running.has(id)) void this.#promote(id)
   }

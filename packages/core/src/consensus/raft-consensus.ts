@@ -154,7 +154,10 @@ export class RaftConsensus implements Consensus {
     return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, trace, options))
   }
 
-  /** Runs `run` in a tracing span. It receives the trace context to propagate, or undefined if tracing is off. */
+  /**
+   * Calls `run` inside a tracing span. The argument of `run` is the trace context to propagate, or undefined if tracing
+   * is off.
+   */
   #step(name: string, parent: string | undefined, run: (trace: string | undefined) => Promise<void>): Promise<void> {
     const { tracing } = this.#deps
     if (tracing === undefined) return run(undefined)
@@ -214,8 +217,9 @@ export class RaftConsensus implements Consensus {
             : whileLeader(membership, leader, call, (forwarded) => write.forward(leader, forwarded)))
           return
         } catch (err) {
-          // Remember if this attempt may have been applied, whatever later attempts return. That is the case after a
-          // `MAYBE_DONE` error, and after a cancelled call to the leader, whose abort reason is not a ClusterError.
+          // Remember whether this attempt may have been applied, regardless of what later attempts return. The outcome
+          // is uncertain after a `MAYBE_DONE` error. It is also uncertain after a call to the leader was cancelled, in
+          // which case the error is not a ClusterError.
           isUncertain ||= isOneOf(err, MAYBE_DONE) || !isClusterError(err)
           if (isClusterError(err, 'RPC_FAILED')) leaderErrors.push(err)
           const isRetriable =
@@ -280,8 +284,8 @@ export class RaftConsensus implements Consensus {
   }
 
   /**
-   * Commits a write that a follower has forwarded, then notifies that follower of the commit immediately, because it
-   * replies to its client only after applying the entry.
+   * Commits a write that a follower has forwarded, and immediately notifies that follower of the commit. The follower
+   * needs the notification because it replies to its client only after it has applied the entry.
    */
   async #commitForwarded(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
     await this.#step('raft: commit', options.trace, (trace) =>

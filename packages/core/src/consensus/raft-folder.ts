@@ -35,8 +35,8 @@ export interface StartRecord {
   /** The initial peerset with which to bootstrap a cluster. */
   readonly peerset: readonly PeerId[]
   /**
-   * The members of an existing cluster that lists this peer. If not empty, this peer has lost its log and must not
-   * bootstrap.
+   * If an existing cluster has this peer in its peerset, the members of that cluster. A non-empty list means that this
+   * peer has lost its log and must not bootstrap a new cluster.
    */
   readonly members: readonly PeerId[]
   /**
@@ -145,8 +145,8 @@ export class RaftFolder {
   }
 
   /**
-   * Removes the stored cluster ID and join addresses. Call this when the log is empty: an abandoned join may have left
-   * both behind.
+   * Removes the stored cluster ID and join addresses. Call this when the raft log is empty, because the ID and
+   * addresses may be left over from an abandoned join.
    */
   async disown(): Promise<void> {
     await this.forgetName()
@@ -212,7 +212,10 @@ export class RaftFolder {
     return (await readJson(this.#joinedFile, Addresses))?.addresses
   }
 
-  /** Records the addresses through which this peer, starting with an empty log, joins an existing cluster. */
+  /**
+   * Records the addresses through which this peer is joining an existing cluster. This applies to a peer that starts
+   * with an empty log.
+   */
   async markJoined(addresses: readonly MultiaddrText[]): Promise<void> {
     await this.#writeAddresses(this.#joinedFile, addresses)
   }
@@ -259,9 +262,9 @@ export class RaftFolder {
   }
 
   /**
-   * Replaces this directory with `draft`, keeping a backup as `replace` does. If a crash interrupts this, `settle`
-   * completes the replacement on the next start; otherwise the peer would find no directory and bootstrap an empty
-   * cluster.
+   * Replaces this directory with `draft`, keeping a backup as `replace` does. If a crash interrupts the replacement,
+   * `settle` completes it on the next start. Without that step, the peer would find no directory and would bootstrap an
+   * empty cluster.
    */
   async replaceBy(draft: RaftFolder, keep: number): Promise<string | undefined> {
     await this.#onDisk(this.path, () => this.#swap.stage(draft.path))

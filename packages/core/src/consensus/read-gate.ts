@@ -16,8 +16,9 @@ export interface ReadGateDeps {
 }
 
 /**
- * Blocks reads from users and other peers after startup, until this peer has applied all previously acknowledged
- * writes. Otherwise it would report existing pins as missing. Reads that time out fail with CATCHING_UP.
+ * After startup, delays read requests from users and other peers until this peer has applied all previously
+ * acknowledged writes. Otherwise this peer would report existing pins as missing. A request that waits too long fails
+ * with CATCHING_UP.
  */
 export class ReadGate {
   readonly #deps: ReadGateDeps

@@ -22,14 +22,14 @@ export const defaultConsensusSettings: ConsensusSettings = {
 /** Maximum tick length. Raft counts time in ticks, so the shortest configured duration should span several ticks. */
 const TICK_MS_MAX = 50
 /**
- * The leader lease is this multiple of `leader_lease_timeout`. On a high-latency, lossy link, heartbeat replies are
- * often half a second late while content is transferred, and the leader must not step down when all followers are late
- * at the same time.
+ * The leader lease is this multiple of `leader_lease_timeout`. On a slow, lossy link, replies to heartbeats are often
+ * half a second late during a content transfer. The longer lease keeps the leader from stepping down when all followers
+ * are late at once.
  */
 const LEASE_FACTOR = 2
 /**
- * The number of heartbeats per leader lease. A follower's election timeout is at least as long as the lease. Each
- * heartbeat wakes all peers, which accounts for most of an idle cluster's work.
+ * The number of heartbeats per leader lease. A follower's election timeout is at least as long as the lease. The number
+ * is low because heartbeats wake all peers, and cause most of an idle cluster's work.
  */
 const HEARTBEATS_PER_LEASE = 5
 
@@ -43,18 +43,18 @@ const keys = z.strictObject({
   data_folder: about(
     z.string().meta({ hidden: true }).prefault(''),
     'Directory for the raft log and the pinset, relative to the configuration directory.',
-    'Empty: `raft`.',
+    'If empty, `raft` is used.',
   ),
   init_peerset: about(
     z.array(peerIdKey).prefault([]),
     'The initial peers of the cluster: peer IDs, or multiaddresses that end in one. Use the same list on all of them.',
     'Only used on the first start.',
-    'Empty: this peer starts a new cluster, or joins one with `--bootstrap`.',
+    'If the list is empty, this peer starts a new cluster, or joins one with `--bootstrap`.',
   ),
   wait_for_leader_timeout: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
-    'How long a write waits for a leader. Also how long a new peer waits for a quorum on its first start, or for a member to reply when it joins.',
-    'Longer: more time for peers that start late. Shorter: requests fail sooner when there is no leader.',
+    'How long a write waits for a leader. A new peer waits equally long for a quorum on its first start, or for a reply from a member when it joins.',
+    'A longer timeout leaves more time for peers that start late. With a shorter one, requests fail sooner when there is no leader.',
     '`0s`: no timeout.',
   ),
   network_timeout: withoutEffect(positiveDuration.prefault('10s'), 'raft requests always time out after 10 seconds'),
@@ -66,12 +66,12 @@ const keys = z.strictObject({
   commit_retry_delay: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.retryDelayMs)),
     'Delay before a write is retried, unless a new leader is elected sooner.',
-    'Longer: the write takes longer. Shorter: more requests to a struggling leader.',
+    'With a longer delay, a retried write takes longer. With a shorter one, an overloaded leader gets more requests.',
   ),
   backups_rotate: about(
     z.int().positive({ error: 'should be larger than 0' }).prefault(6),
     'Number of backups to keep when the raft directory is replaced, for example by `state cleanup`. They are named `raft.old.0` (the latest), `raft.old.1` and so on.',
-    'Higher: more disk space. Lower: the oldest are deleted earlier.',
+    'A higher number needs more disk space. With a lower one, old backups are deleted sooner.',
   ),
   datastore_namespace: withoutEffect(
     z.string().meta({ hidden: true }).prefault('/r'),
@@ -80,8 +80,8 @@ const keys = z.strictObject({
   heartbeat_timeout: about(
     electionTimeout,
     'How long followers wait without contact from the leader before they start an election.',
-    'Longer: failover takes longer, and nothing can be pinned meanwhile.',
-    'Shorter: network delays or a busy machine trigger elections, during which nothing can be pinned.',
+    'With a longer timeout, failover takes longer, and nothing can be pinned meanwhile.',
+    'With a shorter one, network delays or a busy machine trigger elections, during which nothing can be pinned.',
   ),
   election_timeout: withoutEffect(
     electionTimeout,
@@ -95,28 +95,28 @@ const keys = z.strictObject({
   max_append_entries: about(
     z.int().min(1).max(1024).prefault(defaultOf(node.appendEntriesMax)),
     'Maximum number of log entries in one AppendEntries request.',
-    'Lower: a lagging peer needs more requests to catch up.',
+    'With a lower limit, a lagging peer needs more requests to catch up.',
   ),
   trailing_logs: about(
     wholeNumber.prefault(defaultOf(node.trailingEntries)),
     'Number of log entries kept after a snapshot. A peer that lags further behind receives the whole pinset.',
-    'Higher: a peer can be offline longer and still catch up from the log, but every peer needs more memory and disk. Capped at 125000.',
+    'With a higher number, a peer can be offline longer and still catch up from the log, but every peer needs more memory and disk space. The value is capped at 125000.',
   ),
   snapshot_interval: about(
     timeout.prefault(formatGoDuration(defaultOf(node.snapshotIntervalMs))),
     'Minimum time between two snapshots of the pinset, unless the log needs too much memory.',
-    'Longer: the log grows larger and takes longer to read at startup. Shorter: the pinset is written more often.',
+    'With a longer interval, the log grows larger and takes longer to read at startup. With a shorter one, the pinset is written more often.',
   ),
   snapshot_threshold: about(
     wholeNumber.prefault(defaultOf(node.snapshotThreshold)),
     'Minimum number of new log entries between two snapshots.',
-    'Higher: the log grows larger and takes longer to read at startup. Lower: the pinset is written more often.',
+    'With a higher number, the log grows larger and takes longer to read at startup. With a lower one, the pinset is written more often.',
   ),
   leader_lease_timeout: about(
     timeout.prefault('500ms'),
     'A leader steps down if it cannot reach a quorum for twice this time, or for `heartbeat_timeout` if that is shorter.',
     'It must not be longer than `heartbeat_timeout`.',
-    'Longer: a partitioned leader steps down later. Shorter: more heartbeats, and a brief network fault forces an election.',
+    'With a longer timeout, a partitioned leader steps down later. With a shorter one, more heartbeats are sent, and a brief network fault forces an election.',
   ),
 })
 

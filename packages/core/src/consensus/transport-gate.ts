@@ -1,6 +1,6 @@
 import type { RaftTransport } from '@cluster/raft'
 
-/** Holds back raft messages until the gate is opened. Closing it disconnects raft permanently. */
+/** Holds back raft messages until the gate is opened. Closing the gate disconnects this peer from raft permanently. */
 export class TransportGate {
   /** Pass this to the raft node instead of the original transport. */
   readonly transport: RaftTransport
@@ -26,9 +26,8 @@ export class TransportGate {
       start: () => inner.start(),
       send: (request) => (this.#state === 'open' ? inner.send(request) : void later(() => inner.send(request))),
       sendSnapshot: (request, source, options) => {
-        // The gate is either open or closed here, never still holding messages back, because raft sends a snapshot only
-        // to a peer that has replied. If the gate is closed, pass an aborted signal, so that the inner transport just
-        // closes `source`.
+        // Raft sends a snapshot only to a peer that has replied, so by now the gate has been opened or closed. If it is
+        // closed, pass an aborted signal. The inner transport then sends nothing and only closes `source`.
         const signal = this.#state === 'open' ? options?.signal : AbortSignal.abort()
         inner.sendSnapshot(request, source, signal && { signal })
       },
