@@ -101,7 +101,7 @@ it('an import reports a file that is binary or not an export', async () => {
   const file = join(session.folder, 'pins')
   for (const [content, why] of [
     [gzipSync(`{"cid":"${CID}"}`), 'the input is compressed: unpack it first'],
-    [`{"cid":"${CID}","mode":"RECURSIVE"}`, 'mode: "RECURSIVE" is no pin mode: write recursive or direct'],
+    [`{"cid":"${CID}","mode":"RECURSIVE"}`, 'mode: expected the pin mode recursive or direct, got "RECURSIVE"'],
   ] as const) {
     writeFileSync(file, content)
     await expect(importFrom(session, file)).rejects.toMatchObject({

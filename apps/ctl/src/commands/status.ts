@@ -14,10 +14,10 @@ export class Status extends BaseCommand {
   static override description = `
 This command retrieves the status of the CIDs tracked by IPFS Cluster, including
 which member is pinning them and any errors. If a CID is provided, the status
-will be only fetched for a single item. Metadata CIDs are included in the status
+is fetched only for that item. The meta-pins of sharded content are included in the
 response.
 
-The status of a CID may not be accurate. A manual sync can be triggered with
+The status of a CID may be out of date. To recheck it and retry failed pins, run
 "recover". With --local, only the contacted peer is queried.
 
 An additional line shows the size of an item if it is known, and its confirmed

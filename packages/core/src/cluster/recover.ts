@@ -33,8 +33,8 @@ export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): 
       await Promise.all(chunk.map(check))
     }
     if (lost.size === 0) return
-    // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and this loop would wait
-    // without an error.
+    // Reallocation needs a leader. `catchUp` throws if there is none, so that this loop fails instead of waiting
+    // silently.
     await catchUp(deps, options)
     for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
     if (deps.clock.monotonic() >= until) return

@@ -16,7 +16,7 @@ export class DamageWatch {
   #verifiedAt: number
   #check: Promise<void> | undefined
 
-  /** Assumes that the store has just been opened and its files verified, so that the first scan needs no new check. */
+  /** The files count as verified at construction, because opening the store has just verified them. */
   constructor(stores: StateStores, clock: Clock) {
     this.#stores = stores
     this.#clock = clock

@@ -215,7 +215,7 @@ const readPointer = async (folder: string, onLoss: (why: string) => void): Promi
   })
   const name = text?.trimEnd()
   if (name !== undefined && GENERATION.test(name)) return name
-  if (name !== undefined) onLoss(`${file}: ${JSON.stringify(name)} is not a valid generation name`)
+  if (name !== undefined) onLoss(`${file}: ${JSON.stringify(name)} does not name a pinset database`)
   else if ((await generations(folder)).length > 0) onLoss(`${file} is missing`)
   return undefined
 }

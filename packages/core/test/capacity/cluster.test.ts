@@ -119,8 +119,8 @@ describe('allocation', () => {
     const chosen = []
     for (const name of ['a', 'b', 'c']) chosen.push((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations)
     expect(chosen.flat().toSorted()).toEqual([B, B, C].toSorted())
-    // If the bytes still in flight are counted, no peer has room for another add. B and C would have room if those
-    // bytes never arrived, so they are still preferred to A.
+    // A is too small for any of these adds. B and C only look full because of the bytes in flight, which may never
+    // arrive, so they are still preferred.
     for (const name of ['d', 'e', 'f', 'g'])
       expect((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations).not.toEqual([A])
   })

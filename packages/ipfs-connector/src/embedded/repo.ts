@@ -151,7 +151,7 @@ export class Repo {
     return this.#write([], keys)
   }
 
-  /** Returns the pin record for exactly this CID. */
+  /** Returns the pin whose root is this CID. Does not find indirect pins, or pins of another CID version. */
   async pin(cid: string): Promise<StoredPin | undefined> {
     await this.#readable()
     const record = await this.#tables.pins.get(cid).catch((err) => this.#handleCorruption(err))

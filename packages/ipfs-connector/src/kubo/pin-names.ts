@@ -147,7 +147,7 @@ export class PinNames {
   }
 
   /**
-   * Reads the names of the pins that do not have the cluster's name, bypassing the cache. Returns undefined if there
+   * Lists the pins that are not named `ipfs-cluster`, with their names, bypassing the cache. Returns undefined if there
    * are more than `maxOthers` such pins, or more than `max` pins in total.
    */
   async #list(

@@ -86,8 +86,8 @@ describe('a server without a log', () => {
   test('waits for unreachable servers once one has bootstrapped, as it may have committed with them before a disk loss', () => {
     const input = { isPatienceOver: true }
     expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'ask', whom: ['c'] })
-    // Server `a` saw that `b` had no log, and `b` only bootstrapped after that. So `a` has been running for as long as
-    // the new log has existed, and cannot have lost any part of it.
+    // Here `a` first sees `b` without a log, and later sees that `b` has bootstrapped. That log was therefore created
+    // while `a` was running, so `a` cannot have lost any of its entries in an earlier crash.
     const heard = newerLogStatus(none, reply('founding', 'abc', { isNew: true }))
     expect(decide('abc', { b: heard }, input)).toMatchObject({ type: 'found' })
   })
