@@ -356,8 +356,7 @@ export const texts = {
       'The content of the pin may not be available on the network. Open the pin to see what it is waiting for.',
     full: (name: string) => `${name} is full`,
     space: (name: string, free: string) => `${name} has only ${free} free`,
-    spaceFix:
-      'Add disk space or another peer. Alternatively, unpin content and run garbage collection. A full peer gets no new pins.',
+    spaceFix: 'Add disk space or a peer, or unpin content and run garbage collection. A full peer gets no new pins.',
     show: 'Show',
   },
   alert: {
