@@ -239,6 +239,27 @@ importers:
         specifier: ^5.1.9
         version: 5.1.9
 
+  packages/connector-kit:
+    dependencies:
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      '@noble/hashes':
+        specifier: ^2.4.0
+        version: 2.4.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+
   packages/core:
     dependencies:
       '@cluster/interface':
@@ -454,21 +475,21 @@ importers:
       '@chainsafe/libp2p-noise':
         specifier: ^17.0.0
         version: 17.0.0
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
       '@cluster/host':
         specifier: workspace:^
         version: link:../host
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@cluster/kubo-connector':
+        specifier: workspace:^
+        version: link:../kubo-connector
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime
-      '@ipld/dag-cbor':
-        specifier: ^10.0.2
-        version: 10.0.2
-      '@ipld/dag-pb':
-        specifier: ^4.2.0
-        version: 4.2.0
       '@libp2p/crypto':
         specifier: ^5.1.23
         version: 5.1.23
@@ -487,9 +508,6 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
@@ -521,9 +539,49 @@ importers:
       '@helia/bitswap':
         specifier: 4.0.19
         version: 4.0.19
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
       '@ipld/dag-json':
         specifier: ^11.0.1
         version: 11.0.1
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      '@noble/hashes':
+        specifier: ^2.4.0
+        version: 2.4.0
+
+  packages/kubo-connector:
+    dependencies:
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
 
   packages/msgpack:
     dependencies:

@@ -17,7 +17,7 @@ const ADAPTERS = [
   /^packages\/core\/src\/create-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
-  /^packages\/ipfs-connector\/src\//,
+  /^packages\/(ipfs|kubo)-connector\/src\//,
   /^packages\/rest-api\/src\/(client|http|add|libp2p)\//,
   /^packages\/raft\/src\/transport\/libp2p/,
   /^packages\/rpc\/src\//,
@@ -49,7 +49,7 @@ const REFLECTING = [
   // Overrides some methods of an object that implements one of our own interfaces.
   'packages/core/src/with-methods.ts',
   // Looks up a user-supplied key path in parsed JSON.
-  'packages/ipfs-connector/src/config-value.ts',
+  'packages/connector-kit/src/config-value.ts',
   // Looks up an RPC handler by its name in our method table.
   'packages/rpc/src/functions.ts',
 ]

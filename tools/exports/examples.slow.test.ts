@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { FakeKubo } from '../../packages/testkit/src/index.ts'
 import { exampleOf } from './exports.ts'
 
 const PACKAGES = join(import.meta.dirname, '../../packages')
@@ -15,10 +16,11 @@ const PACKAGES = join(import.meta.dirname, '../../packages')
 async function run(program: string, cwd: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'example-'))
   onTestFinished(() => rm(folder, { recursive: true }))
+  await using kubo = await FakeKubo.start()
   const flags = ['--conditions=@cluster/source', '--disable-warning=ExperimentalWarning', '--input-type=module']
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--eval', program], {
     cwd,
-    env: { ...process.env, FOLDER: folder },
+    env: { ...process.env, FOLDER: folder, KUBO: kubo.api },
   })
   return stdout
 }

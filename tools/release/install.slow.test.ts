@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { FakeKubo } from '../../packages/testkit/src/index.ts'
 import { packPackages, publishedPackages } from './packages.ts'
 import { LOOPBACK, ROOT, sandbox } from './sandbox.ts'
 
@@ -21,7 +22,9 @@ const OTHERS = [
   '@chainsafe/libp2p-yamux',
 ]
 
-const { at, env, run, runIn, smokeTest } = await sandbox()
+const kubo = await FakeKubo.start()
+afterAll(() => kubo[Symbol.asyncDispose]())
+const { at, env, run, runIn, smokeTest } = await sandbox({ KUBO: kubo.api })
 /** The Node that was installed with the programs. */
 const node = at('node_modules/.bin/node')
 
@@ -94,6 +97,7 @@ it('installs no packages that are never loaded', async () => {
   const names = Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, ''))
   expect(names.filter((name) => /^(react-native|vitest|@cluster\/testkit|@helia\/.*)$/.test(name))).toEqual([])
   expect([...neededBy(packages, '@cluster/rest-api')].filter((name) => name.includes('libp2p'))).toEqual([])
+  expect([...neededBy(packages, '@cluster/kubo-connector')].filter((name) => /libp2p|level/.test(name))).toEqual([])
 })
 
 it('TypeScript finds the types of all exports', async () => {

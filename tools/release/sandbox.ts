@@ -11,7 +11,7 @@ export const ROOT = join(import.meta.dirname, '../..')
 export const LOOPBACK = '/ip4/127.0.0.1/tcp/0'
 
 /** Creates an empty directory, with helpers that run programs there in isolation from the checkout. */
-export async function sandbox() {
+export async function sandbox(variables: Readonly<Record<string, string>> = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'install-'))
   afterAll(() => rm(directory, { recursive: true, force: true }))
   const at = (...path: readonly string[]) => join(directory, ...path)
@@ -30,6 +30,7 @@ export async function sandbox() {
     CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: LOOPBACK,
     CLUSTER_EMBEDDED_LISTENMULTIADDRESS: LOOPBACK,
     CLUSTER_MDNSINTERVAL: '0s',
+    ...variables,
   }
   const runIn = async (cwd: string, program: string, ...args: readonly string[]): Promise<string> => {
     const { stdout } = await promisify(execFile)(program, [...args], { cwd, env, maxBuffer: 2 ** 26 })

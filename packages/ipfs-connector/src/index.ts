@@ -16,6 +16,5 @@
  * ```
  */
 
-export { type IpfsHttpConfig, ipfsHttpConfig } from './config.ts'
+export { type IpfsHttpConfig, ipfsHttpConfig, KuboConnector, type KuboConnectorOptions } from '@cluster/kubo-connector'
 export { bytesOf, type EmbeddedConfig, embeddedConfig, embeddedSection } from './embedded/config.ts'
-export { KuboConnector, type KuboConnectorOptions } from './kubo/connector.ts'

@@ -1,12 +1,12 @@
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
 import { eventually, flips, SeededRandom, systemClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { cidOfKey, keyOf } from '../src/dag/block-key.ts'
 import { Repo, type StoredBlock } from '../src/embedded/repo.ts'
 import { startNode, tempFolder } from './nodes.ts'
 

@@ -1,10 +1,10 @@
 import { open as openFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { keyOf } from '@cluster/connector-kit'
 import { pinOf } from '@cluster/interface'
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { keyOf } from '../src/dag/block-key.ts'
 import { Repo } from '../src/embedded/repo.ts'
 import { startNode, tempFolder } from './nodes.ts'
 

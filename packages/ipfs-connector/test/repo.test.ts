@@ -1,10 +1,10 @@
 import { cp, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { keyOf } from '@cluster/connector-kit'
 import { isClusterError } from '@cluster/interface'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { keyOf } from '../src/dag/block-key.ts'
 import { Repo, type StoredBlock } from '../src/embedded/repo.ts'
 import { limitFiles, tempFolder } from './nodes.ts'
 

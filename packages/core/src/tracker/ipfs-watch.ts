@@ -6,7 +6,7 @@ const PROBE_TIMEOUT_MS = 10_000
 
 /**
  * Pauses the workers while IPFS is unreachable, so that the queued pins do not all fail. It probes IPFS with `id`
- * requests and exponential backoff from 1 s to 30 s. The Kubo connector also detects outages (`kubo/circuit.ts`), but
+ * requests and exponential backoff from 1 s to 30 s. The Kubo connector also detects outages (`circuit.ts`), but
  * only to fail calls fast.
  */
 export class IpfsWatch {

@@ -1,5 +1,5 @@
+import { ipfsHttpConfig } from '@cluster/kubo-connector'
 import * as z from 'zod'
-import { ipfsHttpConfig } from '../config.ts'
 
 const UNITS: Readonly<Record<string, number>> = {
   '': 1,

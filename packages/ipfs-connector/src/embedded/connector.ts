@@ -1,3 +1,4 @@
+import { cidOfKey, configValue, isDataOf, keyOf, plainPath, readBack, type Walk, walkDag } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -21,12 +22,6 @@ import {
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { configValue } from '../config-value.ts'
-import { cidOfKey, keyOf } from '../dag/block-key.ts'
-import { isDataOf } from '../dag/hashes.ts'
-import { readBack } from '../dag/read-back.ts'
-import { type Walk, walkDag } from '../dag/walk.ts'
-import { plainPath } from '../path.ts'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'

@@ -1,6 +1,5 @@
+import { type BlockDisk, keyOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
-import type { BlockDisk } from '../dag/block-disk.ts'
-import { keyOf } from '../dag/block-key.ts'
 import type { Exchange } from './exchange.ts'
 import type { Repo } from './repo.ts'
 

@@ -1,8 +1,7 @@
+import { type BlockKey, keyOf, type Walk, walkDag } from '@cluster/connector-kit'
 import { ClusterError } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import { type BlockKey, keyOf } from '../dag/block-key.ts'
-import { type Walk, walkDag } from '../dag/walk.ts'
 import type { Repo } from './repo.ts'
 
 /** Number of blocks removed per write. */

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
+import { keyOf } from '@cluster/connector-kit'
 import { isClusterError } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { keyOf } from '../dag/block-key.ts'
 import type { Repo } from './repo.ts'
 
 export interface StoredPin {

@@ -1,4 +1,4 @@
-import type { BlockKey } from '../dag/block-key.ts'
+import type { BlockKey } from '@cluster/connector-kit'
 import type { StoredBlock } from './repo.ts'
 
 /** Batch size for reading blocks to get their sizes. Each block can be several megabytes. */

@@ -1,2 +1,10 @@
-export { type ConnectorSuiteOptions, type ConnectorWorld, connectorSuite } from './connector-suite.ts'
-export { node, rawBlock, stream, type Tree, tree } from './content.ts'
+export {
+  type ConnectorSuiteOptions,
+  type ConnectorWorld,
+  connectorSuite,
+  node,
+  rawBlock,
+  stream,
+  type Tree,
+  tree,
+} from '@cluster/connector-kit/testing'

@@ -1,8 +1,8 @@
+import { keyOf } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { keyOf } from '../../src/dag/block-key.ts'
 import { Fetcher } from '../../src/embedded/bitswap/fetcher.ts'
 import { Source } from '../../src/embedded/bitswap/source.ts'
 

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
+import { isDataOf } from '@cluster/connector-kit'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { expect, it } from 'vitest'
-import { isDataOf } from '../../src/dag/hashes.ts'
 import { decodeMessage, encodeMessage, LIST_MAX, type Message } from '../../src/embedded/bitswap/message.ts'
 
 const digest = (data: Uint8Array, size = 32) => Digest.create(0x12, hash('sha256', data, 'buffer').subarray(0, size))

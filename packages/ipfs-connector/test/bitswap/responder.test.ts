@@ -1,8 +1,8 @@
+import { keyOf } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { settle } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it, vi } from 'vitest'
-import { keyOf } from '../../src/dag/block-key.ts'
 import type { Want } from '../../src/embedded/bitswap/message.ts'
 import { Responder, WANTS_MAX } from '../../src/embedded/bitswap/responder.ts'
 

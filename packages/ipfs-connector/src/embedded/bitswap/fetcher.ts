@@ -1,6 +1,6 @@
+import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
-import { type BlockKey, keyOf } from '../../dag/block-key.ts'
 import type { Message } from './message.ts'
 import type { Source, Wanted } from './source.ts'
 

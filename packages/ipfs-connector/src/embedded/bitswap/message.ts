@@ -1,7 +1,6 @@
+import { type CidBlock, multihashOf } from '@cluster/connector-kit'
 import { CID } from 'multiformats/cid'
 import { reader, writer } from 'protons-runtime'
-import type { CidBlock } from '../../dag/block-disk.ts'
-import { multihashOf } from '../../dag/hashes.ts'
 
 /** A wantlist entry: a want-block, a want-have, or the cancellation of either. */
 export interface Want {

@@ -1,5 +1,5 @@
+import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import { isIdentity } from '@cluster/interface/forms'
-import { type BlockKey, keyOf } from '../../dag/block-key.ts'
 import type { Repo } from '../repo.ts'
 import { MESSAGE_BYTES, type Message, type Want } from './message.ts'
 import type { Send } from './streams.ts'

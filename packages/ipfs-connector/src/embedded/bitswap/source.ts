@@ -1,7 +1,7 @@
+import type { BlockKey } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockKey } from '../../dag/block-key.ts'
 import type { Want } from './message.ts'
 import type { Send } from './streams.ts'
 

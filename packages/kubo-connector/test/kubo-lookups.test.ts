@@ -3,14 +3,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { rawBlock } from '@cluster/connector-kit/testing'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, VirtualClock } from '@cluster/testkit'
 import fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
-import { burstsTo } from '../src/kubo/burst.ts'
-import { notPinnedIn } from '../src/kubo/names.ts'
+import { burstsTo } from '../src/burst.ts'
+import { notPinnedIn } from '../src/names.ts'
 
 const cids = Array.from({ length: 20 }, (_, i) => rawBlock(`pin ${i}`).cid)
 const usersCid = rawBlock('pin 10').cid

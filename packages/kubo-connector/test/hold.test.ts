@@ -1,11 +1,11 @@
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { splitForDecoding } from '@cluster/connector-kit'
+import { rawBlock } from '@cluster/connector-kit/testing'
 import { SeededRandom } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { describe, expect, it } from 'vitest'
-import { splitForDecoding } from '../src/dag/links.ts'
-import { RootFinder } from '../src/kubo/hold.ts'
+import { RootFinder } from '../src/hold.ts'
 
 interface Node {
   cid: CID

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
 import type { HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
@@ -6,8 +7,6 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { type BlockKey, keyOf } from '../dag/block-key.ts'
-import { linksOf, splitForDecoding } from '../dag/links.ts'
 
 /** Maximum links per `Holder`, which makes its block about 400 KB. Kubo accepts blocks of up to 2 MiB. */
 const LINKS_MAX = 10_000

@@ -1,6 +1,6 @@
 import { addressTypoHint, goDuration } from '@cluster/interface'
 import * as z from 'zod'
-import { endpointOf } from './kubo/endpoint.ts'
+import { endpointOf } from './endpoint.ts'
 
 /**
  * The `ipfs_connector.ipfshttp` section of service.json. Durations are Go duration strings in the file and milliseconds

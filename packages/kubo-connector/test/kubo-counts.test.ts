@@ -1,6 +1,6 @@
+import { rawBlock } from '@cluster/connector-kit/testing'
 import { pinOf } from '@cluster/interface'
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, MemoryLogger, systemClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 

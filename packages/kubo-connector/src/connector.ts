@@ -1,3 +1,4 @@
+import { type BlockDisk, configValue, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -27,12 +28,8 @@ import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import type { IpfsHttpConfig } from '../config.ts'
-import { configValue } from '../config-value.ts'
-import { type BlockDisk, isIntact } from '../dag/block-disk.ts'
-import { readBack } from '../dag/read-back.ts'
-import { plainPath, rootOf } from '../path.ts'
 import { blockPut, holdBlock } from './blocks.ts'
+import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'

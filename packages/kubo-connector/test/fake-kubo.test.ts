@@ -1,5 +1,5 @@
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { connectorSuite } from '@cluster/ipfs-connector/testing'
+import { connectorSuite } from '@cluster/connector-kit/testing'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, MemoryLogger, systemClock } from '@cluster/testkit'
 import { describe } from 'vitest'
 

@@ -1,6 +1,6 @@
+import { rawBlock, stream } from '@cluster/connector-kit/testing'
 import { type Block, type Clock, IpfsPinStatus, type PinProgress, pinOf } from '@cluster/interface'
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { eventually, FakeKubo, MemoryLogger, settle, systemClock, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 

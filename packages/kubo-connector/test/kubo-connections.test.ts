@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer as createHttpServer, type RequestListener, type ServerResponse } from 'node:http'
 import { createServer, type Server, type Socket } from 'node:net'
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 

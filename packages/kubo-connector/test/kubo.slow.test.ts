@@ -1,9 +1,9 @@
-import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { connectorSuite, rawBlock } from '@cluster/ipfs-connector/testing'
+import { connectorSuite, rawBlock } from '@cluster/connector-kit/testing'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { Kubo, kuboMissing, MemoryLogger, systemClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { burstsTo } from '../src/kubo/burst.ts'
-import { notPinnedIn } from '../src/kubo/names.ts'
+import { burstsTo } from '../src/burst.ts'
+import { notPinnedIn } from '../src/names.ts'
 
 const missing = await kuboMissing()
 

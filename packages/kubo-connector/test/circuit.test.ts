@@ -1,6 +1,6 @@
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { Circuit } from '../src/kubo/circuit.ts'
+import { Circuit } from '../src/circuit.ts'
 
 const UNREACHABLE = 'IPFS is unreachable: retrying once a second'
 const { signal } = new AbortController()
