@@ -19,6 +19,7 @@ const maxWorkers = Math.max(2, availableParallelism() - 1)
 
 export default defineConfig({
   test: {
+    globalSetup: ['tools/test/seed.ts'],
     sequence: { sequencer: LongestFirst },
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'tools/**/*.test.ts'], {

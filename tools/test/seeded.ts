@@ -1,4 +1,4 @@
 import fc from 'fast-check'
+import { inject } from 'vitest'
 
-/** Use a fixed seed for property tests, so that failures are reproducible. */
-fc.configureGlobal({ seed: 1 })
+fc.configureGlobal({ seed: inject('seed') })

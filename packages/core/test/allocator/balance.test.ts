@@ -56,7 +56,6 @@ describe('rebalancing', () => {
         for (let i = 0; i < 20 && now.moves > 0; i++) now = settled(now.after, space, {})
         expect(now.moves).toBe(0)
       }),
-      { seed: 23 },
     )
   })
 })

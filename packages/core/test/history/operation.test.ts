@@ -21,14 +21,10 @@ it('an operation round-trips through a log entry, with only a long user name tru
       expect(read).toEqual({ ...operation, user: operation.user.slice(0, read?.user.length) })
       if (operation.user.length <= 16) expect(read?.user).toBe(operation.user)
     }),
-    { seed: 1 },
   )
 })
 
 it('any other string parses to undefined without throwing', () => {
   expect(parseOperation('0123456789ab pin 1 0 %E0%')).toBeUndefined()
-  fc.assert(
-    fc.property(fc.string({ unit: 'binary' }), (text) => parseOperation(text) === undefined),
-    { seed: 1 },
-  )
+  fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => parseOperation(text) === undefined))
 })

@@ -52,7 +52,7 @@ describe('a backlog', () => {
         for (const cid of 'abcdefgh') expect(backlog.get(cid)).toEqual(model.get(cid))
       }
     })
-    fc.assert(agree, { seed: 1, numRuns: 50 })
+    fc.assert(agree, { numRuns: 50 })
   })
 
   it('finds each operation and its position when they fill many pages', () => {

@@ -32,7 +32,7 @@ describe.each(lists.map((list) => [list.length, list] as const))('a list of %i',
       expect(world.groups.size).toBe(1)
       expect(world.wiped.size).toBe(0)
     })
-    fc.assert(property, { numRuns: 2_000, seed: 16 })
+    fc.assert(property, { numRuns: 2_000 })
   })
 
   test('forms one group when a quorum bootstraps without the others and no disk is lost', () => {
@@ -42,6 +42,6 @@ describe.each(lists.map((list) => [list.length, list] as const))('a list of %i',
       expect(world.write(() => true)).toBe(true)
       expect(world.groups.size).toBe(1)
     })
-    fc.assert(property, { numRuns: 2_000, seed: 16 })
+    fc.assert(property, { numRuns: 2_000 })
   })
 })
