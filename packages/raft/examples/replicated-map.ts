@@ -67,13 +67,7 @@ for (const { raft } of nodes) {
   await raft.start()
 }
 
-const leader = () =>
-  new Promise<(typeof nodes)[number]>((resolve) => {
-    for (const node of nodes) {
-      if (node.raft.isLeader) resolve(node)
-      node.raft.onChange(({ role }) => role === 'leader' && resolve(node))
-    }
-  })
+const leader = () => Promise.any(nodes.map((node) => node.raft.whenLeading().then(() => node)))
 
 const write = async (text: string): Promise<unknown> => {
   const [replaced] = await (await leader()).raft.propose(new TextEncoder().encode(text))

@@ -6,7 +6,7 @@ import {
   type Random,
   type Startable,
 } from '@cluster/interface'
-import { keepRunning, silentLogger, systemClock, systemRandom } from '@cluster/runtime'
+import { keepRunning, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { coreConfig, type RaftConfig, type RaftConfigInput, raftConfig } from '../config.ts'
 import type {
   ConfChange,
@@ -55,6 +55,8 @@ export class RaftNode implements Startable {
   readonly #changeLogger: ChangeLogger
   readonly #changes: Changes
   readonly #removals: Removals
+  /** Aborted when the node is asked to stop, or stops itself. */
+  readonly #ended = new AbortController()
   #found: StoredState | undefined
   #loop: Loop | undefined
   #starting: Promise<void> | undefined
@@ -179,12 +181,18 @@ export class RaftNode implements Startable {
     return this.#leading().transfer(to)
   }
 
-  /** Resolves when this node is the leader. The wait keeps the process alive, unlike Raft's own timers. */
-  whenLeading(): Promise<void> {
+  /**
+   * Resolves when this node is the leader; may be called before `start`. Rejects with STOPPED once `stop` is called,
+   * with the error of a fatal stop, or with the signal's reason. The wait keeps the process alive, unlike Raft's own
+   * timers.
+   */
+  async whenLeading({ signal }: AbortOptions = {}): Promise<void> {
+    const ended = AbortSignal.any(signal ? [this.#ended.signal, signal] : [this.#ended.signal])
+    ended.throwIfAborted()
+    if (this.isLeader) return
     const { promise, resolve } = Promise.withResolvers<void>()
-    const end = this.onChange(() => this.isLeader && resolve())
-    if (this.isLeader) resolve()
-    return keepRunning(promise.finally(end))
+    const unsubscribe = this.onChange(() => this.isLeader && resolve())
+    await keepRunning(unlessAborted(promise, ended)).finally(unsubscribe)
   }
 
   /** Resolves after the next tick, for callers that poll `status`. */
@@ -253,6 +261,7 @@ export class RaftNode implements Startable {
     const deps = { ...this.#deps, id, logger: this.#logger, changes: this.#changes }
     const onFatal = (error: ClusterError) => {
       this.#fatal = error
+      this.#ended.abort(error)
       for (const listener of this.#fatalListeners) listener(error)
     }
     const { group } = this.#config
@@ -299,6 +308,7 @@ export class RaftNode implements Startable {
   }
 
   async #stop(): Promise<void> {
+    this.#ended.abort(new ClusterError('STOPPED', {}))
     // Wait for a pending `start`, which still uses the storage and state machine. Ignore its error here, since the
     // caller of `start` receives it.
     await this.#starting?.catch(() => undefined)

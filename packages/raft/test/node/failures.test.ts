@@ -45,6 +45,7 @@ describe('a disk that fails', () => {
     node.onFatal((error) => late.push(error))
     expect(late, 'a listener added after the failure').toEqual(fatal)
     await expect(node.propose(set('x', '1'))).rejects.toMatchObject({ code: 'DISK_FAILED' })
+    await expect(node.whenLeading()).rejects.toMatchObject({ code: 'DISK_FAILED' })
     expect(() => node.status()).toThrow(expect.objectContaining({ code: 'DISK_FAILED' }))
     await group.outcome(node.stop())
     expect(storage?.isClosed).toBe(true)

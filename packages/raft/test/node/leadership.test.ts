@@ -5,6 +5,43 @@ import { set } from './map-machine.ts'
 
 const ids = ['a', 'b', 'c']
 
+describe('whenLeading', () => {
+  test('resolves on the elected node, and rejects on the others when they stop', async () => {
+    const group = await Group.start({ ids })
+    const waits = ids.map((id) =>
+      group
+        .member(id)
+        .node.whenLeading()
+        .then(() => id),
+    )
+    const leader = await group.untilLeader()
+    expect(await Promise.any(waits)).toBe(leader.id)
+    await group.outcome(Promise.all(ids.map((id) => group.member(id).node.stop())))
+    const outcomes = await Promise.all(waits.map((wait) => wait.catch((err) => err.code)))
+    expect(outcomes).toEqual(ids.map((id) => (id === leader.id ? id : 'STOPPED')))
+    await expect(leader.node.whenLeading()).rejects.toMatchObject({ code: 'STOPPED' })
+  })
+
+  test('may be called before the node starts', async () => {
+    const group = new Group({ ids: ['a'] })
+    const { node } = group.create('a')
+    const leading = node.whenLeading()
+    await node.bootstrap({ servers: [{ id: 'a', suffrage: 'voter' }] })
+    await node.start()
+    await group.outcome(leading)
+    expect(node.isLeader).toBe(true)
+  })
+
+  test('rejects with the reason of its signal', async () => {
+    const { node } = await new Group({ ids: ['a'] }).add('a')
+    const controller = new AbortController()
+    const leading = node.whenLeading(controller)
+    controller.abort(new Error('no longer needed'))
+    await expect(leading).rejects.toThrow('no longer needed')
+    await expect(node.whenLeading(controller)).rejects.toThrow('no longer needed')
+  })
+})
+
 describe('leadership', () => {
   test('a sole voter becomes leader within 50 ms of starting', async () => {
     const group = await Group.start({ ids: ['a'] })
