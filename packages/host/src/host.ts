@@ -8,12 +8,12 @@ import {
 } from '@cluster/interface'
 import { AddressBook, observedAddresses, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
 import { silentLogger } from '@cluster/runtime'
-import { type GossipSub, gossipsub } from '@libp2p/gossipsub'
-import { type Identify, identify, identifyPush } from '@libp2p/identify'
-import type { IdentifyResult, Libp2p, PrivateKey } from '@libp2p/interface'
-import { type KadDHT, kadDHT } from '@libp2p/kad-dht'
+import { gossipsub } from '@libp2p/gossipsub'
+import { identify, identifyPush } from '@libp2p/identify'
+import type { IdentifyResult, PrivateKey } from '@libp2p/interface'
+import { kadDHT } from '@libp2p/kad-dht'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { type Ping, ping } from '@libp2p/ping'
+import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
@@ -29,16 +29,8 @@ import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { secretMismatchReporter } from './secret-mismatch.ts'
+import type { Host } from './services.ts'
 import { pacedYamux } from './yamux/index.ts'
-
-export type HostServices = {
-  identify: Identify
-  pubsub: GossipSub
-  lanDht: KadDHT
-  wanDht: KadDHT
-  ping: Ping
-}
-export type Host = Libp2p<HostServices>
 
 export interface HostDeps {
   privateKey: PrivateKey

@@ -1,6 +1,6 @@
 import type { PeerId } from '@cluster/interface'
 import type { Message } from '@libp2p/gossipsub'
-import type { Host } from './host.ts'
+import type { Host } from './services.ts'
 
 /** Sends and receives signed messages over gossipsub. A peer does not receive its own messages. */
 export class HostPubSub {

@@ -1,6 +1,6 @@
 import { errorText, type Logger } from '@cluster/interface'
 import type { PeerId } from '@libp2p/interface'
-import type { Host } from './host.ts'
+import type { Host } from './services.ts'
 
 /**
  * Restores gossip with a remote peer after one connection to that peer has closed while another stays open. This

@@ -7,7 +7,8 @@ import { eventually, flips, SeededRandom, systemClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { Repo, type StoredBlock } from '../src/embedded/repo.ts'
+import { Repo } from '../src/embedded/repo.ts'
+import type { StoredBlock } from '../src/embedded/sizes.ts'
 import { startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {

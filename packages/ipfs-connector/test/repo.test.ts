@@ -5,7 +5,8 @@ import { isClusterError } from '@cluster/interface'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { Repo, type StoredBlock } from '../src/embedded/repo.ts'
+import { Repo } from '../src/embedded/repo.ts'
+import type { StoredBlock } from '../src/embedded/sizes.ts'
 import { limitFiles, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {

@@ -21,7 +21,7 @@ export type {
 export type {
   /** @deprecated Use `RaftNodeDeps`. */
   RaftNodeDeps as RaftNodeParts,
-} from './node/raft-node.ts'
+} from './node/loop.ts'
 export type {
   /** @deprecated Use `StartInput`. */
   StartInput as StartFacts,

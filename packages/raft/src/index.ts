@@ -48,7 +48,8 @@ export * from './deprecated.ts'
 export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
-export { RaftNode, type RaftNodeDeps, type RaftNodeOptions } from './node/raft-node.ts'
+export type { RaftNodeDeps } from './node/loop.ts'
+export { RaftNode, type RaftNodeOptions } from './node/raft-node.ts'
 export { quorumRefusal } from './node/removing.ts'
 export type {
   ApplyResult,

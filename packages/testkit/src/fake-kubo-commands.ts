@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorText, isCommonCid } from '@cluster/interface'
 import { CarBlockIterator } from '@ipld/car'
 import type { CID } from 'multiformats/cid'
-import type { FakeFault, FakeKubo } from './fake-kubo.ts'
+import type { FakeRepo } from './fake-kubo-repo.ts'
 import { FAKES, linksOf, parse, textOf } from './fake-kubo-repo.ts'
 import { partsOf } from './multipart.ts'
 
@@ -23,10 +23,10 @@ const HASHES: Readonly<Record<number, string>> = { 18: 'sha256', 19: 'sha512' }
  * anything, the response has status 500.
  */
 export class FakeKuboCommands {
-  readonly #kubo: FakeKubo
+  readonly #kubo: KuboState
   readonly #progressEveryMs: number
 
-  constructor(kubo: FakeKubo, progressEveryMs: number) {
+  constructor(kubo: KuboState, progressEveryMs: number) {
     this.#kubo = kubo
     this.#progressEveryMs = progressEveryMs
   }
@@ -382,3 +382,29 @@ const drained = (response: ServerResponse): Promise<void> =>
   new Promise((resolve) => {
     response.once('drain', () => resolve()).once('close', () => resolve())
   })
+
+/** A fault to inject into a command. */
+export type FakeFault =
+  /** The request never gets a response. */
+  | { type: 'hang' }
+  /** The request gets this response. */
+  | { type: 'answer'; status: number; body: string; contentType?: string }
+  /** The response stops after `after` objects: silently, with an X-Stream-Error trailer, or by a connection reset. */
+  | { type: 'cut'; after: number; how: 'quietly' | 'reset' | { trailer: string } }
+
+/** How pinning a given CID behaves. All other CIDs are pinned immediately. */
+export type FakeContent =
+  /** The rest of the content is unavailable, so the pin stalls until the request is cancelled. */
+  | { type: 'missing'; afterBlocks?: number }
+  | { type: 'slow'; blocks: number; everyMs: number }
+  | { type: 'broken'; message: string; afterBlocks?: number }
+
+/** The state of a `FakeKubo` that its commands read and change. */
+interface KuboState {
+  readonly repo: FakeRepo
+  readonly version: string
+  readonly config: Record<string, unknown>
+  readonly swarmAddress: string
+  readonly peeredWith: Set<string>
+  readonly contents: ReadonlyMap<string, FakeContent>
+}

@@ -2,26 +2,11 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import type { FakeContent, FakeFault } from './fake-kubo-commands.ts'
 import { type FakeCall, FakeKuboCommands } from './fake-kubo-commands.ts'
 import { FAKES, FakeRepo } from './fake-kubo-repo.ts'
 
 const MAX_CALLS = 10_000
-
-/** A fault to inject into a command. */
-export type FakeFault =
-  /** The request never gets a response. */
-  | { type: 'hang' }
-  /** The request gets this response. */
-  | { type: 'answer'; status: number; body: string; contentType?: string }
-  /** The response stops after `after` objects: silently, with an X-Stream-Error trailer, or by a connection reset. */
-  | { type: 'cut'; after: number; how: 'quietly' | 'reset' | { trailer: string } }
-
-/** How pinning a given CID behaves. All other CIDs are pinned immediately. */
-export type FakeContent =
-  /** The rest of the content is unavailable, so the pin stalls until the request is cancelled. */
-  | { type: 'missing'; afterBlocks?: number }
-  | { type: 'slow'; blocks: number; everyMs: number }
-  | { type: 'broken'; message: string; afterBlocks?: number }
 
 export interface FakeKuboOptions {
   /**

@@ -1,5 +1,5 @@
-import type { ConfigWarning } from './load.ts'
 import type { ServiceConfig } from './schema.ts'
+import type { ConfigWarning } from './warning.ts'
 
 /**
  * Returns the names of the metrics that a peer with this configuration publishes. Only these names are valid in

@@ -1,8 +1,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { ClusterError, errorText } from '@cluster/interface'
-import type { ConfigWarning } from './load.ts'
 import type { ServiceConfig } from './schema.ts'
+import type { ConfigWarning } from './warning.ts'
 
 interface TlsFiles {
   /** The section of service.json that names the files. */

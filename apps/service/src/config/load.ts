@@ -17,14 +17,9 @@ import { fetchSource, publicUrl } from './source.ts'
 import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
 import { variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
+import type { ConfigWarning } from './warning.ts'
 
 export const CONFIG_FILE = 'service.json'
-
-/** A setting that is valid but probably a mistake, and how to fix it. */
-export interface ConfigWarning {
-  text: string
-  fix: string
-}
 
 export interface LoadedConfig {
   /** All paths are absolute except `peerstore_file`, which is relative to the configuration directory. */

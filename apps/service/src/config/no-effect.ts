@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
 import { type Environment, variableOf } from './environment.ts'
-import type { ConfigWarning } from './load.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
 import { leaves, valueAt } from './walk.ts'
+import type { ConfigWarning } from './warning.ts'
 import { fileOf } from './write.ts'
 
 /** Warns about settings that the user has changed but that have no effect. */

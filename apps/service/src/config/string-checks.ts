@@ -1,6 +1,6 @@
-import type { ConfigWarning } from './load.ts'
 import { schemaAt, sourceOf } from './problems.ts'
 import { isObject, type Json } from './walk.ts'
+import type { ConfigWarning } from './warning.ts'
 
 interface StringValue {
   path: readonly (string | number)[]

@@ -1,6 +1,6 @@
 import { isLoopback, type PeerId } from '@cluster/interface'
-import type { ConfigWarning } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
 

@@ -11,7 +11,7 @@ import {
 import { within } from '@cluster/runtime'
 import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
-import type { Identity } from '../tracker/listing.ts'
+import type { Identity } from '../tracker/deps.ts'
 
 /**
  * Timeout for the IPFS ID request. It is shorter than the RPC timeout, so that this peer can still reply to a remote

@@ -5,6 +5,7 @@ import type {
   Clock,
   IpfsConnector,
   Logger,
+  MultiaddrText,
   PeerId,
   Pin,
   ReplicaSource,
@@ -13,7 +14,6 @@ import type {
 import type { TrackerConfig } from './config.ts'
 import type { Sources } from './holders.ts'
 import type { PinLedger } from './ledger.ts'
-import type { Identity } from './listing.ts'
 
 export interface TrackerDeps {
   self: PeerId
@@ -50,4 +50,10 @@ export interface TrackerDeps {
   onDone?: (cid: CidText) => void
   /** Called when IPFS is reachable again after an outage. */
   onIpfsBack: () => void
+}
+
+export interface Identity {
+  peername: string
+  ipfsId: PeerId | undefined
+  ipfsAddresses: readonly MultiaddrText[]
 }

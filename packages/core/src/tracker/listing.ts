@@ -5,7 +5,6 @@ import {
   errorText,
   type IpfsConnector,
   IpfsPinStatus,
-  type MultiaddrText,
   matchesFilter,
   nanosOf,
   type PeerId,
@@ -18,6 +17,7 @@ import {
 } from '@cluster/interface'
 import { asError, yieldToEventLoop } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
+import type { Identity } from './deps.ts'
 import { isDamagedMark, type PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -30,12 +30,6 @@ import { pinnedHere } from './pinned-here.ts'
 const QUERIES_BEFORE_LIST = 10
 const OPERATIONS_PER_YIELD = 2_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
-
-export interface Identity {
-  peername: string
-  ipfsId: PeerId | undefined
-  ipfsAddresses: readonly MultiaddrText[]
-}
 
 /** The dependencies for computing pin statuses. */
 export interface ListingDeps {

@@ -27,8 +27,9 @@ import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
-import { Repo, type StoredBlock } from './repo.ts'
+import { Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
+import type { StoredBlock } from './sizes.ts'
 
 const MAX_ORIGINS = 10
 /** Blocks are buffered up to this size and then stored in one write. */

@@ -18,7 +18,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
 import { Bitswap, type BitswapOptions } from './bitswap/bitswap.ts'
-import type { StoredBlock } from './repo.ts'
+import type { StoredBlock } from './sizes.ts'
 
 export interface ExchangeOptions extends BitswapOptions {
   privateKey: PrivateKey

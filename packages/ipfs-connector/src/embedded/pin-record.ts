@@ -1,8 +1,7 @@
 import { crc32 } from 'node:zlib'
-import { keyOf } from '@cluster/connector-kit'
+import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import { isClusterError } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import type { Repo } from './repo.ts'
 
 export interface StoredPin {
   cid: string
@@ -46,7 +45,7 @@ const numbersIn = (record: string): readonly number[] => {
  * Removes corrupt pin records whose root block is not stored locally. A missing root means that the corruption has
  * changed the record's CID, and garbage collection would search in vain for the blocks of that CID.
  */
-export const dropOrphans = async (pins: readonly StoredPin[], repo: Repo): Promise<StoredPin[]> => {
+export const dropOrphans = async (pins: readonly StoredPin[], repo: PinRoots): Promise<StoredPin[]> => {
   const kept: StoredPin[] = []
   for (const pin of pins) {
     if (!pin.isCorrupt || (await hasRoot(pin, repo))) kept.push(pin)
@@ -55,11 +54,17 @@ export const dropOrphans = async (pins: readonly StoredPin[], repo: Repo): Promi
   return kept
 }
 
-const hasRoot = async ({ cid }: StoredPin, repo: Repo): Promise<boolean> => {
+const hasRoot = async ({ cid }: StoredPin, repo: PinRoots): Promise<boolean> => {
   try {
     return await repo.has(keyOf(parseCid(cid)))
   } catch (err) {
     if (isClusterError(err, 'BAD_REQUEST')) return false
     throw err
   }
+}
+
+/** What `dropOrphans` needs from the repository. */
+interface PinRoots {
+  has(key: BlockKey): Promise<boolean>
+  removePin(cid: string): Promise<unknown>
 }

@@ -6,12 +6,8 @@ import type { CID } from 'multiformats/cid'
 import { isCorruption, openAndRepair } from './damage.ts'
 import { assertFreeSpace, syncLogs } from './logs.ts'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
+import type { StoredBlock } from './sizes.ts'
 import { sizesOf } from './sizes.ts'
-
-export interface StoredBlock {
-  key: BlockKey
-  data: Uint8Array
-}
 
 const CHUNK = 512
 const SIZE = 'size'

@@ -1,5 +1,9 @@
 import type { BlockKey } from '@cluster/connector-kit'
-import type { StoredBlock } from './repo.ts'
+
+export interface StoredBlock {
+  key: BlockKey
+  data: Uint8Array
+}
 
 /** Batch size for reading blocks to get their sizes. Each block can be several megabytes. */
 const READ_BATCH = 8

@@ -1,6 +1,7 @@
 import type { Logger } from '@cluster/interface'
 import type { Configuration, NodeId, RaftStatus } from '../core/types.ts'
-import type { RaftChange } from './changes.ts'
+
+type Before = Pick<RaftStatus, 'role' | 'leader' | 'term' | 'configuration'>
 
 /** Logs leader and membership changes. */
 export class ChangeLogger {
@@ -26,7 +27,7 @@ export class ChangeLogger {
     this.#isStopping = true
   }
 
-  update(before: RaftChange, status: RaftStatus): void {
+  update(before: Before, status: RaftStatus): void {
     if (status.leader === undefined) this.#onNoLeader(before, status)
     else if (status.leader !== before.leader) {
       const { leader, term, role } = status
@@ -37,7 +38,7 @@ export class ChangeLogger {
     if (status.configuration !== before.configuration) this.#peerset(before.configuration, status.configuration)
   }
 
-  #onNoLeader(before: RaftChange, { id, role, term, ticksSinceLeader, configuration }: RaftStatus): void {
+  #onNoLeader(before: Before, { id, role, term, ticksSinceLeader, configuration }: RaftStatus): void {
     const leader = this.#leader
     if (leader === undefined || this.#isStopping) return
     const hasLed = before.role === 'leader'

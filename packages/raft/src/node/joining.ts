@@ -1,9 +1,13 @@
 import { type AbortOptions, ClusterError, isClusterError } from '@cluster/interface'
-import type { ConfChange, NodeId } from '../core/types.ts'
-import type { RaftNode } from './raft-node.ts'
+import type { ConfChange, NodeId, RaftStatus } from '../core/types.ts'
 import { notLeader } from './refusals.ts'
 
-type Group = Pick<RaftNode, 'status' | 'changeMembership' | 'nextTick'>
+/** The part of a `RaftNode` through which members are added and removed. */
+export interface Group {
+  status(): RaftStatus
+  changeMembership(change: ConfChange, options?: AbortOptions): Promise<void>
+  nextTick(options?: AbortOptions): Promise<void>
+}
 
 /** A peer within this many entries of the leader counts as caught up: one or two messages close the gap. */
 const LAG_MAX = 64

@@ -1,4 +1,4 @@
-import { type AbortOptions, ClusterError, type Logger } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, type Logger, type Random } from '@cluster/interface'
 import { coreConfig, type RaftConfig } from '../config.ts'
 import { RaftCore } from '../core/raft-core.ts'
 import type {
@@ -13,14 +13,13 @@ import type {
   Request,
   Response,
 } from '../core/types.ts'
-import type { ApplyResult, IncomingSnapshot } from '../ports.ts'
+import type { ApplyResult, IncomingSnapshot, RaftStorage, RaftTransport, StateMachine } from '../ports.ts'
 import { Applier, positionOf } from './applier.ts'
 import { Batcher } from './batcher.ts'
 import { type Changes, changesStatus } from './changes.ts'
 import { Inbox } from './inbox.ts'
 import { LossReporter } from './loss-reporter.ts'
 import { Proposals } from './proposals.ts'
-import type { RaftNodeDeps } from './raft-node.ts'
 import { Reads } from './reads.ts'
 import { fatalError, refusalErrors } from './refusals.ts'
 import { isRequest, OpenRequests } from './requests.ts'
@@ -396,4 +395,13 @@ export class Loop {
     for (const step of steps) await step.stop().catch((err: unknown) => failures.push(err))
     if (failures.length > 0) throw failures[0]
   }
+}
+
+export interface RaftNodeDeps {
+  readonly storage: RaftStorage
+  readonly transport: RaftTransport
+  readonly stateMachine: StateMachine
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
 }

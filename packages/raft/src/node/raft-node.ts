@@ -1,11 +1,4 @@
-import {
-  type AbortOptions,
-  type Clock,
-  ClusterError,
-  type Logger,
-  type Random,
-  type Startable,
-} from '@cluster/interface'
+import { type AbortOptions, ClusterError, type Logger, type Startable } from '@cluster/interface'
 import { keepRunning, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { coreConfig, type RaftConfig, type RaftConfigInput, raftConfig } from '../config.ts'
 import type {
@@ -18,25 +11,17 @@ import type {
   RaftStatus,
   Term,
 } from '../core/types.ts'
-import type { ApplyResult, RaftStorage, RaftTransport, StateMachine } from '../ports.ts'
+import type { ApplyResult } from '../ports.ts'
 import { MemoryStorage } from '../storage/memory-storage.ts'
 import { MemoryNetwork } from '../transport/memory.ts'
 import { bootstrapStorage } from './bootstrap.ts'
 import { ChangeLogger } from './change-logger.ts'
 import { Changes, type RaftChange } from './changes.ts'
 import { addMember } from './joining.ts'
+import type { RaftNodeDeps } from './loop.ts'
 import { Loop } from './loop.ts'
 import { notLeader } from './refusals.ts'
 import { Removals } from './removing.ts'
-
-export interface RaftNodeDeps {
-  readonly storage: RaftStorage
-  readonly transport: RaftTransport
-  readonly stateMachine: StateMachine
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-}
 
 /** Omitted dependencies default to in-memory storage and transport, the system clock and RNG, and no logging. */
 export type RaftNodeOptions = Pick<RaftNodeDeps, 'stateMachine'> & Partial<RaftNodeDeps>

@@ -1,7 +1,7 @@
 import { type AbortOptions, type Clock, ClusterError } from '@cluster/interface'
 import { isQuorum } from '../core/quorum.ts'
 import type { NodeId, RaftStatus } from '../core/types.ts'
-import type { RaftNode } from './raft-node.ts'
+import type { Group } from './joining.ts'
 import { notLeader } from './refusals.ts'
 
 /** Returns an error if the reachable voters would not form a quorum after removing `peer`. */
@@ -18,7 +18,7 @@ export function quorumRefusal(
 }
 
 interface RemovalsDeps {
-  readonly node: Pick<RaftNode, 'status' | 'changeMembership' | 'nextTick'>
+  readonly node: Group
   readonly clock: Clock
   /** How long to wait for the voters to respond. */
   readonly timeoutMs: number

@@ -1,9 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { ClusterApi } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
 import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
+import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
 import { decodePercent } from '../http/query.ts'
 import { cleanedTarget } from '../http/url.ts'
@@ -18,7 +20,6 @@ import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
 import { Parameters } from './parameters.ts'
 import { createPassThrough } from './pass-through.ts'
 import { pinList } from './pin-list.ts'
-import type { IpfsProxyDeps } from './proxy.ts'
 import { blockPut, dagPut, type PutDeps } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
 import { timeoutOf } from './timeout.ts'
@@ -171,4 +172,8 @@ export const createProxyHandler = (
     })
   }
   return { handle, close: () => node.close() }
+}
+
+export interface IpfsProxyDeps extends HttpServiceDeps {
+  readonly api: ClusterApi
 }

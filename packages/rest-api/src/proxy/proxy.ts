@@ -1,12 +1,8 @@
-import type { ClusterApi } from '@cluster/interface'
 import { createFastifyHandler } from '../http/fastify-handler.ts'
-import { createHttpService, type HttpService, type HttpServiceDeps, lazyHandler } from '../http/http-service.ts'
+import { createHttpService, type HttpService, lazyHandler } from '../http/http-service.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { endpointOf } from './endpoint.ts'
-
-export interface IpfsProxyDeps extends HttpServiceDeps {
-  readonly api: ClusterApi
-}
+import type { IpfsProxyDeps } from './handler.ts'
 
 export interface IpfsProxyOptions {
   /** Base directory for relative paths in the configuration. */

@@ -2,7 +2,7 @@ import { type ClusterApi, ClusterError, type PeerId, parseGoDuration } from '@cl
 import { DRY_RUN, FOR, FORCE, RATE } from '../contract/parameters.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
-import type { Handlers } from './handlers.ts'
+import type { Handlers } from './handler-types.ts'
 
 const HOUR_MS = 3_600_000
 const MAINTENANCE_MS = 2 * HOUR_MS

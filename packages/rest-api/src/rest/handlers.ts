@@ -3,7 +3,6 @@ import {
   type Clock,
   type ClusterApi,
   ClusterError,
-  type ContentFile,
   errorText,
   type GlobalPinInfo,
   isClusterError,
@@ -18,9 +17,7 @@ import {
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
-import type { Codec } from '../contract/codec.ts'
 import { FORCE, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
-import type { AnswerOf, RouteName } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Authentication } from '../http/authentication.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
@@ -29,29 +26,13 @@ import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { adminHandlers } from './admin.ts'
 import { parseBoolean } from './boolean-parameter.ts'
+import type { Handlers } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { newestFirst } from './newest.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
-
-type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
-  ? (request: RestRequest) => T | Promise<T>
-  : A extends { kind: 'stream'; codec: Codec<infer T> }
-    ? (request: RestRequest) => AsyncIterable<readonly T[]>
-    : A extends { kind: 'events'; codec: Codec<infer T> }
-      ? (request: RestRequest, signal: AbortSignal) => Promise<AsyncIterable<readonly T[]>>
-      : A extends { kind: 'file' }
-        ? (request: RestRequest) => Promise<ContentFile>
-        : A extends { kind: 'text' }
-          ? (request: RestRequest) => AsyncIterable<string>
-          : A extends { kind: 'nothing' }
-            ? (request: RestRequest) => void | Promise<void>
-            : never
-
-/** A handler for each route in `ROUTES`, except `add`. */
-export type Handlers = { readonly [N in Exclude<RouteName, 'add'>]: HandlerOf<AnswerOf<N>> }
 
 const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 

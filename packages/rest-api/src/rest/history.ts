@@ -17,7 +17,7 @@ import { type Query, repeatedNames } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import { bulkChangesOf } from './bulk-body.ts'
-import type { Handlers } from './handlers.ts'
+import type { Handlers } from './handler-types.ts'
 
 const OPERATIONS_MAX = 10_000
 /** Limits for draining the upload after an error. Browsers only read the response once they have sent everything. */

@@ -1,6 +1,6 @@
 import { ClusterError, errorText, type LogLevels } from '@cluster/interface'
 import { LEVELS } from '../contract/parameters.ts'
-import type { Handlers } from './handlers.ts'
+import type { Handlers } from './handler-types.ts'
 
 /** Handlers for this peer's log levels. */
 export const logLevelHandlers = (levels: LogLevels | undefined): Pick<Handlers, 'logLevels' | 'setLogLevels'> => {

@@ -9,7 +9,7 @@ import { sendStream, sendText } from '../http/stream.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
 import { sendFile } from './download.ts'
 import { sendEvents } from './events.ts'
-import type { Handlers } from './handlers.ts'
+import type { Handlers } from './handler-types.ts'
 
 export interface RouteDeps {
   readonly handlers: Handlers

@@ -1,0 +1,14 @@
+import type { GossipSub } from '@libp2p/gossipsub'
+import type { Identify } from '@libp2p/identify'
+import type { Libp2p } from '@libp2p/interface'
+import type { KadDHT } from '@libp2p/kad-dht'
+import type { Ping } from '@libp2p/ping'
+
+export type HostServices = {
+  identify: Identify
+  pubsub: GossipSub
+  lanDht: KadDHT
+  wanDht: KadDHT
+  ping: Ping
+}
+export type Host = Libp2p<HostServices>

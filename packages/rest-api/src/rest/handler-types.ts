@@ -1,0 +1,21 @@
+import type { ContentFile } from '@cluster/interface'
+import type { Codec } from '../contract/codec.ts'
+import type { AnswerOf, RouteName } from '../contract/routes.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+
+type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
+  ? (request: RestRequest) => T | Promise<T>
+  : A extends { kind: 'stream'; codec: Codec<infer T> }
+    ? (request: RestRequest) => AsyncIterable<readonly T[]>
+    : A extends { kind: 'events'; codec: Codec<infer T> }
+      ? (request: RestRequest, signal: AbortSignal) => Promise<AsyncIterable<readonly T[]>>
+      : A extends { kind: 'file' }
+        ? (request: RestRequest) => Promise<ContentFile>
+        : A extends { kind: 'text' }
+          ? (request: RestRequest) => AsyncIterable<string>
+          : A extends { kind: 'nothing' }
+            ? (request: RestRequest) => void | Promise<void>
+            : never
+
+/** A handler for each route in `ROUTES`, except `add`. */
+export type Handlers = { readonly [N in Exclude<RouteName, 'add'>]: HandlerOf<AnswerOf<N>> }
