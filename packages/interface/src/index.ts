@@ -103,7 +103,9 @@ export {
   PinType,
   pinOf,
   pinTypeOf,
+  revivePin,
   type SizedPin,
+  type StringifiedPin,
   type UnixNanos,
 } from './pin.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
@@ -178,4 +180,5 @@ export {
 } from './status.ts'
 export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from './time.ts'
+export { jsonReplacer, withToJson } from './to-json.ts'
 export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'

@@ -13,6 +13,7 @@ import {
   type UnixNanos,
 } from './pin.ts'
 import { parseTime } from './time.ts'
+import { withToJson } from './to-json.ts'
 
 /**
  * Validators for the string fields of a pin. Each throws on invalid input; the reader adds the key and value to the
@@ -152,7 +153,7 @@ export const pinReader = (texts: PinTexts): ((fields: unknown) => Pin) => {
     const mode = modeAt(fields)
     const cid = cidAt(fields, 'cid')
     if (cid === undefined) throw new TypeError('missing cid')
-    return {
+    return withToJson({
       replicationFactorMin: integerAt(fields, 'replication_factor_min', 0),
       replicationFactorMax: integerAt(fields, 'replication_factor_max', 0),
       name: stringAt(fields, 'name', ''),
@@ -173,6 +174,6 @@ export const pinReader = (texts: PinTexts): ((fields: unknown) => Pin) => {
       maxDepth: integerAt(fields, 'max_depth', depthOfMode(mode)),
       reference: cidAt(fields, 'reference'),
       timestamp: timeAt(fields, 'timestamp'),
-    }
+    })
   }
 }

@@ -1,3 +1,5 @@
+import { withToJson } from './to-json.ts'
+
 /**
  * A CID as a string: v0 in base58btc (`Qm…`), v1 in base32 (`b…`). Always canonical, so equal CIDs are equal strings.
  */
@@ -87,7 +89,7 @@ export const defaultPinOptions = (): PinOptions => ({
 /** Creates an unallocated pin for `cid`, with the depth that its mode implies. */
 export const pinOf = (cid: CidText, options: Partial<PinOptions> = {}): Pin => {
   const full = { ...defaultPinOptions(), ...options }
-  return {
+  return withToJson({
     ...full,
     cid,
     type: PinType.data,
@@ -95,8 +97,29 @@ export const pinOf = (cid: CidText, options: Partial<PinOptions> = {}): Pin => {
     maxDepth: depthOfMode(full.mode),
     reference: undefined,
     timestamp: undefined,
-  }
+  })
 }
+
+/** A pin after `JSON.stringify` and `JSON.parse`: bigints are decimal strings, and undefined fields are absent. */
+export interface StringifiedPin
+  extends Omit<SizedPin, 'shardSize' | 'expireAt' | 'timestamp' | 'pinUpdate' | 'reference'> {
+  shardSize: string
+  expireAt?: string
+  timestamp?: string
+  pinUpdate?: CidText
+  reference?: CidText
+}
+
+/** Restores a pin that `JSON.stringify` wrote. It validates only the bigints, so it is not for untrusted input. */
+export const revivePin = (json: StringifiedPin): SizedPin =>
+  withToJson({
+    ...json,
+    shardSize: BigInt(json.shardSize),
+    expireAt: json.expireAt === undefined ? undefined : BigInt(json.expireAt),
+    timestamp: json.timestamp === undefined ? undefined : BigInt(json.timestamp),
+    pinUpdate: json.pinUpdate,
+    reference: json.reference,
+  })
 
 export const isEverywhere = (pin: Pick<Pin, 'allocations'>): boolean => pin.allocations.length === 0
 export const isAllocatedTo = (pin: Pick<Pin, 'allocations'>, peer: PeerId): boolean =>

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { ClusterError, PinType } from '@cluster/interface'
+import { ClusterError, PinType, revivePin } from '@cluster/interface'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { expect, test, vi } from 'vitest'
 import { createFetchTransport } from '../src/client/fetch-transport.ts'
@@ -26,6 +26,19 @@ test('values round-trip', async () => {
   expect((await client.status(CID)).peerMap.get(FAKE_PEER_ID)?.status).toBe(16)
   expect(await client.ready()).toEqual(api.readiness)
   await client.health()
+})
+
+test('results survive JSON.stringify', async () => {
+  const { url } = await startServer(fakeApi())
+  const client = createClient({ host: url })
+  const viaJson = (value: unknown) => JSON.parse(JSON.stringify(value))
+  const made = await client.pin(CID, { expireAt: 4_000_000_000_000_000_001n })
+  expect(revivePin(viaJson(made))).toEqual(made)
+  const pins = await Array.fromAsync(client.allocations(PinType.all))
+  expect(viaJson(pins).map(revivePin)).toEqual(pins)
+  const statuses = [await client.status(CID), ...(await Array.fromAsync(client.statusAll(0)))]
+  const status = { cid: CID, peerMap: { [FAKE_PEER_ID]: { status: 16 } } }
+  expect(viaJson(statuses)).toMatchObject([status, status])
 })
 
 test('an error has a code and a status', async () => {

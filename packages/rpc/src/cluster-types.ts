@@ -14,6 +14,7 @@ import {
   type RepoStat,
   STATUS_NAMES,
   TrackerStatus,
+  withToJson,
 } from '@cluster/interface'
 import {
   array,
@@ -97,7 +98,7 @@ export const pinFields: FieldsFor<Pin> = {
   reference: optional('r', maybeCid()),
   timestamp: optional('i', time()),
 }
-export const pinCodec: Codec<Pin> = struct('ugorji', pinFields)
+export const pinCodec: Codec<Pin> = mapped(struct('ugorji', pinFields), withToJson, (pin) => pin)
 
 export const pinStatusFields: FieldsFor<PeerPinStatus> = {
   peername: optional('pn', text()),

@@ -1,5 +1,5 @@
 import type { AddedOutput, StateAge } from '@cluster/interface'
-import { errorText, jsonList } from '@cluster/interface'
+import { errorText, jsonList, withToJson } from '@cluster/interface'
 import { parseAge } from '../contract/age-headers.ts'
 import type { Codec } from '../contract/codec.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
@@ -133,7 +133,7 @@ export class Exchange {
       const text = await readAll(response.body)
       // TypeScript cannot infer that a route's codec returns that route's value type.
       const codec = 'codec' in kind ? (kind.codec as Codec<ValueOf<N>>) : undefined
-      return codec === undefined ? (undefined as ValueOf<N>) : codec.decode(parseJson(text))
+      return codec === undefined ? (undefined as ValueOf<N>) : withToJson(codec.decode(parseJson(text)))
     } catch (err) {
       throw transportError(endpoint, err)
     }
@@ -161,7 +161,7 @@ export class Exchange {
         for (const json of batch) {
           const error = decodeInBandError(json)
           if (error !== undefined) throw new RestError(error.status, error.message, error.code)
-          yield codec.decode(json)
+          yield withToJson(codec.decode(json))
         }
     } catch (err) {
       throw transportError(endpoint, err)

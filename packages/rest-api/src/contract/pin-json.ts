@@ -7,6 +7,7 @@ import {
   type SizedPin,
   storedPinJson,
   submittedPinJson,
+  withToJson,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import {
@@ -56,7 +57,7 @@ const decodePin = (json: unknown): SizedPin => {
     timestamp: asTime(o.timestamp),
   }
   if (o.size !== undefined) pin.size = asNumber(o.size)
-  return pin
+  return withToJson(pin)
 }
 
 /**
