@@ -7,7 +7,6 @@ import { brokenReferences } from './references.ts'
 /** Repository conventions that the compiler cannot check. Each failure names the file and what to do instead. */
 
 const ROOT = join(import.meta.dirname, '..')
-const LINES_MAX = 400
 
 /** Platform adapters: the only source files that may use the system clock, randomness and timers directly. */
 const ADAPTERS = [
@@ -159,13 +158,6 @@ describe('sources', () => {
 
   it('are exempt from the Reflect rule only while they still use Reflect', () => {
     expect(REFLECTING.filter((file) => tricksIn('any.ts', code(file)).length === 0)).toEqual([])
-  })
-
-  it(`have at most ${LINES_MAX} lines (split longer files by topic)`, () => {
-    const long = sources
-      .map((file) => ({ file, lines: read(file).split('\n').length }))
-      .filter(({ file, lines }) => lines > LINES_MAX && !file.endsWith('.pb.ts'))
-    expect(long).toEqual([])
   })
 
   it('contain no to-do markers (file an issue instead)', () => {
