@@ -30,6 +30,7 @@ export class ObjectScan {
   }
 
   /** `from` is where the object starts in `bytes`. Returns undefined if more bytes are needed. */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a state machine that runs once per byte of an import
   resume(bytes: Uint8Array, from: number): ScanStop | undefined {
     let at = from + this.#scanned
     for (; at < bytes.length; at++) {

@@ -96,7 +96,7 @@ const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
  * removed or reset with `state cleanup`.
  */
 async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
-  const { state, ledger, ipfs } = deps
+  const { ipfs } = deps
   const named = new CidSet()
   let seen = 0
   try {
@@ -107,19 +107,28 @@ async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): A
       yield { cid, status, mark: 'held' }
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
-    if (former === undefined || ipfs.ownerOf === undefined) return
-    const own = new OwnPins({ ledger: former.ledger, ipfs })
-    for await (const entries of former.ledger.list({ signal })) {
-      for (const [cid, mark] of entries) {
-        if (!isPinMark(mark) || named.has(cid) || (await ledger.get(cid)) !== undefined) continue
-        const pin = (await former.get(cid)) ?? (await state.get(cid))
-        if (!(await own.has(cid, { signal }))) continue
-        const status = await ipfs.pinLsCid({ cid, maxDepth: pin?.maxDepth === 0 ? 0 : -1 }, { signal })
-        if (status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct)
-          yield { cid, status, mark: mark === 'claimed' || mark === 'adopted' ? 'adopted' : 'held' }
-      }
-    }
+    if (former !== undefined && ipfs.ownerOf !== undefined) yield* formerCandidates(deps, former, named, signal)
   } finally {
     named.clear()
+  }
+}
+
+/** Yields the pins in the old ledger that IPFS still has, except those that are `named` or in the current ledger. */
+async function* formerCandidates(
+  { state, ledger, ipfs }: AdoptDeps,
+  former: FormerState,
+  named: CidSet,
+  signal: AbortSignal,
+): AsyncIterable<Candidate> {
+  const own = new OwnPins({ ledger: former.ledger, ipfs })
+  for await (const entries of former.ledger.list({ signal })) {
+    for (const [cid, mark] of entries) {
+      if (!isPinMark(mark) || named.has(cid) || (await ledger.get(cid)) !== undefined) continue
+      const pin = (await former.get(cid)) ?? (await state.get(cid))
+      if (!(await own.has(cid, { signal }))) continue
+      const status = await ipfs.pinLsCid({ cid, maxDepth: pin?.maxDepth === 0 ? 0 : -1 }, { signal })
+      if (status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct)
+        yield { cid, status, mark: mark === 'claimed' || mark === 'adopted' ? 'adopted' : 'held' }
+    }
   }
 }

@@ -15,6 +15,7 @@ import { isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
+import type { Plan } from './plan.ts'
 import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
 
@@ -73,14 +74,18 @@ export async function assessDeparture(
   const { guard } = replicas
   const planner = new Planner(deps, survey)
   const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
-  // Also count non-members as leaving: a peer may have left since it reported its replicas.
-  const isLeaving = (other: PeerId) => adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
   const others = guard.staying(peer).filter(isAvailable).length
   const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
   let examined = 0
 
+  const needsSize = ({ move }: Plan) => (move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
+  const countAllocation = ({ move, shortage }: Plan) => {
+    counts.allocated++
+    if (move !== undefined) counts.movable++
+    if (shortage !== undefined || (move?.added.length ?? 0) > 0) counts.unplaced++
+  }
   const assess = async (observed: ObservedPin) => {
     const { pin } = observed
     const isListed = pin.allocations.includes(peer)
@@ -90,25 +95,15 @@ export async function assessDeparture(
     const cover = guard.observed(observed, { without: peer, isLenient })
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
-    const holders = otherHolders(observed, peer).filter((other) => !guard.sharesNode(other, peer))
-    if (holds && holders.every(isLeaving))
-      last.add(pin, `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`)
+    const whyLast = holds ? whyLastReplica(deps, observed, peer) : undefined
+    if (whyLast !== undefined) last.add(pin, whyLast)
     const draft = planner.draft(observed)
-    const isSized = (draft.move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
-    const { move, shortage } = isSized ? await planner.final(observed, options) : draft
-    if (isListed) counts.allocated++
-    if (isListed && move !== undefined) counts.movable++
-    if (isListed && (shortage !== undefined || (move?.added.length ?? 0) > 0)) counts.unplaced++
+    const plan = needsSize(draft) ? await planner.final(observed, options) : draft
+    if (isListed) countAllocation(plan)
     if (!holds || isCovered(cover) || (isShort && skipsShort)) return
     uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
-    const guarantors = guard.guarantors(pin, peer)
-    const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
-    const obstacles = [
-      sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
-      move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, cover.needed),
-      shortage ?? (guarantors.length === 0 && isEverywhere(pin) ? 'all other peers are draining' : undefined),
-    ].filter((why) => why !== undefined)
+    const obstacles = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
   // With `readsAll`, the result decides whether the departing peer may be removed, so that peer is asked about every
@@ -125,6 +120,31 @@ export async function assessDeparture(
     stuck: stuck.result,
     lastReplicas: last.result,
   }
+}
+
+/** If the departing peer's replica may be the last one, returns the reason. */
+function whyLastReplica(deps: ClusterDeps, observed: ObservedPin, peer: PeerId): string | undefined {
+  const holders = otherHolders(observed, peer).filter((other) => !deps.replicas.guard.sharesNode(other, peer))
+  // Also count non-members as leaving: a peer may have left since it reported its replicas.
+  const isLeaving = (other: PeerId) => deps.adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
+  if (!holders.every(isLeaving)) return undefined
+  return `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`
+}
+
+/** Returns why a pin cannot get `needed` replicas on other peers without an operator's intervention. */
+function obstaclesOf(
+  { replicas: { guard } }: ClusterDeps,
+  survey: Survey,
+  observed: ObservedPin,
+  { peer, plan: { move, shortage }, needed }: { peer: PeerId; plan: Plan; needed: number },
+): readonly string[] {
+  const guarantors = guard.guarantors(observed.pin, peer)
+  const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
+  return [
+    sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
+    move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, needed),
+    shortage ?? (guarantors.length === 0 && isEverywhere(observed.pin) ? 'all other peers are draining' : undefined),
+  ].filter((why) => why !== undefined)
 }
 
 function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {

@@ -59,10 +59,14 @@ export async function attempt(
       const data = { cid: operation.cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0 }
       return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
     }
-    if (run.request.isAborted) return { type: 'aborted' }
-    if (isForGc) return { type: 'aborted', why: err }
-    return run.isOffline && isClusterError(err, 'CONTENT_NOT_HERE') ? { type: 'missing' } : { type: 'failed', err }
+    return outcomeOfError(run, err, isForGc)
   }
+}
+
+function outcomeOfError(run: Run, err: unknown, isForGc: boolean): Outcome {
+  if (run.request.isAborted) return { type: 'aborted' }
+  if (isForGc) return { type: 'aborted', why: err }
+  return run.isOffline && isClusterError(err, 'CONTENT_NOT_HERE') ? { type: 'missing' } : { type: 'failed', err }
 }
 
 /**

@@ -95,34 +95,41 @@ export async function* listStatuses(
     yield* listOperations(deps, filter, () => true)
     return
   }
-  const needsIpfs =
-    filter === 0 ||
-    (filter & (TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned | TrackerStatus.clusterError)) !== 0
-  let list: HeldList | undefined
-  let queries = 0
-  try {
-    for await (const chunk of deps.state.list(options)) {
-      let infos: PinInfo[] = []
-      for (const pin of chunk) {
-        let info = ofPin(deps, pin, list)
-        if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
-        if (info === undefined && needsIpfs) {
-          // Yield the statuses known so far before waiting for IPFS.
-          if (infos.length > 0) yield infos
-          infos = []
-          if (queries++ === QUERIES_BEFORE_LIST) list = new HeldList(deps, options)
-          info = await statusFromIpfs(deps, pin, options)
-        }
-        if (info !== undefined && matchesFilter(info.status, filter)) infos.push(info)
-      }
-      if (infos.length > 0) yield infos
-    }
-  } finally {
-    list?.release()
-  }
+  yield* scanPinset(deps, filter, options)
   // CIDs that are being unpinned are no longer in the pinset, so list them separately.
   if ((filter & OPERATION_STATUSES) !== 0 || filter === 0)
     yield* listOperations(deps, filter, (operation) => operation.kind === 'unpin')
+}
+
+const IPFS_STATUSES = TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned | TrackerStatus.clusterError
+
+async function* scanPinset(
+  deps: ListingDeps,
+  filter: StatusFilter,
+  options: AbortOptions,
+): AsyncIterable<readonly PinInfo[]> {
+  const needsIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
+  let list: HeldList | undefined
+  let queries = 0
+  const askIpfs = (pin: Pin) => {
+    if (queries++ === QUERIES_BEFORE_LIST) list = new HeldList(deps, options)
+    return statusFromIpfs(deps, pin, options)
+  }
+  using _ = { [Symbol.dispose]: () => list?.release() }
+  for await (const chunk of deps.state.list(options)) {
+    const infos: PinInfo[] = []
+    for (const pin of chunk) {
+      let info = ofPin(deps, pin, list)
+      if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
+      if (info === undefined && needsIpfs) {
+        // Yield the statuses known so far before waiting for IPFS.
+        if (infos.length > 0) yield infos.splice(0)
+        info = await askIpfs(pin)
+      }
+      if (info !== undefined && matchesFilter(info.status, filter)) infos.push(info)
+    }
+    if (infos.length > 0) yield infos
+  }
 }
 
 /**

@@ -61,29 +61,47 @@ async function* differences(
   held: Held | undefined,
   options: AbortOptions,
 ): AsyncIterable<Difference> {
-  const { state, self, own, operations } = deps
-  for await (const chunk of state.list(options)) {
+  for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
-      const { cid } = pin
-      while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(cid))
+      while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(pin.cid))
         yield* leftOver(deps, marks.take())
-      const mark = marks.next === cid ? marks.mark : undefined
-      if (mark !== undefined) marks.take()
-      if (!pinnedHere(pin, self)) {
-        // This peer may be keeping a replica until other peers confirm theirs. If IPFS has lost that replica, stop
-        // counting it now, rather than at the next retry of its unpin.
-        if (held?.has(pin)) operations.lost.delete(cid)
-        else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
-        if (mark !== undefined) yield* leftOver(deps, cid)
-      } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
-      else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
-      else if (!operations.has(cid)) {
-        if (held !== undefined) operations.lost.delete(cid)
-        if (!isHeldMark(mark)) await own.held(cid)
-      }
+      const mark = marks.takeMarkOf(pin.cid)
+      // Most pins are in order. Skip them without an `await`, since there may be millions.
+      if (!isSettled(deps, pin, mark, held)) yield* differenceOf(deps, pin, mark, held)
     }
   }
   while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
+}
+
+/** Returns whether a pin certainly needs no work, and updates the set of lost pins from what IPFS has listed. */
+function isSettled({ self, operations }: CompareDeps, pin: Pin, mark: LedgerMark | undefined, held: Held | undefined) {
+  if (!pinnedHere(pin, self)) {
+    // This peer may be keeping a replica until other peers confirm theirs. If IPFS has lost that replica, stop counting
+    // it now, rather than at the next retry of its unpin.
+    if (held?.has(pin)) operations.lost.delete(pin.cid)
+    else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
+    return mark === undefined
+  }
+  if (isDamagedMark(mark) || !isHeldMark(mark) || held?.has(pin) === false) return false
+  if (held !== undefined && !operations.has(pin.cid)) operations.lost.delete(pin.cid)
+  return true
+}
+
+async function* differenceOf(
+  deps: CompareDeps,
+  pin: Pin,
+  mark: LedgerMark | undefined,
+  held: Held | undefined,
+): AsyncIterable<Difference> {
+  const { self, own, operations } = deps
+  const { cid } = pin
+  if (!pinnedHere(pin, self)) yield* leftOver(deps, cid)
+  else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
+  else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
+  else if (!operations.has(cid)) {
+    if (held !== undefined) operations.lost.delete(cid)
+    if (!isHeldMark(mark)) await own.held(cid)
+  }
 }
 
 /**
@@ -115,8 +133,11 @@ class Marks {
     return this.#chunk[this.#at]?.[0]
   }
 
-  get mark(): LedgerMark | undefined {
-    return this.#chunk[this.#at]?.[1]
+  /** Consumes the next entry if it belongs to `cid`, and returns its mark. */
+  takeMarkOf(cid: CidText): LedgerMark | undefined {
+    const mark = this.next === cid ? this.#chunk[this.#at]?.[1] : undefined
+    if (mark !== undefined) this.take()
+    return mark
   }
 
   take(): CidText {

@@ -51,12 +51,7 @@ export async function followChanges(): Promise<never> {
       }
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
-        const seenAt = change.index > openedAt ? Date.now() : undefined
-        // Hide a `replaced` event that dates from before the page was opened. Such an event only means that the peer
-        // has discarded its older pinset changes.
-        if (change.type !== 'replaced' || seenAt !== undefined)
-          changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
-        if (seenAt !== undefined) for (const listener of listeners) listener(change)
+        show(change, change.index > openedAt ? Date.now() : undefined)
       }
     } catch {
       // Ignore the error: the page's banner already shows that the peer is unreachable.
@@ -64,6 +59,14 @@ export async function followChanges(): Promise<never> {
     document.removeEventListener('visibilitychange', onHidden)
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
+}
+
+/** `seenAt` is undefined for a change from before the page was opened. */
+function show(change: StateChange, seenAt: number | undefined): void {
+  // Hide an old `replaced` event. It only means that the peer has discarded its older pinset changes.
+  if (change.type !== 'replaced' || seenAt !== undefined)
+    changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
+  if (seenAt !== undefined) for (const listener of listeners) listener(change)
 }
 
 /** The newest pins, or undefined if the pinset is too large to sort quickly. */

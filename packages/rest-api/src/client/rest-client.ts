@@ -261,6 +261,7 @@ const multipart = (sources: AsyncIterable<AddSource> | Iterable<AddSource>) => {
 }
 
 /** Creates a client with the given transport. Throws TypeError for an invalid host. */
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: a table with one short entry per route
 export const createRestClient = (options: ClientOptions): RestClient => {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),

@@ -143,6 +143,7 @@ const sinceOf = (request: RestRequest): number | undefined => {
 }
 
 /** Creates the route handlers, which parse the parameters and call the ClusterApi. */
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: a table with one short entry per route
 export const createHandlers = (
   api: ClusterApi,
   clock: Clock,
