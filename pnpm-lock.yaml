@@ -260,7 +260,7 @@ importers:
         specifier: ^14.0.5
         version: 14.0.5
 
-  packages/core:
+  packages/consensus-raft:
     dependencies:
       '@cluster/interface':
         specifier: workspace:^
@@ -271,6 +271,49 @@ importers:
       '@cluster/peerstore':
         specifier: workspace:^
         version: link:../peerstore
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
+      '@cluster/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@cluster/rpc':
+        specifier: workspace:^
+        version: link:../rpc
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      multiformats:
+        specifier: 14.0.5
+        version: 14.0.5
+
+  packages/core:
+    dependencies:
+      '@cluster/consensus-raft':
+        specifier: workspace:^
+        version: link:../consensus-raft
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/msgpack':
+        specifier: workspace:^
+        version: link:../msgpack
+      '@cluster/peerstore':
+        specifier: workspace:^
+        version: link:../peerstore
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
       '@cluster/raft':
         specifier: workspace:^
         version: link:../raft
@@ -626,6 +669,31 @@ importers:
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/pinset:
+    dependencies:
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      abstract-level:
+        specifier: ^3.1.1
+        version: 3.1.1
+      classic-level:
+        specifier: ^3.0.0
+        version: 3.0.0
+      memory-level:
+        specifier: ^3.1.0
+        version: 3.1.0
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      multiformats:
+        specifier: 14.0.5
+        version: 14.0.5
 
   packages/raft:
     dependencies:

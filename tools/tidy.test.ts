@@ -13,7 +13,7 @@ const ADAPTERS = [
   /^apps\//,
   /^packages\/(testkit|runtime)\//,
   /^packages\/dashboard\/src\/page\//,
-  /^packages\/core\/src\/create-peer\.ts$/,
+  /^packages\/core\/src\/node\/create-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
   /^packages\/(ipfs|kubo)-connector\/src\//,
@@ -46,7 +46,7 @@ const REFLECTING = [
   // Exposes our modules to plugins under a symbol that we define.
   'packages/cli/src/plugins.ts',
   // Overrides some methods of an object that implements one of our own interfaces.
-  'packages/core/src/with-methods.ts',
+  'packages/runtime/src/with-methods.ts',
   // Looks up a user-supplied key path in parsed JSON.
   'packages/connector-kit/src/config-value.ts',
   // Looks up an RPC handler by its name in our method table.

@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
+import { encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { levelStores, PinState } from '../src/index.ts'
-import { encodePinRecord } from '../src/state/pin-record.ts'
 
 /**
  * Measures the memory use and startup time of a process that only holds a pinset. Run it with `node

@@ -11,8 +11,8 @@ import { type Entry, EntryType } from '@cluster/raft'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
+import { metaPut } from '../../pinset/src/pin-level.ts'
 import { encodeLogOp, exportPins, importPins, levelStores, PinState } from '../src/index.ts'
-import { metaPut } from '../src/state/pin-level.ts'
 
 /**
  * Measures the speed and memory use of the pin state. Run it with `node --conditions=@cluster/source bench/pin-state.ts
@@ -105,7 +105,7 @@ try {
     )
   }
   // Measure a baseline for comparison: plain LevelDB writing the same records in the same order.
-  const { encodePinRecord } = await import('../src/state/pin-record.ts')
+  const { encodePinRecord } = await import('../../pinset/src/pin-record.ts')
   const { cidToBytes } = await import('@cluster/rpc')
   const rawStores = levelStores(join(root, 'raw'))
   await (await rawStores.open()).close()

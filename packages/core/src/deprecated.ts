@@ -1,5 +1,47 @@
 /** Internals that the first release exported. They stay importable, but should not be used: they may change. */
 
+export type {
+  /** @deprecated An internal. */
+  LeaderService,
+  /** @deprecated Use `LogStatusHandler`. */
+  LogStatusHandler as TellStanding,
+  /** @deprecated An internal. */
+  MembershipDeps,
+  /** @deprecated Use `MembershipDeps`. */
+  MembershipDeps as MembershipParts,
+  /** @deprecated An internal. */
+  RaftConsensusDeps,
+  /** @deprecated Use `RaftConsensusDeps`. */
+  RaftConsensusDeps as RaftConsensusParts,
+  /** @deprecated Use `RequestLogStatus`. */
+  RequestLogStatus as AskStanding,
+  /** @deprecated Use `StartRecord`. */
+  StartRecord as StartNote,
+} from '@cluster/consensus-raft'
+export {
+  /** @deprecated An internal. */
+  CommitWatch,
+  /** @deprecated An internal. */
+  type HeardCommit,
+  /** @deprecated An internal. */
+  type InitPeer,
+  /** @deprecated An internal. */
+  initPeerOf,
+  /** @deprecated An internal. */
+  newClusterId,
+  /** @deprecated Use `teeToSnapshot`. */
+  teeToSnapshot as alsoAsSnapshot,
+} from '@cluster/consensus-raft'
+export type {
+  /** @deprecated An internal. */
+  ChangeFeedDeps,
+  /** @deprecated Use `ChangeFeedDeps`. */
+  ChangeFeedDeps as ChangeFeedParts,
+} from '@cluster/pinset'
+export {
+  /** @deprecated An internal. */
+  stateHash,
+} from '@cluster/pinset'
 export {
   /** @deprecated Use `adminStateFile`. */
   adminStateFile as upkeepFile,
@@ -7,76 +49,22 @@ export {
 export type {
   /** @deprecated Use `PeerAdapters`. */
   PeerAdapters as PeerEdges,
-} from './compose.ts'
-export {
-  /** @deprecated An internal. */
-  CommitWatch,
-  /** @deprecated An internal. */
-  type HeardCommit,
-} from './consensus/commit-watch.ts'
+} from './node/compose.ts'
 export {
   /** @deprecated An internal. */
   GatedState,
-} from './consensus/gated-state.ts'
+} from './node/gated-state.ts'
 export {
-  /** @deprecated An internal. */
-  type InitPeer,
-  /** @deprecated An internal. */
-  initPeerOf,
-} from './consensus/init-peerset.ts'
-export type {
-  /** @deprecated An internal. */
-  MembershipDeps,
-  /** @deprecated Use `MembershipDeps`. */
-  MembershipDeps as MembershipParts,
-} from './consensus/membership.ts'
-export type {
-  /** @deprecated An internal. */
-  LeaderService,
-  /** @deprecated An internal. */
-  RaftConsensusDeps,
-  /** @deprecated Use `RaftConsensusDeps`. */
-  RaftConsensusDeps as RaftConsensusParts,
-} from './consensus/raft-consensus.ts'
-export type {
-  /** @deprecated Use `StartRecord`. */
-  StartRecord as StartNote,
-} from './consensus/raft-folder.ts'
-export {
-  /** @deprecated An internal. */
-  newClusterId,
-} from './consensus/raft-folder.ts'
+  /** @deprecated Use `requestLogStatus`. */
+  requestLogStatus as askStanding,
+} from './node/raft-rpc.ts'
 export type {
   /** @deprecated Use `ReadGateDeps`. */
   ReadGateDeps as ReadGateParts,
-} from './consensus/read-gate.ts'
+} from './node/read-gate.ts'
 export {
   /** @deprecated An internal. */
   ReadGate,
   /** @deprecated An internal. */
   type ReadGateDeps,
-} from './consensus/read-gate.ts'
-export type {
-  /** @deprecated Use `LogStatusHandler`. */
-  LogStatusHandler as TellStanding,
-  /** @deprecated Use `RequestLogStatus`. */
-  RequestLogStatus as AskStanding,
-} from './rpc/log-status.ts'
-export {
-  /** @deprecated Use `requestLogStatus`. */
-  requestLogStatus as askStanding,
-} from './rpc/log-status.ts'
-export type {
-  /** @deprecated An internal. */
-  ChangeFeedDeps,
-  /** @deprecated Use `ChangeFeedDeps`. */
-  ChangeFeedDeps as ChangeFeedParts,
-} from './state/change-feed.ts'
-export {
-  /** @deprecated Use `teeToSnapshot`. */
-  teeToSnapshot as alsoAsSnapshot,
-} from './state/snapshot-format.ts'
-export {
-  /** @deprecated An internal. */
-  stateHash,
-} from './state/state-hash.ts'
+} from './node/read-gate.ts'

@@ -17,25 +17,58 @@
  * ```
  */
 
+export {
+  type ApplyOutcome,
+  consensusSettingsOf,
+  decodeLogOp,
+  encodeLogOp,
+  initialVoters,
+  type JoinIntent,
+  type LogOp,
+  type LogStatusHandler,
+  Membership,
+  PinState,
+  peerIdKey,
+  quarantineFiles,
+  RaftConsensus,
+  RaftFolder,
+  type RequestLogStatus,
+  raftInit,
+  raftSection,
+  type StartRecord,
+  teeToSnapshot,
+  typedPeerId,
+  type Waiting,
+  withLogTail,
+} from '@cluster/consensus-raft'
+export type { LogOptions, StateListener } from '@cluster/interface'
+export { divergedError, type PinsetPoint } from '@cluster/interface'
+export type { PinStoreOptions as PinStateOptions, StateStores } from '@cluster/pinset'
+export {
+  ChangeFeed,
+  type Difference,
+  decodePinRecord,
+  differencesOf,
+  encodePinRecord,
+  exportPins,
+  importPins,
+  keyOfRecord,
+  lastApplied,
+  levelStores,
+  type PinOverrides,
+  type PinTextOptions,
+  PinTextReader,
+  pinsOfBackup,
+} from '@cluster/pinset'
+export { withMethods } from '@cluster/runtime'
 export { adoptionStore } from './adoption/folder-store.ts'
 export { allocatorSection } from './allocator/section.ts'
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export { adminStateFile } from './cluster/admin-state-file.ts'
 export type { ClusterSettings } from './cluster/config.ts'
-export { divergedError } from './cluster/quarantine.ts'
-export { quarantineFiles } from './cluster/quarantine-files.ts'
 export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './cluster/section.ts'
 export { trustedTimeFile } from './cluster/trusted-time-file.ts'
-export { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } from './compose.ts'
-export { initialVoters } from './consensus/init-peerset.ts'
-export { Membership, type Waiting } from './consensus/membership.ts'
-export { peerIdKey, typedPeerId } from './consensus/peer-id-key.ts'
-export { RaftConsensus } from './consensus/raft-consensus.ts'
-export { type JoinIntent, RaftFolder, type StartRecord } from './consensus/raft-folder.ts'
-export { consensusSettingsOf, raftInit, raftSection } from './consensus/section.ts'
-export { createPeer, type PeerOptions } from './create-peer.ts'
-export { defaultSettings } from './default-settings.ts'
 export * from './deprecated.ts'
 export { type HistoryStores, levelHistoryStores } from './history/stores.ts'
 export {
@@ -48,23 +81,12 @@ export {
 } from './informer/config.ts'
 export type { MetricCodec } from './monitor/monitor.ts'
 export { monitorInit, monitorSection } from './monitor/section.ts'
-export { type LogStatusHandler, type RequestLogStatus, requestLogStatus } from './rpc/log-status.ts'
-export { type PeerMethods, type PinsetPoint, peerMethods } from './rpc/methods.ts'
-export type { LocalPeer, LogOptions, RemotePeers } from './rpc/remote-peers.ts'
-export { rpcHandlers } from './rpc/rpc-handlers.ts'
+export { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } from './node/compose.ts'
+export { createPeer, type PeerOptions } from './node/create-peer.ts'
+export { defaultSettings } from './node/default-settings.ts'
+export { requestLogStatus, rpcHandlers } from './node/raft-rpc.ts'
+export { type PeerMethods, peerMethods } from './rpc/methods.ts'
+export type { LocalPeer, RemotePeers } from './rpc/remote-peers.ts'
 export { createRemotePeers } from './rpc/rpc-remote-peers.ts'
-export { pinsOfBackup } from './state/backup-text.ts'
-export { ChangeFeed } from './state/change-feed.ts'
-export { exportPins, importPins } from './state/export-import.ts'
-export { lastApplied, levelStores } from './state/level-stores.ts'
-export { decodeLogOp, encodeLogOp, type LogOp } from './state/log-op.ts'
-export { withLogTail } from './state/log-tail.ts'
-export { decodePinRecord, encodePinRecord, keyOfRecord } from './state/pin-record.ts'
-export { type ApplyOutcome, PinState, type PinStateOptions, type StateListener } from './state/pin-state.ts'
-export { type PinOverrides, type PinTextOptions, PinTextReader } from './state/pin-text.ts'
-export { type Difference, differencesOf } from './state/pinset-difference.ts'
-export { teeToSnapshot } from './state/snapshot-format.ts'
-export type { StateStores } from './state/stores.ts'
 export { LevelLedger } from './tracker/level-ledger.ts'
 export { trackerConfigOf, trackerSection } from './tracker/section.ts'
-export { withMethods } from './with-methods.ts'

@@ -8,7 +8,7 @@ import { eventually } from '@cluster/testkit'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { expect, it, onTestFinished } from 'vitest'
-import { createPeer } from '../src/create-peer.ts'
+import { createPeer } from '../src/node/create-peer.ts'
 import { cidOf } from './support/cids.ts'
 import { FakeIpfs } from './support/fake-ipfs.ts'
 

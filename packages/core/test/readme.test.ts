@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { run as runPeer } from '../examples/peer.ts'
-import { run as runPinset } from '../examples/pinset.ts'
 
 const read = (file: string): Promise<string> => readFile(new URL(`../${file}`, import.meta.url), 'utf8')
 
@@ -22,10 +21,4 @@ test("the README's peer example prints the documented output, also on a restart"
     await runPeer(folder, (line) => lines.push(line))
     await expectShown('peer.ts', lines)
   }
-})
-
-test("the README's pinset example prints the documented output", async () => {
-  const lines: string[] = []
-  await runPinset((line) => lines.push(line))
-  await expectShown('pinset.ts', lines)
 })

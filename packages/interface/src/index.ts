@@ -32,8 +32,18 @@ export {
   PATH_NAMESPACES,
 } from './cid-text.ts'
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
+export type {
+  ConditionalWrites,
+  ConsensusService,
+  ConsensusSession,
+  LogOptions,
+  PeerSet,
+  Readiness,
+  SessionHooks,
+} from './consensus.ts'
 export type { ContentEntry, ContentFile } from './content.ts'
 export * from './deprecated.ts'
+export { assertNotDiverged, divergedError } from './divergence.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
 export { ERROR_DATA } from './error-data.ts'
@@ -110,6 +120,7 @@ export {
 } from './pin.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
+export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
 export type {
   AddedOutput,
   AddOptions,

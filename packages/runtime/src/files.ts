@@ -5,6 +5,8 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 
+export { isMissing, readJson } from './read-json.ts'
+
 /** Wraps a file system error in DISK_FAILED. A ClusterError is returned unchanged. */
 export const diskFailed = (file: string, err: unknown): ClusterError =>
   isClusterError(err) ? err : new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })

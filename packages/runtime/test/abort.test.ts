@@ -1,5 +1,6 @@
-import { asError, systemClock as clock, pause, unlessAborted, untilAborted } from '@cluster/runtime'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { asError, pause, unlessAborted, untilAborted } from '../src/abort.ts'
+import { systemClock as clock } from '../src/clock.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,5 +1,5 @@
-import { systemClock } from '@cluster/runtime'
 import { afterEach, expect, it, vi } from 'vitest'
+import { systemClock } from '../src/clock.ts'
 
 const DAY_MS = 86_400_000
 

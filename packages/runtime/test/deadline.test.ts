@@ -1,5 +1,6 @@
-import { systemClock as clock, Deadline, within, withinOrAbort } from '@cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { systemClock as clock } from '../src/clock.ts'
+import { Deadline, within, withinOrAbort } from '../src/deadline.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

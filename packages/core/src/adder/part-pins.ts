@@ -1,8 +1,8 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import { needsOf, withNeeds } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { beginAdd, changePart, type PartChange } from '../cluster/part-changes.ts'
 import { planPin } from '../cluster/pin.ts'
-import { needsOf, withNeeds } from '../part-needs.ts'
 
 /**
  * Manages the pins that one sharded add creates for its shards and its cluster DAG. While the add runs, its name is

@@ -11,10 +11,10 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import { CidSet } from '../cid-set.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp, planPin } from '../cluster/pin.ts'
 import { unpinParts } from '../cluster/unpin.ts'

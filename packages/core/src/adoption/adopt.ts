@@ -7,8 +7,8 @@ import {
   PinType,
   type StateReader,
 } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { CidSet } from '../cid-set.ts'
 import { isPinMark, type PinLedger } from '../tracker/ledger.ts'
 import { OwnPins } from '../tracker/own-pins.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'

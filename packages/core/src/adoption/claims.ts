@@ -1,5 +1,5 @@
 import type { AbortOptions, IpfsConnector } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import type { PinLedger } from '../tracker/ledger.ts'
 
 const WITH_NAME = { claimed: 'started', adopted: 'held' } as const

@@ -3,13 +3,9 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock, Logger } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import type { Level } from '@cluster/pinset'
+import { computeDigest, damageIn, decodePinRecord, openIfIntact, readMeta } from '@cluster/pinset'
 import { onDisk, syncPath, writeDurably, writeStream } from '@cluster/runtime/files'
-import type { RaftFolder } from '../consensus/raft-folder.ts'
-import { damageIn } from '../level/damage.ts'
-import { openIfIntact } from '../state/level-stores.ts'
-import { computeDigest, readMeta } from '../state/pin-level.ts'
-import { decodePinRecord } from '../state/pin-record.ts'
-import type { Level } from '../state/stores.ts'
 import { hasEntries } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
@@ -19,6 +15,16 @@ import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.t
  * created), that ledger is out of date.
  */
 const RETIRED = 'RETIRED'
+
+/** The directory in which the consensus provider keeps a pinset. */
+export interface DataFolder {
+  readonly path: string
+  readonly statePath: string
+  readonly ledgerPath: string
+  clusterId(): Promise<string | undefined>
+  /** The directories that this one has replaced, newest first. */
+  backups(): readonly DataFolder[]
+}
 
 interface Deps {
   readonly clock: Clock
@@ -30,7 +36,7 @@ interface Deps {
  * that it created before it rejoined. It reads the peer's old pinsets from the `raft.old.N` directories. Its methods
  * throw DISK_FAILED.
  */
-export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
+export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
   const file = join(folder.ledgerPath, ADOPTION_FILE)
   const withLedger = () => folder.backups().filter(({ ledgerPath }) => existsSync(ledgerPath))
   return {
@@ -82,7 +88,7 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
  * Opens two databases in an old raft directory: the pinset, and the ledger of the IPFS pins that this peer created.
  * Returns undefined if the ledger is empty.
  */
-async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState | undefined> {
+async function openFormer(backup: DataFolder, deps: Deps): Promise<FormerState | undefined> {
   await using opened = new AsyncDisposableStack()
   const ledger = opened.adopt(new LevelLedger(backup.ledgerPath, deps), (open) => open.stop())
   await ledger.start()

@@ -1,14 +1,14 @@
+import type { Pinset } from '@cluster/interface'
 import { type Clock, isClusterError, type PeerId } from '@cluster/interface'
-import { callAll } from '../cluster/fan-out.ts'
+import { callAll } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { PinState } from '../state/pin-state.ts'
 import type { FormerState } from './store.ts'
 
 export interface HistoryDeps {
   /** The other members. */
   readonly others: () => readonly PeerId[]
   readonly clusterId: () => string | undefined
-  readonly state: Pick<PinState, 'appliedIndex' | 'digestAt'>
+  readonly state: Pick<Pinset, 'appliedIndex' | 'digestAt'>
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly clock: Clock
 }

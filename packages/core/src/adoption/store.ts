@@ -1,5 +1,4 @@
-import type { CidText, Pin } from '@cluster/interface'
-import type { PinsetPoint } from '../rpc/methods.ts'
+import type { CidText, Pin, PinsetPoint } from '@cluster/interface'
 import type { PinLedger } from '../tracker/ledger.ts'
 
 /**

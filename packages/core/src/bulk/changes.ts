@@ -5,10 +5,9 @@ import {
   ClusterError,
   type RestoredPin,
 } from '@cluster/interface'
+import { differingKeys, isPart } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { isCommand, SINGLE_COMMANDS } from '../history/operation.ts'
-import { isPart } from '../part-needs.ts'
-import { differingKeys } from '../state/pinset-difference.ts'
 import { applyBulkChange } from './apply.ts'
 import type { Plan, Step } from './plan.ts'
 

@@ -1,7 +1,6 @@
 import type { Clock, Pin } from '@cluster/interface'
+import { differingKeys, isPart } from '@cluster/pinset'
 import { isPast } from '../cluster/time.ts'
-import { isPart } from '../part-needs.ts'
-import { differingKeys } from '../state/pinset-difference.ts'
 import type { Step } from './plan.ts'
 
 /** Returns the step that restores a pin from a backup or the history, or no step if the pinset has an identical pin. */

@@ -1,7 +1,7 @@
 import { deserialize, serialize } from 'node:v8'
 import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
+import { isPart } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../history/stores.ts'
-import { isPart } from '../part-needs.ts'
 
 export type Step =
   /**

@@ -1,8 +1,8 @@
 import { isClusterError, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import { isPart, needsOf, withNeeds } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { changePart } from '../cluster/part-changes.ts'
 import { planPin } from '../cluster/pin.ts'
-import { isPart, needsOf, withNeeds } from '../part-needs.ts'
 
 /**
  * Restores a pin with its original timestamp, on its original peers if they are still members. If too few peers are

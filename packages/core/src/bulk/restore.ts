@@ -1,3 +1,4 @@
+import type { PinsetView } from '@cluster/interface'
 import {
   type AbortOptions,
   type ChangeOptions,
@@ -8,13 +9,18 @@ import {
   type RestoredPin,
   type RestoreOptions,
 } from '@cluster/interface'
+import {
+  backupText,
+  type Difference,
+  decodePinRecord,
+  differencesOf,
+  isPart,
+  needsOf,
+  pinsOfBackup,
+  withNeeds,
+} from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
-import { isPart, needsOf, withNeeds } from '../part-needs.ts'
-import { backupText, pinsOfBackup } from '../state/backup-text.ts'
-import { decodePinRecord } from '../state/pin-record.ts'
-import { type Difference, differencesOf } from '../state/pinset-difference.ts'
-import type { PinsetView } from '../state/pinset-view.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'

@@ -1,10 +1,10 @@
 import { type CidText, ClusterError, errorText, type Pin, type WriteOptions } from '@cluster/interface'
+import { isPart, needsOf } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../cluster/cluster-dag.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { formerPin } from '../history/entry.ts'
-import { isPart, needsOf } from '../part-needs.ts'
 import { restorePin } from './restore-pin.ts'
 
 /**

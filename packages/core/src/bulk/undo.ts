@@ -1,7 +1,7 @@
 import { type ChangeOptions, ClusterError, type RestoredPin } from '@cluster/interface'
+import { isPart, withNeeds } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { listHistory } from '../history/queries.ts'
-import { isPart, withNeeds } from '../part-needs.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan } from './plan.ts'

@@ -1,8 +1,6 @@
 import type { CidText, Clock, Logger } from '@cluster/interface'
+import { CidSet, damageIn, WriteBuffer } from '@cluster/pinset'
 import { ClassicLevel } from 'classic-level'
-import { CidSet } from '../cid-set.ts'
-import { damageIn } from '../level/damage.ts'
-import { WriteBuffer } from '../write-buffer.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'
 
 const WAIT_MS = 250

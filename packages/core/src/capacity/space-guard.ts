@@ -10,8 +10,7 @@ import {
   type PinCallOptions,
   type PinLocalOptions,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
-import { withMethods } from '../with-methods.ts'
+import { within, withMethods } from '@cluster/runtime'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
 import { RetrySlot } from './retry-slot.ts'

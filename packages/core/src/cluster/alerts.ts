@@ -1,5 +1,4 @@
-import type { Alert, Clock } from '@cluster/interface'
-import { now } from './time.ts'
+import type { Alert } from '@cluster/interface'
 
 const ALERTS_MAX = 1_000
 
@@ -14,25 +13,6 @@ export class AlertLog {
 
   get latest(): readonly Alert[] {
     return [...this.#alerts]
-  }
-}
-
-/**
- * Creates a kind of alert that Go peers never raise. It has the format of an alert about an expired metric, because Go
- * clients understand no other format.
- */
-export const alertOf = ({ name, peer, value }: Pick<Alert, 'name' | 'peer' | 'value'>, clock: Clock): Alert => {
-  const at = now(clock)
-  return {
-    name,
-    peer,
-    value,
-    valid: false,
-    weight: 0n,
-    partitionable: false,
-    expire: at,
-    receivedAt: at,
-    triggeredAt: at,
   }
 }
 

@@ -1,9 +1,9 @@
 import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
+import { hasNeeds, needsOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
-import { hasNeeds, needsOf, withNeeds } from '../part-needs.ts'
 import type { ClusterDeps } from './deps.ts'
 import { changePart } from './part-changes.ts'
 

@@ -43,7 +43,7 @@ import type {
   StatusFilter,
   VerifyOptions,
 } from '@cluster/interface'
-import { ClusterError, pinOf } from '@cluster/interface'
+import { assertNotDiverged, ClusterError, pinOf } from '@cluster/interface'
 import { add, addCar } from '../adder/add.ts'
 import { applyChanges } from '../bulk/changes.ts'
 import { backupOf, restorePins } from '../bulk/restore.ts'
@@ -65,7 +65,6 @@ import { Overview } from './overview.ts'
 import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
 import { assertWritable, pinCid, pinPath, planPin } from './pin.ts'
-import { assertNotDiverged } from './quarantine.ts'
 import { rebalance } from './rebalance.ts'
 import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
@@ -373,11 +372,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   alerts(): readonly Alert[] {
-    const alerts = [
-      ...this.#deps.comparison.alerts,
-      ...this.#tasks.health.alerts,
-      ...this.#deps.capacity.members.alerts,
-    ]
+    const alerts = [...this.#deps.session.alerts(), ...this.#tasks.health.alerts, ...this.#deps.capacity.members.alerts]
     return alerts.length === 0 ? this.#alerts.latest : newestFirst([...alerts, ...this.#alerts.latest])
   }
 

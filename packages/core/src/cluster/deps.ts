@@ -5,6 +5,7 @@ import type {
   Clock,
   ConfigValue,
   Consensus,
+  ConsensusSession,
   Informer,
   IpfsConnector,
   Logger,
@@ -14,27 +15,26 @@ import type {
   PeerId,
   PeerStatus,
   PeerWork,
+  PinsetView,
   PinTracker,
   Random,
   StateAge,
   StateReader,
   TrackerExplanation,
 } from '@cluster/interface'
+import type { ChangeFeed } from '@cluster/pinset'
 import type { BlockIntake } from '../adder/block-intake.ts'
 import type { InFlight } from '../allocator/in-flight.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { History } from '../history/history.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ChangeFeed } from '../state/change-feed.ts'
-import type { PinsetView } from '../state/pinset-view.ts'
 import type { Holding } from '../tracker/holders.ts'
 import type { ReleasedPins } from '../tracker/released-pins.ts'
 import type { AdminStates } from './admin-states.ts'
 import type { ClusterSettings } from './config.ts'
 import type { FailureLog } from './failure-log.ts'
 import type { OwnIdentity } from './identity.ts'
-import type { PinsetComparison } from './pinset-comparison.ts'
 
 /** What the cluster logic needs from the libp2p host. */
 export interface HostInfo {
@@ -84,7 +84,7 @@ export interface ClusterDeps {
   remote: RemotePeers
   addresses: PeerAddresses
   host: HostInfo
-  comparison: PinsetComparison
+  session: Pick<ConsensusSession, 'alerts'>
   peerStatus: () => PeerStatus
   /**
    * Returns the details if this peer is out of service because its pinset differs from the majority's, and undefined

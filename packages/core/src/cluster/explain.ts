@@ -15,10 +15,9 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { callAll, within } from '@cluster/runtime'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import type { ClusterDeps } from './deps.ts'
-import { callAll } from './fan-out.ts'
 import { statusOnAll } from './status.ts'
 
 /**

@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  assertNotDiverged,
   type CidText,
   ClusterError,
   errorText,
@@ -14,7 +15,6 @@ import { mayBeTopOnly, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
 import { decodePing } from './identity.ts'
 import { catchUp } from './pin.ts'
-import { assertNotDiverged } from './quarantine.ts'
 import type { LocalOption } from './status.ts'
 
 /**

@@ -1,7 +1,6 @@
 import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { callAll, PEER_TIMEOUT_MS } from './fan-out.ts'
 import { allPeers } from './peers.ts'
 
 /**

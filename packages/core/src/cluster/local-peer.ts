@@ -1,5 +1,4 @@
-import { ClusterError, isClusterError } from '@cluster/interface'
-import type { LeaderService } from '../consensus/raft-consensus.ts'
+import { assertNotDiverged, ClusterError, type ConsensusService, isClusterError } from '@cluster/interface'
 import { purgeHere } from '../history/purge.ts'
 import { historyPage } from '../history/sync.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
@@ -9,13 +8,12 @@ import { explainHere } from './explain.ts'
 import { collectLocalGarbage, hasAllBlocks } from './gc.ts'
 import { logPeerRequest } from './log-lines.ts'
 import { addPeer } from './peers.ts'
-import { assertNotDiverged } from './quarantine.ts'
 import { encodeHoldings } from './sources.ts'
 import { verifyHere } from './verify.ts'
 
-/** Implements the RPC methods that other peers call on this one. `asLeader` provides the leader-only methods. */
-export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: LeaderService): LocalPeer => {
-  const { tracker, ipfs, intake, consensus, comparison } = deps
+/** Implements the RPC methods that other peers call on this one. */
+export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, service: ConsensusService): LocalPeer => {
+  const { tracker, ipfs, intake, consensus } = deps
   return {
     id(options) {
       // Publish metrics now: the caller may be about to reject a pin because it lacks this peer's metrics.
@@ -70,7 +68,6 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     blockStream: (blocks, options) => intake.receive(blocks, options),
     history: (request, options) => historyPage(deps, request, options),
     purge: (operation, options) => purgeHere(deps, operation, options),
-    comparePinset: async (theirs, { from }) => comparison.answer(from, theirs),
-    ...asLeader,
+    ...service,
   }
 }

@@ -8,10 +8,10 @@ import {
   type PeerId,
   type Startable,
 } from '@cluster/interface'
+import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { AdminStates } from './admin-states.ts'
 import { encodePing, type OwnIdentity } from './identity.ts'
-import { Loop } from './loop.ts'
 
 export interface MetricsPushDeps {
   self: PeerId

@@ -7,12 +7,11 @@ import {
   type PeerOverview,
   type PeerWork,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { callAll, within } from '@cluster/runtime'
 import { measureSpace, type Space } from '../capacity/space.ts'
 import { peerStateOf } from '../reconciler/planner.ts'
 import { Cached } from './cached.ts'
 import type { ClusterDeps } from './deps.ts'
-import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 
 /** Per-peer timeout. An overview must be fast even if a peer hangs. */

@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
-import { needsOf } from '../part-needs.ts'
+import { needsOf } from '@cluster/pinset'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 

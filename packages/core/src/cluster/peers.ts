@@ -1,8 +1,13 @@
-import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import {
+  type AbortOptions,
+  divergedError,
+  errorText,
+  isClusterError,
+  type PeerId,
+  type PeerInfo,
+} from '@cluster/interface'
+import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { callAll, PEER_TIMEOUT_MS } from './fan-out.ts'
-import { divergedError } from './quarantine.ts'
 
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 

@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  assertNotDiverged,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -20,7 +21,6 @@ import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
 import type { ClusterDeps } from './deps.ts'
 import { logPinned } from './log-lines.ts'
-import { assertNotDiverged } from './quarantine.ts'
 import { isPast, now } from './time.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })

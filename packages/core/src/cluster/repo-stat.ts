@@ -1,7 +1,6 @@
 import type { AbortOptions, PeerId, RepoStat } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { PEER_TIMEOUT_MS } from './fan-out.ts'
 
 const REPORT_SIZE = 'report its IPFS repository size for the total'
 

@@ -6,10 +6,9 @@ import {
   type PeerId,
   TrackerStatus,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { HOLDINGS, type Holding, type Sources } from '../tracker/holders.ts'
-import { PEER_TIMEOUT_MS } from './fan-out.ts'
 
 /** Number of CIDs looked up concurrently. */
 const CONCURRENCY = 4

@@ -13,9 +13,9 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
 import { partsOf } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'

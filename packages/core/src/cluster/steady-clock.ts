@@ -1,5 +1,5 @@
 import type { Clock, Logger, Startable } from '@cluster/interface'
-import { Loop } from './loop.ts'
+import { Loop } from '@cluster/runtime'
 
 /**
  * If the system clock moves forward by more than this relative to the monotonic clock, it is considered to have jumped.

@@ -1,8 +1,8 @@
 import type { Clock, IpfsConnector, Logger, Metric, PeerAddresses, PeerId, Startable } from '@cluster/interface'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
+import { Loop } from '@cluster/runtime'
 import type { PubSubMonitor } from '../monitor/monitor.ts'
 import { decodePing } from './identity.ts'
-import { Loop } from './loop.ts'
 
 export interface SwarmLinksDeps {
   self: PeerId

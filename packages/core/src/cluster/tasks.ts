@@ -1,4 +1,5 @@
 import type { Startable } from '@cluster/interface'
+import { Loop } from '@cluster/runtime'
 import { HistoryMaintenance } from '../history/maintenance.ts'
 import { Reconciler } from '../reconciler/reconciler.ts'
 import { HealthMonitor } from '../replicas/health.ts'
@@ -8,7 +9,6 @@ import type { ClusterDeps } from './deps.ts'
 import { unpinExpired } from './expiry.ts'
 import { decodePing } from './identity.ts'
 import { skippedTasksOf } from './liveness.ts'
-import { Loop } from './loop.ts'
 import { MetricsPush } from './metrics-push.ts'
 
 /** The background work of a peer. */
@@ -48,7 +48,6 @@ export class Tasks implements Startable {
       replicas.reporter,
       this.push,
       deps.capacity,
-      deps.comparison,
       ...this.#timed.map(({ task }) => task),
       loop('verify', AUDIT_INTERVAL_MS, (signal) => auditor.run(signal)),
       new HistoryMaintenance(deps),

@@ -1,7 +1,6 @@
 import { join } from 'node:path'
-import { onDisk, writeDurably } from '@cluster/runtime/files'
+import { onDisk, readJson, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
-import { readJson } from '../read-json.ts'
 import type { TrustedTimeStore } from './steady-clock.ts'
 
 const DATE_MAX = 8.64e15

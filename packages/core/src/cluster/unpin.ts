@@ -8,10 +8,10 @@ import {
   PinType,
   type WriteOptions,
 } from '@cluster/interface'
+import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { asOperation } from '../history/operation.ts'
 import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
-import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
 import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
 import { logUnpinned } from './log-lines.ts'

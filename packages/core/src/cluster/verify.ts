@@ -13,10 +13,10 @@ import {
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import { partsOf } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 
 /** Number of random pins whose blocks are sampled, unless a full check is requested. */

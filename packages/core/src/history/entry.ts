@@ -1,7 +1,6 @@
+import type { PinWrite } from '@cluster/interface'
 import { type CidText, millisOf, type Pin } from '@cluster/interface'
-import { decodePinRecord } from '../state/pin-record.ts'
-import { differingKeys } from '../state/pinset-difference.ts'
-import type { Write } from '../state/plan.ts'
+import { decodePinRecord, differingKeys } from '@cluster/pinset'
 import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
 /** The pin that one log entry unpinned or overwrote. */
@@ -49,7 +48,7 @@ export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decode
  * Builds the history entry for a write. Returns undefined if the write leaves the pin options unchanged, as a
  * reallocation does.
  */
-export function entryOf(write: Write, record: Uint8Array, now: number): StoredEntry | undefined {
+export function entryOf(write: PinWrite, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
   // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log

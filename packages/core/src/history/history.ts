@@ -1,3 +1,4 @@
+import type { PinWrite, StateJournal } from '@cluster/interface'
 import {
   type AbortOptions,
   type CidText,
@@ -9,10 +10,9 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import type { Level } from '@cluster/pinset'
+import { isPart } from '@cluster/pinset'
 import * as z from 'zod'
-import { isPart } from '../part-needs.ts'
-import type { StateJournal, Write } from '../state/plan.ts'
-import type { Level } from '../state/stores.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type Hold, Holds } from './holds.ts'
 import { SINGLE_COMMANDS } from './operation.ts'
@@ -165,7 +165,7 @@ export class History implements StateJournal {
     this.#onChange()
   }
 
-  record(write: Write, before: Uint8Array | undefined): void {
+  record(write: PinWrite, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
@@ -327,7 +327,7 @@ export class History implements StateJournal {
         else batch.put(entryKey(index), value)
       }
       const written = this.holds.writeTo(batch)
-      // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
+      // PinWrite with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
       written()

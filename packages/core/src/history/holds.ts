@@ -1,7 +1,6 @@
 import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
-import { isPart } from '../part-needs.ts'
-import type { Level } from '../state/stores.ts'
+import type { Level } from '@cluster/pinset'
+import { CidSet, isPart } from '@cluster/pinset'
 import { bufferOf } from './entry.ts'
 
 /** A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. */

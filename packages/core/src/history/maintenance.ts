@@ -1,7 +1,7 @@
 import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
+import { Loop } from '@cluster/runtime'
 import { sizeFromRoot } from '../capacity/root-size.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { Loop } from '../cluster/loop.ts'
 import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000

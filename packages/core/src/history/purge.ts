@@ -1,6 +1,6 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { callAll } from '../cluster/fan-out.ts'
 import { logPurge } from '../cluster/log-lines.ts'
 import { assertWritable } from '../cluster/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'

@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  assertNotDiverged,
   ClusterError,
   type HistoryEntry,
   type HistoryFilter,
@@ -8,11 +9,9 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { isPart, keyOfRecord } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
-import { assertNotDiverged } from '../cluster/quarantine.ts'
-import { isPart } from '../part-needs.ts'
-import { keyOfRecord } from '../state/pin-record.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import { fillGap } from './sync.ts'
 

@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
+import type { Level } from '@cluster/pinset'
+import { damageIn } from '@cluster/pinset'
 import { ClassicLevel } from 'classic-level'
 import { MemoryLevel } from 'memory-level'
-import { damageIn } from '../level/damage.ts'
-import type { Level } from '../state/stores.ts'
 
 export interface TemporaryStore extends AsyncDisposable {
   readonly level: Level

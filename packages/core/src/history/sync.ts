@@ -1,10 +1,8 @@
-import { type AbortOptions, type CidText, isClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, assertNotDiverged, type CidText, isClusterError, type PeerId } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { NOT_FOUND } from '@cluster/rpc'
-import { within } from '@cluster/runtime'
-import { CidSet } from '../cid-set.ts'
+import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { callAll, PEER_TIMEOUT_MS } from '../cluster/fan-out.ts'
-import { assertNotDiverged } from '../cluster/quarantine.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 

@@ -1,5 +1,5 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import { WHOLE_CLUSTER } from '../cluster/admin-states.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'

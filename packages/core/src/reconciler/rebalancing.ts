@@ -7,10 +7,10 @@ import {
   type PeerShare,
   type Pin,
 } from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
 import { Balance, type BalanceFacts, withPeerReplaced } from '../allocator/balance.ts'
 import { candidatesFor, freshMetrics } from '../cluster/allocation.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { callAll } from '../cluster/fan-out.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'

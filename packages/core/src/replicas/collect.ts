@@ -1,6 +1,6 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
-import { CidSet } from '../cid-set.ts'
 import type { AdminStates } from '../cluster/admin-states.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReportRequest } from '../rpc/replica-report.ts'

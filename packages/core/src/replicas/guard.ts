@@ -1,5 +1,5 @@
 import { type AbortOptions, type Clock, isEverywhere, type PeerId, type Pin, TrackerStatus } from '@cluster/interface'
-import { callAll } from '../cluster/fan-out.ts'
+import { callAll } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin } from './observed.ts'
 

@@ -13,11 +13,10 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { alertOf, Loop } from '@cluster/runtime'
 import { WHOLE_CLUSTER } from '../cluster/admin-states.ts'
-import { alertOf } from '../cluster/alerts.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { decodePing } from '../cluster/identity.ts'
-import { Loop } from '../cluster/loop.ts'
 import { pingLifetimeMs } from '../cluster/metrics-push.ts'
 import { countOf } from './observed.ts'
 import type { SurveyOptions } from './observer.ts'

@@ -1,5 +1,5 @@
 import type { AbortOptions, Clock, PeerId, PinTracker, StateChange, StateReader } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import type { AdminStates } from '../cluster/admin-states.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'

@@ -1,6 +1,5 @@
 import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
-import { fingerprintOf } from '../cid-fingerprint.ts'
-import { CidSet } from '../cid-set.ts'
+import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'

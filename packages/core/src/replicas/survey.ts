@@ -9,9 +9,8 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { yieldToEventLoop } from '@cluster/runtime'
-import type { CidSet } from '../cid-set.ts'
-import { callAll } from '../cluster/fan-out.ts'
+import type { CidSet } from '@cluster/pinset'
+import { callAll, yieldToEventLoop } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin, ReplicaState } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'

@@ -1,5 +1,5 @@
 import { type CidText, isUnderReplicated, type PeerId, type ReplicaHealth } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import { countOf } from './observed.ts'
 import type { Survey } from './survey.ts'
 

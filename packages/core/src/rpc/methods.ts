@@ -1,4 +1,4 @@
-import type { VerifyOptions } from '@cluster/interface'
+import type { PinsetPoint, VerifyOptions } from '@cluster/interface'
 import { array, bool, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import * as z from 'zod'
@@ -34,18 +34,6 @@ const decision = struct('ugorji', {
 /** The `decidedAt` value of an unconditional write. */
 export const UNCONDITIONAL = Number.MAX_SAFE_INTEGER
 
-/** The digest of a peer's pinset at a log index. Index 0 means that the digest is unknown. */
-export interface PinsetPoint {
-  readonly index: number
-  readonly digest: string
-  /** In a reply: the current raft term if the peer knows a leader, otherwise 0. */
-  readonly ledTerm?: number
-  /**
-   * The log entry at which the pinsets are compared. It is sent even if the digest is unknown. Earlier releases omit
-   * it.
-   */
-  readonly entry?: { readonly index: number; readonly term: number }
-}
 const pinsetPoint: Codec<PinsetPoint> = mapped(
   struct('ugorji', {
     index: field('i', uint()),

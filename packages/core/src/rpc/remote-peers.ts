@@ -1,13 +1,4 @@
-import type {
-  AbortOptions,
-  Block,
-  PeerId,
-  PeerInfo,
-  Pin,
-  PinInfo,
-  StatusFilter,
-  WriteOptions,
-} from '@cluster/interface'
+import type { AbortOptions, Block, LogOptions, PeerId, PeerInfo, Pin, PinInfo, StatusFilter } from '@cluster/interface'
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
@@ -27,16 +18,6 @@ export interface RemotePeers extends Callers<PeerMethods> {
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
-}
-
-export interface LogOptions extends WriteOptions {
-  /**
-   * The applied log index on which this write is based. If the pin has been written since, the leader throws
-   * PROPOSAL_DROPPED. A Go leader ignores this and writes unconditionally.
-   */
-  readonly decidedAt?: number | undefined
-  /** The `traceparent` of the originating request. */
-  readonly trace?: string | undefined
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */

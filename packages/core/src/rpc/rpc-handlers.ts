@@ -1,17 +1,22 @@
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, type PeerId } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
-import { decodeLogStatus, encodeLogStatus, type LogStatusHandler } from './log-status.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
 
-const unknownLogStatus: LogStatusHandler = () => {
+/** Handlers that work before the local peer exists. */
+export interface EarlyHandlers {
+  /** Answers the consensus provider of a peer that is deciding how to start. */
+  readonly handshake?: (from: PeerId, message: string) => string
+}
+
+const starting = (): never => {
   throw new ClusterError('STARTING', {})
 }
 
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
-export function rpcHandlers(
+export function peerHandlers(
   local: () => LocalPeer,
-  handleLogStatus: LogStatusHandler = unknownLogStatus,
+  { handshake = starting }: EarlyHandlers = {},
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
@@ -46,7 +51,7 @@ export function rpcHandlers(
       const options = { ...context, trace, operation, decidedAt: decidedAt === UNCONDITIONAL ? undefined : decidedAt }
       return noReply(type === 'pin' ? local().logPin(pin, options) : local().logUnpin(pin, options))
     },
-    'Consensus.Standing': async (theirs, { from }) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),
+    'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }
 

@@ -1,8 +1,9 @@
+import type { LogOptions } from '@cluster/interface'
 import { type AbortOptions, type Block, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { callers, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
-import type { LogOptions, RemotePeers } from './remote-peers.ts'
+import type { RemotePeers } from './remote-peers.ts'
 
 export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'>
 

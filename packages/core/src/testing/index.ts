@@ -1,1 +1,1 @@
-export { memoryStores } from '../state/memory-stores.ts'
+export { memoryStores } from '@cluster/pinset'

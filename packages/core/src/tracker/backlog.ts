@@ -1,6 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { fingerprintOf } from '../cid-fingerprint.ts'
-import { releasePages, withOwnPages } from '../own-pages.ts'
+import { fingerprintOf, releasePages, withOwnPages } from '@cluster/pinset'
 import { newOperation, type Operation, type OperationKind } from './operation.ts'
 
 const KINDS: readonly OperationKind[] = ['pin', 'unpin', 'remote']

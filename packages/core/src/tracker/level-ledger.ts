@@ -3,10 +3,9 @@ import { join } from 'node:path'
 import type { AbortOptions, CidText, Clock, Logger, Startable } from '@cluster/interface'
 import { ClusterError, errorText } from '@cluster/interface'
 import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
+import { damageIn, damageInOpen, WriteBuffer } from '@cluster/pinset'
 import { writeDurably } from '@cluster/runtime/files'
 import { ClassicLevel } from 'classic-level'
-import { damageIn, damageInOpen } from '../level/damage.ts'
-import { WriteBuffer } from '../write-buffer.ts'
 import { isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 const LIST_CHUNK = 500

@@ -15,8 +15,8 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { asError, yieldToEventLoop } from '@cluster/runtime'
-import { CidSet } from '../cid-set.ts'
 import type { Identity } from './deps.ts'
 import { isDamagedMark, type PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'

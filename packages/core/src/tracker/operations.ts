@@ -1,5 +1,5 @@
 import type { CidText, Pin } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import type { TrackerDeps } from './deps.ts'
 import { Holders } from './holders.ts'
 import { logDone, logFailure } from './log-lines.ts'

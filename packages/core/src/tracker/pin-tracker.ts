@@ -14,7 +14,7 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
-import { CidSet } from '../cid-set.ts'
+import { CidSet } from '@cluster/pinset'
 import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'

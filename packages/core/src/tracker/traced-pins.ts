@@ -1,8 +1,5 @@
 import type { CidText, IpfsConnector, StateChange, Tracing } from '@cluster/interface'
-import type { StateMachine } from '@cluster/raft'
-import { decodeLogOp } from '../state/log-op.ts'
-import { traceOf } from '../state/trace-context.ts'
-import { withMethods } from '../with-methods.ts'
+import { withMethods } from '@cluster/runtime'
 
 /** Maximum traces kept for pins that are waiting for IPFS. */
 const TRACES_MAX = 10_000
@@ -17,16 +14,12 @@ export class TracedPins {
     this.#tracing = tracing
   }
 
-  /**
-   * Wraps the state machine. The wrapper saves each log entry's trace before listeners are notified of the entry's pin.
-   */
-  state(state: StateMachine): StateMachine {
-    return withMethods(state, {
-      apply: (entries) => {
-        for (const { index, data } of entries) this.#record(index, data)
-        return state.apply(entries)
-      },
-    })
+  /** Saves the trace of the write at `index`. Call this before the write reaches `forgetFormer`. */
+  readonly record = (cid: CidText, index: number, trace: string): void => {
+    this.#traces.delete(cid)
+    this.#traces.set(cid, { trace, index })
+    const [oldest] = this.#traces.keys()
+    if (this.#traces.size > TRACES_MAX && oldest !== undefined) this.#traces.delete(oldest)
   }
 
   /** Drops the traces of pins that an untraced request has since overwritten. */
@@ -52,24 +45,6 @@ export class TracedPins {
         },
       }),
     })
-  }
-
-  #record(index: number, command: Uint8Array): void {
-    const trace = traceOf(command)
-    if (trace === undefined) return
-    let cid: CidText
-    try {
-      // Decode a copy of the command. The original carries a cached decoded form that can be used only once, and the
-      // pinset needs it next.
-      cid = decodeLogOp(Uint8Array.from(command)).pin.cid
-    } catch {
-      // Skip an invalid entry silently. The pinset ignores it too, and logs a warning.
-      return
-    }
-    this.#traces.delete(cid)
-    this.#traces.set(cid, { trace, index })
-    const [oldest] = this.#traces.keys()
-    if (this.#traces.size > TRACES_MAX && oldest !== undefined) this.#traces.delete(oldest)
   }
 
   #step(cid: CidText, run: () => Promise<void>): Promise<void> {

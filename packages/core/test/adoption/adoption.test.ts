@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PinState, RaftFolder } from '@cluster/consensus-raft'
 import {
   type CidText,
   ClusterError,
@@ -13,18 +14,16 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import { levelStores } from '@cluster/pinset'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { cidOf, PEERS, pinEntry, unpinEntry } from '../../../consensus-raft/test/commands.ts'
 import { Adoption, type AdoptionDeps } from '../../src/adoption/adoption.ts'
 import { adoptionStore } from '../../src/adoption/folder-store.ts'
 import type { AdoptionStore } from '../../src/adoption/store.ts'
-import { RaftFolder } from '../../src/consensus/raft-folder.ts'
-import { levelStores } from '../../src/state/level-stores.ts'
-import { PinState } from '../../src/state/pin-state.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
-import { cidOf, PEERS, pinEntry, unpinEntry } from '../state/commands.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 const [SELF, OTHER] = PEERS

@@ -8,11 +8,10 @@ import {
   type PinCallOptions,
   pinOf,
 } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
+import { pause, withMethods } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
-import { withMethods } from '../../src/with-methods.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file, pieces } from '../support/uploads.ts'

@@ -1,6 +1,6 @@
 import { type Pin, PinType, pinOf, type RestoreOptions } from '@cluster/interface'
+import { needsOf, withNeeds } from '@cluster/pinset'
 import { afterEach, describe, expect, it } from 'vitest'
-import { needsOf, withNeeds } from '../../src/part-needs.ts'
 import { cidOf } from '../support/cids.ts'
 import { compareCids } from '../support/memory-state.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'

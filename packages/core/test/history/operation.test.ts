@@ -1,8 +1,8 @@
+import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { formatOperation, parseOperation } from '../../src/history/operation.ts'
-import { decodeLogOp, encodeLogOp } from '../../src/state/log-op.ts'
 import { cidOf } from '../support/cids.ts'
 
 const operations = fc.record({

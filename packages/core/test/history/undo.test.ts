@@ -1,6 +1,6 @@
 import { type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
+import { isPart, withNeeds } from '@cluster/pinset'
 import { describe, expect, it } from 'vitest'
-import { isPart, withNeeds } from '../../src/part-needs.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
 import { each, Peers } from './peers.ts'

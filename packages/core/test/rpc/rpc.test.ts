@@ -1,5 +1,7 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
+import type { LogStatusHandler, RequestLogStatus } from '@cluster/consensus-raft'
+import type { LogOptions } from '@cluster/interface'
 import {
   type Block,
   ClusterError,
@@ -7,6 +9,7 @@ import {
   type PeerId,
   type PeerInfo,
   type PinInfo,
+  type PinsetPoint,
   pinOf,
   TrackerStatus,
   type VerifyOptions,
@@ -18,16 +21,15 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
+import { requestLogStatus, rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { HistoryRequest } from '../../src/rpc/history.ts'
-import { type LogStatusHandler, type RequestLogStatus, requestLogStatus } from '../../src/rpc/log-status.ts'
-import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
+import { peerMethods } from '../../src/rpc/methods.ts'
 import type { ReportedOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
-import type { LocalPeer, LogOptions, RemotePeers } from '../../src/rpc/remote-peers.ts'
+import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
-import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
-import { cidOf, PEERS } from '../state/commands.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,

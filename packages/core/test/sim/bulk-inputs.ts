@@ -1,7 +1,7 @@
 import type { CidText, Pin } from '@cluster/interface'
+import { pinsOfBackup } from '@cluster/pinset'
 import { withTrailer } from '@cluster/runtime/backup'
 import type { MirrorSource } from '../../../../apps/ctl/src/import/mirror-plan.ts'
-import { pinsOfBackup } from '../../src/state/backup-text.ts'
 import type { World } from './world.ts'
 
 /** A complete backup, and the pins that it contains. */

@@ -1,5 +1,6 @@
 import type { AbortOptions, Clock, Consensus, DecidePin, MultiaddrText, PeerId, Pin } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
+import { ChangeFeed, encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { BlockIntake } from '../../src/adder/block-intake.ts'
 import { BalancedAllocator } from '../../src/allocator/balanced.ts'
@@ -13,7 +14,6 @@ import { FailureLog } from '../../src/cluster/failure-log.ts'
 import { collectUnattended } from '../../src/cluster/gc.ts'
 import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
-import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 import { replicaSourceOf } from '../../src/cluster/replica-source.ts'
 import { sourcesOf } from '../../src/cluster/sources.ts'
 import { SteadyClock } from '../../src/cluster/steady-clock.ts'
@@ -23,13 +23,11 @@ import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { DiskInformer } from '../../src/informer/disk.ts'
 import { type MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
+import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import { roleOf } from '../../src/reconciler/reconciler.ts'
 import { ReplicaObserver } from '../../src/replicas/observer.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
-import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
-import { ChangeFeed } from '../../src/state/change-feed.ts'
-import { encodePinRecord } from '../../src/state/pin-record.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
@@ -273,14 +271,7 @@ export class World {
         },
       },
       host: { addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`], bandwidth: () => new Map() },
-      comparison: new PinsetComparison({
-        self: id,
-        members,
-        remote,
-        state: { appliedIndex: () => state.appliedIndex(), digestAt: () => undefined },
-        clock,
-        logger,
-      }),
+      session: { alerts: () => [] },
       peerStatus: () => ({
         ready: true,
         role: 'leader',
@@ -306,6 +297,7 @@ export class World {
       logUnpin: (pin, options) => deps.consensus.logUnpin(pin, options),
       addPeer: (added, options) => deps.consensus.addPeer(added, options),
       rmPeer: (removed, options) => deps.consensus.rmPeer(removed, options),
+      comparePinset: async (theirs) => theirs,
       async readIndex(options) {
         await deps.consensus.readBarrier(options)
         return cluster.stateAge().appliedIndex

@@ -1,10 +1,10 @@
+import { encodeLogOp, PinState } from '@cluster/consensus-raft'
 import { type CidText, type Pin, pinOf, type Tracing } from '@cluster/interface'
+import { memoryStores } from '@cluster/pinset'
 import { silentLogger } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { encodeLogOp } from '../../src/state/log-op.ts'
-import { memoryStores } from '../../src/state/memory-stores.ts'
-import { PinState } from '../../src/state/pin-state.ts'
+import { withTraces } from '../../../consensus-raft/src/log/traces.ts'
 import { TracedPins } from '../../src/tracker/traced-pins.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -23,7 +23,7 @@ it('an IPFS pin is attached to the trace of the last request that wrote it, if t
   }
   const pinset = await PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: silentLogger })
   const traced = new TracedPins(tracing)
-  const [state, ipfs] = [traced.state(pinset), traced.ipfs(new FakeIpfs('ipfs'))]
+  const [state, ipfs] = [withTraces(pinset, traced.record), traced.ipfs(new FakeIpfs('ipfs'))]
   pinset.onChange((changes) => traced.forgetFormer(changes))
   const [a, b] = [pinOf(cidOf('a')), pinOf(cidOf('b'))]
   let index = 0

@@ -1,0 +1,38 @@
+/**
+ * The raft consensus provider of a cluster peer. It replicates the pinset with `@cluster/raft`, in Go's formats.
+ *
+ * @example
+ * ```ts
+ * import { encodeLogOp, PinState } from '@cluster/consensus-raft'
+ * import { pinOf } from '@cluster/interface'
+ * import { memoryStores } from '@cluster/pinset'
+ * import { silentLogger, systemClock } from '@cluster/runtime'
+ *
+ * const state = await PinState.open({ stores: memoryStores(), clock: systemClock, logger: silentLogger })
+ * const data = encodeLogOp({ type: 'pin', pin: pinOf('bafkqabtimvwgy3yk', { name: 'greeting' }) })
+ * await state.apply([{ index: 1, term: 1, type: 0, data }])
+ * console.log((await state.get('bafkqabtimvwgy3yk'))?.name) // greeting
+ * await state.close()
+ * ```
+ */
+
+export { type InitPeer, initialVoters, initPeerOf } from './config/init-peerset.ts'
+export { peerIdKey, typedPeerId } from './config/peer-id-key.ts'
+export {
+  type ConsensusSettings,
+  consensusSettingsOf,
+  defaultConsensusSettings,
+  raftInit,
+  raftSection,
+} from './config/section.ts'
+export { decodeLogOp, encodeLogOp, type LogOp } from './log/log-op.ts'
+export { withLogTail } from './log/log-tail.ts'
+export { type ApplyOutcome, PinState } from './log/pin-state.ts'
+export { teeToSnapshot } from './log/snapshot-format.ts'
+export { CommitWatch, type HeardCommit } from './session/commit-watch.ts'
+export { Membership, type MembershipDeps, type Waiting } from './session/membership.ts'
+export { type LeaderService, RaftConsensus, type RaftConsensusDeps } from './session/raft-consensus.ts'
+export { openRaftSession, type RaftSession, type RaftSessionDeps } from './session/session.ts'
+export { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from './start/log-status.ts'
+export { quarantineFiles } from './storage/quarantine-files.ts'
+export { type JoinIntent, newClusterId, RaftFolder, type StartRecord } from './storage/raft-folder.ts'

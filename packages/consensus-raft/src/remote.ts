@@ -1,0 +1,15 @@
+import type { AbortOptions, LogOptions, PeerId, PeerInfo, Pin, PinsetPoint } from '@cluster/interface'
+
+/** The RPCs that the provider makes to other peers (docs/go/rpc.md#methods). Each may throw PEER_UNREACHABLE. */
+export interface RaftRemote {
+  id(peer: PeerId, options?: AbortOptions): Promise<PeerInfo>
+  clusterId(peer: PeerId, options?: AbortOptions): Promise<string | undefined>
+  /** Asks any member to add a peer. */
+  peerAdd(peer: PeerId, added: PeerId, options?: AbortOptions): Promise<unknown>
+  comparePinset(peer: PeerId, ours: PinsetPoint, options?: AbortOptions): Promise<PinsetPoint>
+  logPin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
+  logUnpin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
+  addPeer(leader: PeerId, added: PeerId, options?: AbortOptions): Promise<void>
+  rmPeer(leader: PeerId, removed: PeerId, options?: AbortOptions): Promise<void>
+  readIndex(leader: PeerId, options?: AbortOptions): Promise<number>
+}

@@ -1,0 +1,357 @@
+import type { LogOptions } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type Consensus,
+  type ConsensusService,
+  type DecidePin,
+  errorText,
+  isClusterError,
+  isOneOf,
+  type Logger,
+  type PeerId,
+  type Pin,
+  type Tracing,
+  type WriteOptions,
+} from '@cluster/interface'
+import { hasNeeds } from '@cluster/pinset'
+import type { ConfChange, RaftNode } from '@cluster/raft'
+import { Deadline } from '@cluster/runtime'
+import { encodeLogOp, type LogOp } from '../log/log-op.ts'
+import type { ApplyOutcome, PinState } from '../log/pin-state.ts'
+import type { RaftRemote } from '../remote.ts'
+import { ownReadIndex, readBarrier } from './consistent-read.ts'
+import { LatestWrites } from './latest-writes.ts'
+import type { Membership } from './membership.ts'
+import { PartWrites } from './part-writes.ts'
+import { Promotion } from './promotion.ts'
+import { ReadYourWrites } from './read-your-writes.ts'
+import { whileLeader } from './while-leader.ts'
+
+export interface RaftConsensusDeps {
+  readonly raft: RaftNode
+  readonly membership: Membership
+  readonly state: Pick<PinState, 'get' | 'onChange'>
+  readonly remote: Pick<RaftRemote, 'logPin' | 'logUnpin' | 'addPeer' | 'rmPeer' | 'readIndex'>
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly tracing?: Tracing | undefined
+  /** Called on the leader with the commit latency of each write, in milliseconds. */
+  readonly onCommit?: ((ms: number) => void) | undefined
+  /** How long a write is retried; 0 retries until its signal aborts. */
+  readonly waitForLeaderMs: number
+  /** Delay before a write is retried. The retry happens sooner if a new leader is elected. */
+  readonly retryDelayMs: number
+  /** Maximum number of retries after an unrecognized error from the leader. */
+  readonly commitRetries: number
+}
+
+/** `from` is the peer that forwarded the write. */
+type ForwardedOptions = LogOptions & { readonly from?: PeerId }
+
+/** The `Consensus.*` methods that only the leader serves. */
+export type LeaderService = Omit<ConsensusService, 'comparePinset'>
+
+/** An idempotent write: `local` runs if this peer is the leader, `forward` otherwise. */
+interface Write {
+  local(options: { signal: AbortSignal }): Promise<void>
+  forward(leader: PeerId, options: { signal: AbortSignal }): Promise<void>
+}
+
+/**
+ * Retriable errors. After a `NOT_DONE` error nothing was written; after a `MAYBE_DONE` error the write may have been
+ * applied.
+ */
+const NOT_DONE = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE'] as const
+const MAYBE_DONE = ['UNKNOWN_OUTCOME', 'RPC_LOST'] as const
+/** Errors from a remote leader that is shutting down. It wrote nothing, and a new leader will be elected. */
+const LEADER_STOPPING = ['STOPPED', 'DISK_FAILED'] as const
+
+/**
+ * Writes pins and peerset changes through raft: directly on the leader, and by forwarding on a follower. If the leader
+ * changes or is unreachable, the write is retried until `waitForLeaderMs` has passed.
+ */
+export class RaftConsensus implements Consensus {
+  readonly #deps: RaftConsensusDeps
+  readonly #promotion: Promotion
+  readonly #partWrites: PartWrites
+  readonly #latest: LatestWrites
+  readonly #readYourWrites: ReadYourWrites
+  readonly asLeader: LeaderService
+
+  constructor(deps: RaftConsensusDeps) {
+    this.#deps = deps
+    this.#promotion = new Promotion(deps.raft, deps.logger)
+    this.#partWrites = new PartWrites(deps.raft, deps.state)
+    this.#latest = new LatestWrites(deps.raft)
+    this.#readYourWrites = new ReadYourWrites(deps.state, deps.clock)
+    this.asLeader = {
+      logPin: (pin, options) => this.#commitForwarded({ type: 'pin', pin }, options),
+      logUnpin: (pin, options) => this.#commitForwarded({ type: 'unpin', pin }, options),
+      addPeer: (peer, options) => this.#admit(peer, options),
+      rmPeer: (peer, options) => this.#expel(peer, options),
+      readIndex: (options) => ownReadIndex(deps.raft, options),
+    }
+  }
+
+  logPin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void> {
+    return this.#log('pin', pin, options)
+  }
+
+  logUnpin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void> {
+    return this.#log('unpin', pin, options)
+  }
+
+  addPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
+    const { remote } = this.#deps
+    return this.#write(
+      {
+        local: (call) => this.asLeader.addPeer(peer, call),
+        forward: (leader, call) => remote.addPeer(leader, peer, call),
+      },
+      options,
+    )
+  }
+
+  rmPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
+    const { remote } = this.#deps
+    return this.#write(
+      {
+        local: (call) => this.asLeader.rmPeer(peer, call),
+        forward: (leader, call) => remote.rmPeer(leader, peer, call),
+      },
+      options,
+    )
+  }
+
+  readBarrier(options?: AbortOptions): Promise<void> {
+    return readBarrier(this.#deps, options)
+  }
+
+  peers(): readonly PeerId[] {
+    return this.#deps.membership.peers()
+  }
+
+  voters(): readonly PeerId[] {
+    return this.#deps.membership.voters()
+  }
+
+  leader(): PeerId | undefined {
+    return this.#deps.membership.leader()
+  }
+
+  /** Call this before stopping the raft node. */
+  stop(): void {
+    this.#promotion.stop()
+    this.#readYourWrites.stop()
+    this.#deps.membership.stop()
+  }
+
+  #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: WriteOptions | undefined): Promise<void> {
+    return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, trace, options))
+  }
+
+  /**
+   * Calls `run` inside a tracing span. The argument of `run` is the trace context to propagate, or undefined if tracing
+   * is off.
+   */
+  #step(name: string, parent: string | undefined, run: (trace: string | undefined) => Promise<void>): Promise<void> {
+    const { tracing } = this.#deps
+    if (tracing === undefined) return run(undefined)
+    return tracing.step(name, () => run(tracing.current()), { parent })
+  }
+
+  #logTraced(
+    type: 'pin' | 'unpin',
+    pin: Pin | DecidePin,
+    trace: string | undefined,
+    options?: WriteOptions,
+  ): Promise<void> {
+    const { remote } = this.#deps
+    const operation = options?.operation
+    const method = type === 'pin' ? 'logPin' : 'logUnpin'
+    const writeOf = (decided: Pin, decidedAt?: number): Write => ({
+      local: (call) => this.#commit({ type, pin: decided, trace, operation }, { signal: call.signal, decidedAt }),
+      forward: (leader, call) =>
+        this.#readYourWrites.after(type, decided.cid, call, () =>
+          remote[method](leader, decided, { signal: call.signal, decidedAt, trace, operation }),
+        ),
+    })
+    if (typeof pin !== 'function') return this.#write(writeOf(pin), options)
+    return this.#write(async (call) => {
+      const decidedAt = this.#deps.raft.appliedIndex
+      const decided = await pin(call)
+      return decided && writeOf(decided, decidedAt)
+    }, options)
+  }
+
+  /**
+   * Runs a write with retries. If `next` is a function, it is called before each attempt and may return undefined to
+   * skip the write.
+   */
+  async #write(
+    next: Write | ((options: AbortOptions) => Promise<Write | undefined>),
+    options: AbortOptions = {},
+  ): Promise<void> {
+    const { raft, membership, clock, waitForLeaderMs, commitRetries } = this.#deps
+    const deadline = new Deadline(clock, waitForLeaderMs, options)
+    const call = { signal: deadline.signal }
+    const leaderErrors: unknown[] = []
+    let failure: unknown
+    let isUncertain = false
+    try {
+      for (;;) {
+        if (membership.leader() === undefined) await membership.whenLeader(call)
+        const write = typeof next === 'function' ? await next(call) : next
+        if (write === undefined) return
+        // The leader may have changed while `next` ran. If there is no leader now, start over and call `next` again
+        // after the election, because other writes may change the pin before this one is sent.
+        const leader = membership.leader()
+        if (leader === undefined) continue
+        try {
+          await (leader === raft.id
+            ? write.local(call)
+            : whileLeader(membership, leader, call, (forwarded) => write.forward(leader, forwarded)))
+          return
+        } catch (err) {
+          // Remember whether this attempt may have been applied, regardless of what later attempts return. The outcome
+          // is uncertain after a `MAYBE_DONE` error. It is also uncertain after a call to the leader was cancelled, in
+          // which case the error is not a ClusterError.
+          isUncertain ||= isOneOf(err, MAYBE_DONE) || !isClusterError(err)
+          if (isClusterError(err, 'RPC_FAILED')) leaderErrors.push(err)
+          const isRetriable =
+            isOneOf(err, [...NOT_DONE, ...MAYBE_DONE]) ||
+            (leader !== raft.id && isOneOf(err, LEADER_STOPPING)) ||
+            (leaderErrors.at(-1) === err && leaderErrors.length <= commitRetries)
+          if (!isRetriable) throw err
+          failure = err
+          await this.#backOff(leader, call)
+        }
+      }
+    } catch (err) {
+      throw this.#finalError(err, { deadline, failure, isUncertain, leaderError: leaderErrors.at(-1), options })
+    } finally {
+      deadline.end()
+    }
+  }
+
+  /** Waits until there is a different leader, or the retry delay has passed. */
+  async #backOff(tried: PeerId, { signal }: { signal: AbortSignal }): Promise<void> {
+    const { clock, membership, retryDelayMs } = this.#deps
+    const delay = new Deadline(clock, retryDelayMs, { signal })
+    try {
+      await membership.until(() => {
+        const leader = membership.leader()
+        return leader === undefined || leader === tried ? undefined : leader
+      }, delay)
+    } catch (err) {
+      if (!delay.hasPassed) throw err
+    } finally {
+      delay.end()
+    }
+  }
+
+  /** Picks the error for the caller. It must not imply that nothing was written unless that is certain. */
+  #finalError(
+    err: unknown,
+    {
+      deadline,
+      failure,
+      isUncertain,
+      leaderError,
+      options,
+    }: {
+      deadline: Deadline
+      failure: unknown
+      isUncertain: boolean
+      leaderError: unknown
+      options: AbortOptions
+    },
+  ): unknown {
+    if (isUncertain)
+      return isClusterError(err, 'UNKNOWN_OUTCOME') ? err : new ClusterError('UNKNOWN_OUTCOME', {}, { cause: err })
+    // An error from the leader is more informative than a timeout.
+    if (leaderError !== undefined) return leaderError
+    if (options.signal?.aborted) return options.signal.reason
+    if (!deadline.signal.aborted || isClusterError(err, 'STOPPED')) return err
+    const { membership } = this.#deps
+    if (membership.leader() !== undefined && failure !== undefined) return failure
+    const missing = [...membership.missing()]
+    return new ClusterError('NO_LEADER', { waitedMs: Math.round(deadline.elapsedMs), missing }, { cause: failure })
+  }
+
+  /**
+   * Commits a write that a follower has forwarded, and immediately notifies that follower of the commit. The follower
+   * needs the notification because it replies to its client only after it has applied the entry.
+   */
+  async #commitForwarded(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
+    await this.#step('raft: commit', options.trace, (trace) =>
+      this.#commit({ type: op.type, pin: op.pin, trace, operation: options.operation }, options),
+    )
+    this.#deps.raft.announceCommit(options.from)
+  }
+
+  async #commit(op: LogOp, options: LogOptions): Promise<void> {
+    const { decidedAt } = options
+    if (hasNeeds(op.pin)) return this.#partWrites.run(op.pin, () => this.#propose(op), options)
+    if (decidedAt !== undefined && !this.#latest.isUnchanged(op.pin.cid, decidedAt))
+      throw new ClusterError('PROPOSAL_DROPPED', {})
+    await this.#propose(op, options)
+  }
+
+  async #propose(op: LogOp, options: AbortOptions = {}): Promise<void> {
+    const { clock, onCommit } = this.#deps
+    const from = clock.monotonic()
+    const outcome = await this.#latest.note(op.pin.cid, async () => {
+      const [result] = await this.#deps.raft.propose(commandOf(op), options)
+      // The cast is safe: raft returns the results of its state machine, which is `PinState`.
+      return result as ApplyOutcome
+    })
+    onCommit?.(clock.monotonic() - from)
+    if (outcome.type === 'ignored') throw new ClusterError('PIN_INVALID', { why: outcome.why })
+  }
+
+  /** Adds the peer as a non-voter. `Promotion` promotes it once it has caught up. */
+  async #admit(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    await this.#change({ type: 'add-non-voter', id: peer }, (isMember) => isMember, options)
+  }
+
+  async #expel(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    await this.#change({ type: 'remove', id: peer }, (isMember) => !isMember, options)
+  }
+
+  /**
+   * Applies a membership change and resolves when it is committed. Raft allows only one at a time, so this waits for
+   * any pending change.
+   */
+  async #change(change: ConfChange, isDone: (isMember: boolean) => boolean, options: AbortOptions): Promise<void> {
+    const { raft } = this.#deps
+    for (;;) {
+      const { role, configuration, committedConfiguration } = raft.status()
+      if (role !== 'leader') throw new ClusterError('NOT_LEADER', leaderData(raft.leader))
+      const [latest, committed] = [configuration, committedConfiguration].map(({ servers }) =>
+        isDone(servers.some(({ id }) => id === change.id)),
+      )
+      if (latest && committed) return
+      try {
+        if (!latest && change.type === 'remove') return await raft.removeMember(change.id, options)
+        if (!latest) return await raft.changeMembership(change, options)
+      } catch (err) {
+        // NOT_A_MEMBER: another caller has removed the peer meanwhile.
+        if (!isOneOf(err, ['MEMBERSHIP_CHANGE_PENDING', 'NOT_A_MEMBER'])) throw err
+      }
+      await raft.nextTick(options)
+    }
+  }
+}
+
+const leaderData = (leader: PeerId | undefined) => (leader === undefined ? {} : { leader })
+
+const commandOf = (op: LogOp): Uint8Array => {
+  try {
+    return encodeLogOp(op)
+  } catch (err) {
+    throw new ClusterError('PIN_INVALID', { why: errorText(err) }, { cause: err })
+  }
+}

@@ -1,0 +1,63 @@
+import type { AbortOptions, CidText, Clock, StateChange } from '@cluster/interface'
+import { Deadline } from '@cluster/runtime'
+import type { PinState } from '../log/pin-state.ts'
+
+/**
+ * Maximum wait for a forwarded write to be applied locally. After that the call succeeds anyway, since the write is
+ * committed.
+ */
+const LAG_MAX_MS = 1_000
+
+/**
+ * Provides read-your-writes consistency for forwarded writes: the caller gets its reply only once the local pinset has
+ * applied the write.
+ */
+export class ReadYourWrites {
+  readonly #clock: Clock
+  readonly #waiting = new Map<string, Set<() => void>>()
+  readonly #unsubscribe: () => void
+
+  constructor(state: Pick<PinState, 'onChange'>, clock: Clock) {
+    this.#clock = clock
+    this.#unsubscribe = state.onChange((changes) => this.#onChanges(changes))
+  }
+
+  stop(): void {
+    this.#unsubscribe()
+  }
+
+  async after(type: 'pin' | 'unpin', cid: CidText, options: AbortOptions, write: () => Promise<void>): Promise<void> {
+    const key = `${type} ${cid}`
+    const applied = Promise.withResolvers<void>()
+    let isApplied = false
+    const resolve = () => {
+      isApplied = true
+      applied.resolve()
+    }
+    const waiting = this.#waiting.get(key) ?? new Set()
+    this.#waiting.set(key, waiting.add(resolve))
+    try {
+      await write()
+      if (isApplied) return
+      const limit = new Deadline(this.#clock, LAG_MAX_MS, options)
+      limit.signal.addEventListener('abort', () => resolve(), { once: true })
+      if (!limit.signal.aborted) await applied.promise
+      limit.end()
+    } finally {
+      waiting.delete(resolve)
+      if (waiting.size === 0) this.#waiting.delete(key)
+    }
+  }
+
+  #onChanges(changes: readonly StateChange[]): void {
+    if (this.#waiting.size === 0) return
+    for (const change of changes) {
+      if (change.type === 'replaced') for (const key of this.#waiting.keys()) this.#notify(key)
+      else this.#notify(`${change.type} ${change.type === 'pin' ? change.pin.cid : change.cid}`)
+    }
+  }
+
+  #notify(key: string): void {
+    for (const resolve of this.#waiting.get(key) ?? []) resolve()
+  }
+}

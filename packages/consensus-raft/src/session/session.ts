@@ -1,0 +1,174 @@
+import type { Clock, ConsensusSession, Logger, PeerId, Random, SessionHooks, Tracing } from '@cluster/interface'
+import type { StateStores } from '@cluster/pinset'
+import {
+  type Configuration,
+  quorumRefusal,
+  RaftNode,
+  type RaftStorage,
+  type RaftTransport,
+  type Request,
+} from '@cluster/raft'
+import type { ConsensusSettings } from '../config/section.ts'
+import { PinState } from '../log/pin-state.ts'
+import { withTraces } from '../log/traces.ts'
+import type { RaftRemote } from '../remote.ts'
+import { CommitWatch } from './commit-watch.ts'
+import { Freshness } from './freshness.ts'
+import { Membership } from './membership.ts'
+import { PinsetComparison } from './pinset-comparison.ts'
+import { Quarantine, type QuarantineStore } from './quarantine.ts'
+import { RaftConsensus } from './raft-consensus.ts'
+import { RemovalWatch } from './removal-watch.ts'
+import { TransportGate } from './transport-gate.ts'
+
+export interface RaftSessionDeps {
+  self: PeerId
+  clock: Clock
+  random: Random
+  logger: Logger
+  raftStorage: RaftStorage
+  raftTransport: RaftTransport
+  /** Decides whether a message from another peer is passed to raft. By default, all messages are. */
+  admits?: (request: Request) => boolean
+  stateStores: StateStores
+  quarantine?: QuarantineStore
+  remote: RaftRemote
+  isConnected: (peer: PeerId) => boolean
+  /** The cluster ID, if this peer knows it. */
+  clusterId: () => string | undefined
+  /** The tracing backend. If it is omitted, nothing is traced. */
+  tracing?: Tracing | undefined
+  /** Called on the leader with the latency of each write, in milliseconds until it was committed and applied. */
+  onCommit?: ((ms: number) => void) | undefined
+}
+
+export interface RaftSessionSettings extends ConsensusSettings {
+  /** How often a peer whose removal may have been committed asks the remaining voters. */
+  peerWatchIntervalMs: number
+}
+
+export interface RaftSession extends ConsensusSession {
+  readonly pinset: PinState
+  readonly raft: RaftNode
+  readonly membership: Membership
+  readonly consensus: RaftConsensus
+}
+
+/**
+ * Opens the pinset and the raft log. If the log is empty and `bootstrap` is given, this creates a cluster of those
+ * servers without asking any of them, which is unsafe after the loss of a disk. `raftProvider` makes that decision
+ * safely. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
+ */
+export async function openRaftSession(
+  deps: RaftSessionDeps,
+  settings: RaftSessionSettings,
+  { journal, stopWork, onTrace }: SessionHooks,
+  bootstrap?: Configuration,
+): Promise<RaftSession> {
+  const { self, clock, random, logger } = deps
+  const state = await PinState.open({ clock, logger: logger.child('dsstate'), stores: deps.stateStores, journal })
+  const raftGate = new TransportGate(deps.raftTransport)
+  // `raftGate` lets no request through before `comparison` exists.
+  const admits = (request: Request): boolean => !comparison.distrusts(request.from) && (deps.admits?.(request) ?? true)
+  const watch = new CommitWatch(raftGate.transport, admits)
+  const stateMachine = onTrace ? withTraces(state, onTrace) : state
+  const raft = new RaftNode(
+    { storage: deps.raftStorage, transport: watch.transport, stateMachine, clock, random, logger },
+    { ...settings.raft, id: self },
+  )
+  try {
+    if (bootstrap !== undefined) await raft.bootstrap(bootstrap)
+    await raft.start()
+  } catch (err) {
+    // Rethrow the original error. Errors while stopping are ignored, since not everything has started.
+    await raft.stop().catch(() => undefined)
+    await state.close()
+    throw err
+  }
+
+  const membership = new Membership({ ...deps, raft, watch, logger: logger.child('raft') })
+  const quarantine = new Quarantine({
+    ...deps,
+    state,
+    raft,
+    raftGate,
+    membership,
+    stopWork: async () => void (await Promise.all([comparison.stop(), stopWork()])),
+  })
+  const comparison: PinsetComparison = new PinsetComparison({
+    ...deps,
+    members: () => membership.peers(),
+    majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
+    raft,
+    state,
+    logger: logger.child('cluster'),
+  })
+  return sessionOf(deps, settings, { raft, state, watch, membership, quarantine, comparison })
+}
+
+interface Components {
+  readonly raft: RaftNode
+  readonly state: PinState
+  readonly watch: CommitWatch
+  readonly membership: Membership
+  readonly quarantine: Quarantine
+  readonly comparison: PinsetComparison
+}
+
+function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, components: Components): RaftSession {
+  const { raft, state, watch, membership, quarantine, comparison } = components
+  const { self, clock, logger } = deps
+  const freshness = new Freshness({ raft, watch, clock })
+  const consensus = new RaftConsensus({ ...deps, ...settings, raft, membership, state, logger: logger.child('raft') })
+  const intervalMs = settings.peerWatchIntervalMs
+  const removal = new RemovalWatch({ ...deps, membership, intervalMs, logger: logger.child('cluster') })
+  return {
+    raft,
+    membership,
+    consensus,
+    pinset: state,
+    peers: {
+      storagePeers: () => membership.peers(),
+      voters: () => membership.voters(),
+      isTrusted: (peer) => membership.isMember(peer),
+      add: (peer, options) => consensus.addPeer(peer, options),
+      remove: (peer, options) => consensus.rmPeer(peer, options),
+      removalRefusal: (peer, isReachable) => quorumRefusal(membership.voters(), peer, isReachable),
+    },
+    readiness: membership,
+    service: { ...consensus.asLeader, comparePinset: async (theirs, { from }) => comparison.answer(from, theirs) },
+    logPin: (pin, options) => consensus.logPin(pin, options),
+    logUnpin: (pin, options) => consensus.logUnpin(pin, options),
+    conditionalWrites: consensus,
+    readBarrier: (options) => consensus.readBarrier(options),
+    status: () => ({
+      ...membership.status(),
+      cluster: deps.clusterId(),
+      ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
+      ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
+    }),
+    stateAge: () => freshness.now(),
+    divergence: () => quarantine.divergence,
+    alerts: () => comparison.alerts,
+    async start() {
+      await removal.start()
+      await quarantine.start(() => comparison.startAndCompare())
+      // Compare again once the peer has caught up, since the first comparison may have found nothing in common.
+      membership.onReady(() => void comparison.start())
+    },
+    whenReady: (options) => membership.whenReady(options),
+    onFatal(listener) {
+      raft.onFatal(listener)
+      state.onDamage(listener)
+    },
+    onRemoved: (listener) => membership.onRemoved(() => listener(() => !membership.isMember(self))),
+    async stop() {
+      await Promise.all([quarantine.stop(), comparison.stop()])
+      await removal.stop()
+      consensus.stop()
+      freshness.stop()
+      await raft.stop()
+    },
+    close: () => state.close(),
+  }
+}

@@ -1,0 +1,323 @@
+import { createHash, randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, unlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/files'
+import * as z from 'zod'
+import { initPeerOf } from '../config/init-peerset.ts'
+import { FolderSwap } from './folder-swap.ts'
+
+/** The file in which a Go peer keeps its log. */
+const GO_LOG = 'raft.db'
+
+const Identity = z.strictObject({ format: z.literal(1), clusterId: z.string().min(1) })
+const Addresses = z.strictObject({
+  format: z.literal(1),
+  addresses: z.array(
+    z.string().refine((text) => initPeerOf(text)?.address !== undefined, 'not a multiaddress of a peer'),
+  ),
+})
+
+const Start = z.strictObject({
+  format: z.literal(1),
+  peerset: z.array(z.string()),
+  members: z.array(z.string()),
+  isAnew: z.boolean(),
+  hadLog: z.boolean().optional(),
+})
+
+/**
+ * Facts stored outside the raft directory that decide whether a peer without a raft log may bootstrap a new cluster.
+ */
+export interface StartRecord {
+  /** The initial peerset with which to bootstrap a cluster. */
+  readonly peerset: readonly PeerId[]
+  /**
+   * If an existing cluster has this peer in its peerset, the members of that cluster. A non-empty list means that this
+   * peer has lost its log and must not bootstrap a new cluster.
+   */
+  readonly members: readonly PeerId[]
+  /**
+   * True if an operator deleted the peer's data with `state cleanup`. The peer may then bootstrap a new cluster, even
+   * if it belonged to a cluster before.
+   */
+  readonly isAnew: boolean
+  /**
+   * This peer once had a raft log. If the log is gone, this peer bootstraps only after all other peers report that they
+   * have no log either.
+   */
+  readonly hadLog?: boolean | undefined
+}
+
+/** A pending join. Until it succeeds, the peer does not bootstrap a cluster of its own. */
+export interface JoinIntent {
+  /** The addresses to join through. Empty for a peer that has left or was removed, until an operator supplies some. */
+  readonly addresses: readonly MultiaddrText[]
+}
+
+/**
+ * A peer's `raft` directory and the files next to it:
+ *
+ * | inside | |
+ * | --- | --- |
+ * | `wal`, `snapshots` | the raft log |
+ * | `state` | the pinset |
+ * | `pinned` | what the cluster has pinned in IPFS |
+ * | `sizes` | a cache of the sizes of pins |
+ * | `orphans.txt` | CIDs that a cluster once pinned in IPFS, but that are not in the current pinset |
+ * | `cluster.json` | the cluster ID |
+ * | `joined.json` | the addresses through which the peer has joined |
+ *
+ * | next to it | |
+ * | --- | --- |
+ * | `raft.old.N` | backups of earlier directories; 0 is the newest |
+ * | `raft.join` | a pending join |
+ * | `raft.start` | facts that decide whether a peer without a log may bootstrap (`StartRecord`) |
+ * | `raft.format` | the version that wrote this data; managed by the service |
+ * | `raft.next` | a staged directory that is about to replace `raft` |
+ *
+ * If `raft` is a mount point, `raft.old.N` and `raft.next` are inside it.
+ */
+export class RaftFolder {
+  readonly path: string
+  readonly statePath: string
+  readonly ledgerPath: string
+  readonly sizesPath: string
+  readonly historyPath: string
+  readonly #identityFile: string
+  readonly #joinedFile: string
+  readonly #intentFile: string
+  readonly #startFile: string
+  readonly #swap: FolderSwap
+
+  constructor(path: string) {
+    this.path = path
+    this.statePath = join(path, 'state')
+    this.ledgerPath = join(path, 'pinned')
+    this.sizesPath = join(path, 'sizes')
+    this.historyPath = join(path, 'history')
+    this.#identityFile = join(path, 'cluster.json')
+    this.#joinedFile = join(path, 'joined.json')
+    this.#intentFile = `${path}.join`
+    this.#startFile = `${path}.start`
+    this.#swap = new FolderSwap(path)
+  }
+
+  /** Throws DISK_FAILED. */
+  async create(): Promise<void> {
+    await this.#onDisk(this.path, () => mkdir(this.path, { recursive: true, mode: 0o700 }))
+  }
+
+  /**
+   * Returns the stored cluster ID. It is undefined before the first start, in a cluster bootstrapped by Go peers, and
+   * after joining through a Go peer. Throws DATA_DAMAGED.
+   */
+  async clusterId(): Promise<string | undefined> {
+    return (await readJson(this.#identityFile, Identity))?.clusterId
+  }
+
+  /**
+   * Records the cluster that this directory belongs to. Throws WRONG_CLUSTER if it belongs to another.
+   * @deprecated For programs written for the first release. The raft log now records its cluster.
+   */
+  async claim(clusterId: string): Promise<void> {
+    const known = await this.clusterId()
+    if (known === clusterId) return
+    if (known !== undefined) {
+      const why = `its data belongs to cluster ${known}, but the peers belong to cluster ${clusterId}`
+      throw new ClusterError('WRONG_CLUSTER', { folder: this.path, why })
+    }
+    await this.keepName(clusterId)
+  }
+
+  /** Stores the cluster ID reported by raft, replacing any previous one. Throws DISK_FAILED. */
+  async keepName(clusterId: string): Promise<void> {
+    await this.create()
+    const text = JSON.stringify({ format: 1, clusterId } satisfies z.infer<typeof Identity>)
+    await this.#onDisk(this.#identityFile, () => writeDurably(this.#identityFile, `${text}\n`))
+  }
+
+  /** Removes the stored cluster ID. Call this when the existing log becomes the start of a new cluster. */
+  async forgetName(): Promise<void> {
+    await this.#remove(this.#identityFile)
+  }
+
+  /**
+   * Removes the stored cluster ID and join addresses. Call this when the raft log is empty, because the ID and
+   * addresses may be left over from an abandoned join.
+   */
+  async disown(): Promise<void> {
+    await this.forgetName()
+    await this.#remove(this.#joinedFile)
+  }
+
+  /** Throws DATA_DAMAGED. */
+  async joinIntent(): Promise<JoinIntent | undefined> {
+    return readJson(this.#intentFile, Addresses)
+  }
+
+  /** Records a pending join. Call this before asking a member to add this peer. */
+  async rememberJoin(addresses: readonly MultiaddrText[]): Promise<void> {
+    await this.#writeAddresses(this.#intentFile, addresses)
+  }
+
+  /** Records that this peer has left or was removed. Call this before its directory is renamed. */
+  async rememberRemoval(): Promise<void> {
+    await this.#writeAddresses(this.#intentFile, [])
+  }
+
+  /** Clears the pending join, once the peer is a member or is about to start from scratch. */
+  async forgetJoin(): Promise<void> {
+    await this.#remove(this.#intentFile)
+  }
+
+  /** Throws DATA_DAMAGED. */
+  async startNote(): Promise<StartRecord | undefined> {
+    return readJson(this.#startFile, Start)
+  }
+
+  async writeStartNote({ peerset, members, isAnew, hadLog }: StartRecord): Promise<void> {
+    const record = {
+      format: 1,
+      peerset: [...peerset],
+      members: [...members],
+      isAnew,
+      ...(hadLog && { hadLog }),
+    } satisfies z.infer<typeof Start>
+    await this.#writeBeside(this.#startFile, record)
+  }
+
+  /**
+   * Overwrites `raft.start` so that it only records that this peer has had a raft log. Call this when the peer is
+   * ready.
+   */
+  async rememberLog(): Promise<void> {
+    // Ignore read errors: a corrupt `raft.start` file is simply overwritten.
+    const record = await this.startNote().catch(() => undefined)
+    if (record?.hadLog && record.peerset.length === 0 && record.members.length === 0) return
+    await this.writeStartNote({ peerset: [], members: [], isAnew: false, hadLog: true })
+  }
+
+  async forgetStart(): Promise<void> {
+    await this.#remove(this.#startFile)
+  }
+
+  /**
+   * Returns the addresses through which this peer joined its cluster, or undefined if it is an initial peer. Throws
+   * DATA_DAMAGED.
+   */
+  async joinedThrough(): Promise<readonly MultiaddrText[] | undefined> {
+    return (await readJson(this.#joinedFile, Addresses))?.addresses
+  }
+
+  /**
+   * Records the addresses through which this peer is joining an existing cluster. This applies to a peer that starts
+   * with an empty log.
+   */
+  async markJoined(addresses: readonly MultiaddrText[]): Promise<void> {
+    await this.#writeAddresses(this.#joinedFile, addresses)
+  }
+
+  async #remove(file: string): Promise<void> {
+    await this.#onDisk(file, async () => {
+      try {
+        await unlink(file)
+      } catch (err) {
+        if (isMissing(err)) return
+        throw err
+      }
+      await syncPath(dirname(file))
+    })
+  }
+
+  async #writeAddresses(file: string, addresses: readonly MultiaddrText[]): Promise<void> {
+    await this.#writeBeside(file, { format: 1, addresses: [...addresses] } satisfies z.infer<typeof Addresses>)
+  }
+
+  async #writeBeside(file: string, content: object): Promise<void> {
+    await this.#onDisk(file, async () => {
+      await mkdir(dirname(file), { recursive: true, mode: 0o700 })
+      await writeDurably(file, `${JSON.stringify(content)}\n`)
+    })
+  }
+
+  /**
+   * Renames the directory to `raft.old.0`. Older backups are renumbered, and those beyond `keep` are deleted. Returns
+   * the new path, or undefined if the directory was empty. Throws DISK_FAILED.
+   */
+  replace(keep: number): Promise<string | undefined> {
+    return this.#onDisk(this.path, () => this.#swap.moveToBackup(keep))
+  }
+
+  /** The backups made by `replace`, newest first. */
+  backups(): readonly RaftFolder[] {
+    return this.#swap.backups().map((path) => new RaftFolder(path))
+  }
+
+  /** Returns a location on the same volume in which to build a directory for `replaceBy`. Throws DISK_FAILED. */
+  draft(): Promise<RaftFolder> {
+    return this.#onDisk(this.path, async () => new RaftFolder(this.#swap.aside('import')))
+  }
+
+  /**
+   * Replaces this directory with `draft`, keeping a backup as `replace` does. If a crash interrupts the replacement,
+   * `settle` completes it on the next start. Without that step, the peer would find no directory and would bootstrap an
+   * empty cluster.
+   */
+  async replaceBy(draft: RaftFolder, keep: number): Promise<string | undefined> {
+    await this.#onDisk(this.path, () => this.#swap.stage(draft.path))
+    const backup = await this.replace(keep)
+    await this.settle()
+    return backup
+  }
+
+  /** What `settle` will do about a replacement that was interrupted by a crash. Throws DISK_FAILED. */
+  pending(): Promise<'complete' | 'discard' | undefined> {
+    return this.#onDisk(this.path, async () => this.#swap.pending())
+  }
+
+  /** Completes or rolls back a replacement that was interrupted by a crash. Call this before reading the directory. */
+  async settle(): Promise<void> {
+    const forget = async () => {
+      await this.forgetJoin()
+      await this.forgetStart()
+    }
+    await this.#onDisk(this.path, () => this.#swap.settle(forget))
+  }
+
+  /**
+   * Throws GO_DATA if this is a Go peer's directory. This peer cannot read Go's log, so without this check it would
+   * bootstrap a new cluster.
+   */
+  refuseGoData(): void {
+    if (this.hasGoData()) throw new ClusterError('GO_DATA', { folder: this.path })
+  }
+
+  hasGoData(): boolean {
+    return existsSync(join(this.path, GO_LOG))
+  }
+
+  /** Throws DISK_FAILED. */
+  hasContent(): Promise<boolean> {
+    return this.#onDisk(this.path, async () => this.#swap.hasContent())
+  }
+
+  async #onDisk<T>(file: string, run: () => Promise<T>): Promise<T> {
+    try {
+      return await run()
+    } catch (err) {
+      throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
+    }
+  }
+}
+
+/**
+ * Derives a cluster ID from the initial voters, adding random bytes if there is only one.
+ * @deprecated For programs written for the first release. The first leader now generates the ID: see docs/raft.md.
+ */
+export const newClusterId = (voters: readonly PeerId[]): string => {
+  const hash = createHash('sha256').update(voters.toSorted().join('\n'))
+  if (voters.length === 1) hash.update(randomBytes(16))
+  return hash.digest('hex').slice(0, 32)
+}

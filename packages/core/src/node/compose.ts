@@ -1,0 +1,46 @@
+import {
+  type Membership,
+  openRaftSession,
+  type PinState,
+  type RaftConsensus,
+  type RaftSession,
+} from '@cluster/consensus-raft'
+import type { Configuration, RaftNode } from '@cluster/raft'
+import { type AssembledPeer, assemblePeer } from './assemble.ts'
+import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
+
+export type { PeerAdapters, PeerSettings }
+
+/** The components of a peer whose consensus provider is raft. */
+export interface RaftComponents {
+  readonly raft: RaftNode
+  readonly state: PinState
+  readonly membership: Membership
+  readonly consensus: RaftConsensus
+}
+
+export interface ComposedPeer extends Omit<AssembledPeer, 'session'>, RaftComponents {}
+
+export const raftComponentsOf = ({ raft, pinset, membership, consensus }: RaftSession): RaftComponents => ({
+  raft,
+  state: pinset,
+  membership,
+  consensus,
+})
+
+/**
+ * Assembles a raft peer, and leaves its startup to the caller. If the log is empty and `bootstrap` is given, the peer
+ * creates a cluster of those servers without asking them, which can lose pins after the loss of a disk. `createPeer`
+ * asks first. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
+ */
+export async function composePeer(
+  adapters: PeerAdapters,
+  settings: PeerSettings,
+  bootstrap: Configuration | undefined,
+): Promise<ComposedPeer> {
+  const { peerWatchIntervalMs } = settings.cluster
+  const { session, ...peer } = await assemblePeer(adapters, settings, (hooks) =>
+    openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap),
+  )
+  return { ...peer, ...raftComponentsOf(session) }
+}

@@ -1,0 +1,33 @@
+import type { ControlledTracker } from '../cluster/deps.ts'
+import type { ReadGate } from './read-gate.ts'
+
+/**
+ * Wraps the tracker for requests from users and other peers. A pin's status is derived from the pinset. So, like a read
+ * of the pinset, a status request waits at the `ReadGate` until this peer has caught up.
+ */
+export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): ControlledTracker => ({
+  async status(cid, options) {
+    await gate.pass(options)
+    return tracker.status(cid, options)
+  },
+  async *statusAll(filter, options) {
+    await gate.pass(options)
+    yield* tracker.statusAll(filter, options)
+  },
+  async recover(cid, options) {
+    await gate.pass(options)
+    return tracker.recover(cid, options)
+  },
+  async *recoverAll(options) {
+    await gate.pass(options)
+    yield* tracker.recoverAll(options)
+  },
+  repair: (cid) => tracker.repair(cid),
+  holding: (cid, options) => tracker.holding(cid, options),
+  released: tracker.released,
+  pinQueueSize: () => tracker.pinQueueSize(),
+  work: () => tracker.work(),
+  explain: (cid) => tracker.explain(cid),
+  pause: (options) => tracker.pause(options),
+  pinLocalContent: (options) => tracker.pinLocalContent(options),
+})

@@ -1,0 +1,84 @@
+import type { ConsensusSettings, RaftSessionDeps } from '@cluster/consensus-raft'
+import type {
+  Clock,
+  IpfsConnector,
+  Logger,
+  PeerAddresses,
+  PeerId,
+  Random,
+  Startable,
+  Tracing,
+} from '@cluster/interface'
+import type { AdoptionStore } from '../adoption/store.ts'
+import type { SizeStore } from '../capacity/size-store.ts'
+import type { AdminStateStore } from '../cluster/admin-states.ts'
+import type { ClusterSettings } from '../cluster/config.ts'
+import type { HostInfo } from '../cluster/deps.ts'
+import type { TrustedTimeStore } from '../cluster/steady-clock.ts'
+import type { HistoryStores } from '../history/stores.ts'
+import type { DiskConfig, PinQueueConfig, TagsConfig } from '../informer/config.ts'
+import type { DiskInformerDeps } from '../informer/disk.ts'
+import type { MetricCodec } from '../monitor/monitor.ts'
+import type { PubSub } from '../monitor/pubsub.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { TrackerConfig } from '../tracker/config.ts'
+import type { PinLedger } from '../tracker/ledger.ts'
+
+export type RaftAdapters = Pick<
+  RaftSessionDeps,
+  'raftStorage' | 'raftTransport' | 'admits' | 'stateStores' | 'quarantine' | 'clusterId' | 'onCommit'
+>
+
+/** Everything that connects a peer to the outside world. Tests supply their own. */
+export interface PeerAdapters extends RaftAdapters {
+  self: PeerId
+  version: string
+  clock: Clock
+  random: Random
+  logger: Logger
+  ledger: PinLedger & Startable
+  ipfs: IpfsConnector
+  pubsub: PubSub
+  metricCodec: MetricCodec
+  remote: RemotePeers
+  addresses: PeerAddresses
+  host: HostInfo
+  isConnected: (peer: PeerId) => boolean
+  /** The tracing backend. If it is omitted, nothing is traced. */
+  tracing?: Tracing | undefined
+  /** Persists which peers are drained or in maintenance. If this store is omitted, a restart forgets those states. */
+  adminStates?: AdminStateStore
+  /** @deprecated Use `adminStates`. */
+  upkeep?: AdminStateStore
+  /**
+   * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
+   * that its clock was set ahead.
+   */
+  trustedTime?: TrustedTimeStore
+  /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
+  sizes?: SizeStore
+  /**
+   * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart loses that history. The
+   * restart then also ends all grace periods, during which removed content stays in IPFS.
+   */
+  history?: HistoryStores
+  /**
+   * Lets a peer that rejoins with a fresh state find the pins that it created in IPFS earlier. If this store is
+   * omitted, those pins are never removed.
+   */
+  adoption?: AdoptionStore
+  /** Free bytes on the disk of the IPFS repository, if known. */
+  freeBytes?: DiskInformerDeps['freeBytes']
+}
+
+export interface PeerSettings extends ConsensusSettings {
+  cluster: ClusterSettings
+  tracker: TrackerConfig
+  allocateBy: readonly string[]
+  disk: DiskConfig | undefined
+  tags: TagsConfig | undefined
+  pinQueue: PinQueueConfig | undefined
+  monitorCheckIntervalMs: number
+  /** How often to check that the members' IPFS nodes are connected to each other. 0 disables the check. */
+  connectSwarmsIntervalMs: number
+}

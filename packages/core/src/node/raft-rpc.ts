@@ -1,0 +1,18 @@
+import { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from '@cluster/consensus-raft'
+import type { Handlers, RpcClient } from '@cluster/rpc'
+import type { PeerMethods } from '../rpc/methods.ts'
+import type { LocalPeer } from '../rpc/remote-peers.ts'
+import { peerHandlers } from '../rpc/rpc-handlers.ts'
+
+/** Creates the RPC handlers for a peer from `composePeer`. `local` may throw while the peer is starting. */
+export const rpcHandlers = (local: () => LocalPeer, handleLogStatus?: LogStatusHandler): Handlers<PeerMethods> =>
+  peerHandlers(local, {
+    ...(handleLogStatus && {
+      handshake: (from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),
+    }),
+  })
+
+export const requestLogStatus =
+  (client: RpcClient<PeerMethods>): RequestLogStatus =>
+  async (peer, own, options) =>
+    decodeLogStatus(await client.call(peer, 'Consensus.Standing', encodeLogStatus(own), options))

@@ -1,0 +1,108 @@
+import type { ClusterError } from './errors.ts'
+import type { Alert } from './peer.ts'
+import type { PeerStatus, PinsetDivergence, StateAge } from './peer-status.ts'
+import type { CidText, PeerId, Pin } from './pin.ts'
+import type { Pinset, PinsetPoint, StateJournal } from './pinset.ts'
+import type { DecidePin, WriteOptions } from './ports.ts'
+import type { AbortOptions } from './runtime.ts'
+
+/** Everything that a running peer needs from its consensus provider. */
+export interface ConsensusSession {
+  readonly pinset: Pinset
+  readonly peers: PeerSet
+  readonly readiness: Readiness
+  readonly service: ConsensusService
+
+  /** Resolves when the pin is durable, and visible in `pinset`. Throws NO_LEADER, UNKNOWN_OUTCOME, BUSY. */
+  logPin(pin: Pin, options?: WriteOptions): Promise<void>
+  logUnpin(pin: Pin, options?: WriteOptions): Promise<void>
+  /** Optional capability. */
+  readonly conditionalWrites?: ConditionalWrites
+  /**
+   * Optional capability: resolves when this peer has applied every write that was acknowledged before the call. Throws
+   * NO_LEADER, CATCHING_UP.
+   */
+  readonly readBarrier?: (options?: AbortOptions) => Promise<void>
+
+  status(): PeerStatus
+  stateAge(): StateAge
+  /** Set while this peer is out of service because its pinset differs from the majority's. */
+  divergence(): PinsetDivergence | undefined
+  alerts(): readonly Alert[]
+
+  /** Starts exchanging writes with other peers. */
+  start(): Promise<void>
+  /**
+   * Resolves when this peer is a member and has caught up, so that it may pin and unpin. Throws if the peer cannot
+   * become ready, and PINSET_DIVERGED if it is out of service.
+   */
+  whenReady(options?: AbortOptions): Promise<void>
+  /** Calls `listener` if the session cannot continue, even if it has failed before the call. */
+  onFatal(listener: (err: unknown) => void): void
+  /** Calls `listener` when this peer has been removed. `isStillRemoved` tells whether it has been added back since. */
+  onRemoved(listener: (isStillRemoved: () => boolean) => void): void
+  /** Rejects pending writes and stops changing the pinset, which stays readable. */
+  stop(): Promise<void>
+  /** Closes the pinset. Call this after `stop`. */
+  close(): Promise<void>
+}
+
+/** Who takes part in the cluster. All lists are sorted, and include this peer if it qualifies. */
+export interface PeerSet {
+  /** The peers that replicate the pinset, and to which pins can be allocated. */
+  storagePeers(): readonly PeerId[]
+  /** The peers that count towards the quorum. */
+  voters(): readonly PeerId[]
+  /** Whether a peer may change the pinset and call privileged RPC methods. */
+  isTrusted(peer: PeerId): boolean
+  /** Idempotent: succeeds if the peer is already a member. */
+  add(peer: PeerId, options?: AbortOptions): Promise<void>
+  /** Idempotent: succeeds if the peer is not a member. Throws LAST_PEER, QUORUM_NEEDED. */
+  remove(peer: PeerId, options?: AbortOptions): Promise<void>
+  /** Predicts the error with which `remove` would fail, given which peers are reachable. */
+  removalRefusal(peer: PeerId, isReachable: (peer: PeerId) => boolean): ClusterError | undefined
+}
+
+/** Whether the local pinset contains every write that was acknowledged before this peer started. */
+export interface Readiness {
+  readonly isCaughtUp: boolean
+  whenCaughtUp(options?: AbortOptions): Promise<void>
+  /** Throws CATCHING_UP. */
+  assertCaughtUp(): void
+}
+
+/** Compare-and-swap: `decide` runs again if another write changes the pin before its result is committed. */
+export interface ConditionalWrites {
+  logPin(decide: DecidePin, options?: WriteOptions): Promise<void>
+  logUnpin(decide: DecidePin, options?: WriteOptions): Promise<void>
+}
+
+export interface LogOptions extends WriteOptions {
+  /**
+   * The applied log index on which this write is based. If the pin has been written since, the leader throws
+   * PROPOSAL_DROPPED. A Go leader ignores this and writes unconditionally.
+   */
+  readonly decidedAt?: number | undefined
+  /** The `traceparent` of the originating request. */
+  readonly trace?: string | undefined
+}
+
+/** Handles the `Consensus.*` calls of other peers (docs/go/rpc.md#methods). These calls are never forwarded. */
+export interface ConsensusService {
+  logPin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
+  logUnpin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
+  addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
+  rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
+  readIndex(options?: AbortOptions): Promise<number>
+  comparePinset(theirs: PinsetPoint, options: { readonly from: PeerId }): Promise<PinsetPoint>
+}
+
+/** What a peer passes to its provider when it opens a session. */
+export interface SessionHooks {
+  /** Must see every write to the pinset. */
+  readonly journal: StateJournal
+  /** Stops everything that acts on the pinset. The provider calls this when the pinset has diverged. */
+  readonly stopWork: () => Promise<void>
+  /** Set if tracing is enabled. Call it for each traced write, before the pinset's listeners are notified. */
+  readonly onTrace?: ((cid: CidText, index: number, trace: string) => void) | undefined
+}

@@ -1,0 +1,172 @@
+import { ClusterError, errorText } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
+import type { AbstractIteratorOptions } from 'abstract-level'
+import * as z from 'zod'
+import { CidSet } from './cid-set.ts'
+import { PinSum } from './digest.ts'
+import { keyOfRecord } from './pin-record.ts'
+import type { Level } from './stores.ts'
+
+/** The layout of a store: one record per pin, plus a metadata record with the pin count and the applied index. */
+
+/** The key of the metadata record. No CID starts with a zero byte, so this key sorts before all pins. */
+export const META_KEY = Uint8Array.of(0)
+/** The metadata record. It is written with every batch, so that it is always consistent with the pins in the store. */
+const Meta = z.strictObject({
+  format: z.literal(1),
+  applied: z.int().nonnegative(),
+  count: z.int().nonnegative(),
+  digest: z
+    .string()
+    .regex(/^[0-9a-f]{16}$/)
+    .optional(),
+  trail: z.string().optional(),
+})
+export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>
+
+/**
+ * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several
+ * listings may run concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
+ */
+const LIST_CHUNK = 50
+/**
+ * When a listing starts at an offset, the keys before it are read and skipped in batches of this size. Reading a key
+ * takes a few microseconds.
+ */
+const SKIP_BATCH = 2_000
+/** Bytes that an iterator reads ahead. */
+const READ_AHEAD = 512 * 1024
+/** Minimum pins per write batch during a restore. */
+const LOAD_BATCH = 500
+
+const emptyStore: StoreMeta = { applied: 0, count: 0 }
+
+export const metaPut = (meta: StoreMeta) => ({
+  type: 'put' as const,
+  key: META_KEY,
+  value: Buffer.from(JSON.stringify({ format: 1, ...meta } satisfies z.infer<typeof Meta>)),
+})
+
+export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {}): Promise<StoreMeta> => {
+  const bytes = await level.get(META_KEY, view)
+  if (bytes === undefined) return emptyStore
+  try {
+    return Meta.parse(JSON.parse(Buffer.from(bytes).toString()))
+  } catch (err) {
+    const why = `cannot read the metadata record, which contains the applied index: ${errorText(err)}`
+    throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why }, { cause: err })
+  }
+}
+
+type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
+
+/** Yields records in key order, from one consistent view. */
+export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
+  const options = { ...range, highWaterMarkBytes: READ_AHEAD }
+  const iterator = level.values(options)
+  const read = () => {
+    const reading = iterator.nextv(LIST_CHUNK)
+    // Avoid an unhandled rejection. The error is not lost, because the loop below awaits this promise later.
+    reading.catch(() => undefined)
+    return reading
+  }
+  try {
+    let reading = read()
+    for (;;) {
+      const records = await reading
+      if (records.length === 0) return
+      // Prefetch the next chunk while the caller processes this one.
+      reading = read()
+      yield records
+    }
+  } finally {
+    await iterator.close()
+  }
+}
+
+interface SkipOptions {
+  readonly signal?: AbortSignal | undefined
+  /** Called with each batch of skipped keys, and the number of keys before that batch. */
+  readonly onKeys?: (done: number, keys: readonly Uint8Array[]) => void
+}
+
+/** Returns the key of the pin that is `skip` pins after `key`, or the last key if fewer pins follow. */
+export async function keyAfter(
+  level: Level,
+  key: Uint8Array,
+  skip: number,
+  { signal, onKeys }: SkipOptions,
+): Promise<Uint8Array> {
+  if (skip === 0) return key
+  const options = { gt: key, limit: skip, highWaterMarkBytes: READ_AHEAD }
+  const iterator = level.keys(options)
+  try {
+    let done = 0
+    for (let last = key; ; ) {
+      const keys = await iterator.nextv(SKIP_BATCH)
+      signal?.throwIfAborted()
+      if (keys.length === 0) return last
+      onKeys?.(done, keys)
+      done += keys.length
+      last = keys.at(-1) ?? last
+    }
+  } finally {
+    await iterator.close()
+  }
+}
+
+/** Fills an empty store, and returns its `StoreMeta`. */
+export const fillStore = async (
+  level: Level,
+  applied: number,
+  pins: AsyncIterable<readonly Uint8Array[]>,
+): Promise<StoreMeta> => {
+  // A chained batch takes half the time of an array of operations.
+  let batch = level.batch()
+  let writing: Promise<void> = Promise.resolve()
+  const written = { count: 0, sum: new PinSum() }
+  const seen = new CidSet()
+  try {
+    for await (const chunk of pins) {
+      for (const record of chunk) {
+        const key = keyOfRecord(record)
+        seen.add(cidFromBytes(key))
+        written.sum.add(record)
+        batch.put(key, record)
+      }
+      written.count += chunk.length
+      if (batch.length < LOAD_BATCH) continue
+      // One batch is written while the next one is read.
+      await writing
+      writing = batch.write()
+      // Avoid an unhandled rejection. The error is not lost: `writing` is awaited before the next batch and in
+      // `finally`.
+      writing.catch(() => undefined)
+      batch = level.batch()
+    }
+  } finally {
+    // Wait for the pending write even if reading the input has failed, because the caller closes the store next.
+    await writing
+  }
+  await batch.write()
+  // If the input had a duplicate CID, the running count and digest are wrong, so recompute them from the store.
+  // Recomputing takes as long as writing the store, so skip it otherwise.
+  const { count, sum } = seen.size === written.count ? written : await computeDigest(level, {})
+  const meta = { applied, count, digest: sum.text }
+  await level.batch([metaPut(meta)])
+  return meta
+}
+
+/** Counts all pins, and computes their digest. */
+export const computeDigest = async (
+  level: Level,
+  view: Pick<Range, 'snapshot'>,
+): Promise<{ count: number; sum: PinSum }> => {
+  const sum = new PinSum()
+  let count = 0
+  for await (const records of readRecords(level, { gt: META_KEY, ...view })) {
+    for (const record of records) sum.add(record)
+    count += records.length
+  }
+  return { count, sum }
+}

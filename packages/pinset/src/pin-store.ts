@@ -1,0 +1,382 @@
+import {
+  type CidText,
+  type Clock,
+  ClusterError,
+  errorText,
+  type ListOptions,
+  type Logger,
+  type Pin,
+  type Pinset,
+  type PinsetView,
+  type PinWrite,
+  type StateChange,
+  type StateJournal,
+  type StateListener,
+} from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import { CidSet } from './cid-set.ts'
+import { DamageWatch } from './damage-watch.ts'
+import { Digests } from './digest.ts'
+import { StateListeners } from './listeners.ts'
+import { computeDigest, fillStore, metaPut, readMeta, readRecords, type StoreMeta } from './pin-level.ts'
+import { decodePinRecord } from './pin-record.ts'
+import { viewOf } from './pinset-view.ts'
+import { PositionCache } from './position-cache.ts'
+import { RecentRecords } from './recent-records.ts'
+import { StoreUse } from './store-use.ts'
+import type { Level, StateStores } from './stores.ts'
+import { WriteBuffer } from './write-buffer.ts'
+
+export interface PinStoreOptions {
+  readonly stores: StateStores
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly journal?: StateJournal
+}
+
+export interface LoadedStore {
+  readonly level: Level
+  readonly meta: StoreMeta
+}
+
+type View = ReturnType<Level['snapshot']>
+
+/** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
+const WAIT_MS = 100
+const WAITING_MAX = 2_000
+/**
+ * Up to this many LevelDB lookups run synchronously. Together they take less than a millisecond if the data is cached.
+ */
+const SYNC_LOOKUPS_MAX = 64
+
+/**
+ * This peer's pinset, stored on disk in the byte order of the CIDs. It is never fully loaded into memory.
+ *
+ * Changes are written to the store shortly after they are applied, together with the applied index. If a crash loses
+ * the latest ones, the consensus provider replays them. That is safe, since a write does not depend on the previous state.
+ *
+ * Call `commit`, `skipTo` and `replaceWith` one at a time. Reads may run concurrently.
+ */
+export class PinStore implements Pinset {
+  readonly #stores: StateStores
+  readonly #logger: Logger
+  readonly #journal: StateJournal | undefined
+  readonly #listeners: StateListeners
+  readonly #watch: DamageWatch
+  /** Stores that were replaced, and still have readers or are being deleted. */
+  readonly #replaced = new Set<StoreUse>()
+  readonly #recent = new RecentRecords()
+  readonly #positions = new PositionCache()
+  /**
+   * Every CID that was ever stored. This set exists only if the store started empty. For a CID that is not in the set,
+   * the LevelDB lookup can be skipped; that lookup takes longer than storing the pin.
+   */
+  #everHeld: CidSet | undefined
+  /** Changes that are applied, but not written to the store yet. */
+  readonly #unwritten: WriteBuffer<PinWrite>
+  #current: StoreUse
+  #applied: number
+  /** The log index up to which changes have been written to the store. */
+  #stored: number
+  #count: number
+  #digests: Digests
+  /** A snapshot of the pins at startup, used to compute the pinset digest if an earlier release did not store it. */
+  #unsummed: View | undefined
+  #summing: Promise<void> | undefined
+  /** The write error after which all further writes are rejected. */
+  #failure: ClusterError | undefined
+  #isClosed = false
+
+  protected constructor(options: PinStoreOptions, { level, meta }: LoadedStore) {
+    this.#stores = options.stores
+    this.#logger = options.logger
+    this.#journal = options.journal
+    this.#journal?.opened(meta.applied)
+    this.#listeners = new StateListeners(options.logger)
+    this.#watch = new DamageWatch(options.stores, options.clock)
+    this.#current = new StoreUse(level)
+    this.#applied = meta.applied
+    this.#stored = meta.applied
+    this.#count = meta.count
+    this.#digests = new Digests(meta)
+    this.#unsummed = this.#digests.isComplete ? undefined : level.snapshot()
+    this.#everHeld = meta.count === 0 ? new CidSet() : undefined
+    this.#unwritten = new WriteBuffer({
+      clock: options.clock,
+      logger: options.logger,
+      waitMs: WAIT_MS,
+      max: WAITING_MAX,
+      write: (writes) => this.#write(writes),
+    })
+  }
+
+  /** Opens the pinset on disk. Throws LOCKED, DISK_FAILED. */
+  static async open(options: PinStoreOptions): Promise<PinStore> {
+    return new PinStore(options, await PinStore.load(options))
+  }
+
+  protected static async load({ stores, logger }: PinStoreOptions): Promise<LoadedStore> {
+    const level = await stores.open((why) => logger.warn('the pin state is corrupt and will be rebuilt', { why }))
+    try {
+      return { level, meta: await readMeta(level) }
+    } catch (err) {
+      await level.close()
+      throw err
+    }
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  appliedIndex(): number {
+    return this.#applied
+  }
+
+  /**
+   * The digest of the pinset after the given log entry. Peers with the same log have the same digest. Undefined if it
+   * is not known yet or no longer retained.
+   */
+  digestAt(index: number): string | undefined {
+    const view = this.#unsummed
+    this.#unsummed = undefined
+    if (view !== undefined) this.#summing = this.#computeDigest(view)
+    return this.#digests.at(index)
+  }
+
+  /** Like `digestAt`, but waits if the digest is still being computed, which takes seconds for a million pins. */
+  async digestWhenKnown(index: number): Promise<string | undefined> {
+    if (this.digestAt(index) === undefined) await this.#summing
+    return this.digestAt(index)
+  }
+
+  /** Returns a function that removes the listener. */
+  onChange(listener: StateListener): () => void {
+    return this.#listeners.add(listener)
+  }
+
+  /**
+   * Sets the listener for disk corruption. Once corruption is found, all reads throw, and the next `open` starts with
+   * an empty store.
+   */
+  onDamage(listener: (err: ClusterError) => void): void {
+    this.#watch.onDamage(listener)
+  }
+
+  async get(cid: CidText): Promise<Pin | undefined> {
+    try {
+      const value = this.#record(cid)
+      return value === undefined ? undefined : decodePinRecord(value, cid)
+    } catch (err) {
+      throw this.#readError(err)
+    }
+  }
+
+  async *list(options: ListOptions = {}): AsyncGenerator<readonly Pin[]> {
+    for await (const records of this.records(options)) yield records.map((record) => decodePinRecord(record))
+  }
+
+  /** Like `list`, but yields undecoded records. */
+  async *records(options: ListOptions = {}): AsyncGenerator<readonly Uint8Array[]> {
+    await this.#settle()
+    const use = this.#current
+    const release = use.acquire()
+    try {
+      await this.#watch.verifyIntact(use.level)
+      const { after, skip, ...rest } = options
+      yield* readRecords(use.level, { gt: await this.#positions.find(use.level, this.#applied, options), ...rest })
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      throw this.#readError(err)
+    } finally {
+      release()
+    }
+  }
+
+  skipTo(index: number): void {
+    if (index <= this.#applied) return
+    this.#applied = index
+    this.#digests.advance(index)
+  }
+
+  /** Applies writes in the order of their indexes, and advances the applied index to `applied`. Throws DISK_FAILED. */
+  async commit(writes: readonly PinWrite[], applied: number): Promise<void> {
+    await this.#applyWrites(writes)
+    this.#applied = applied
+    this.#digests.advance(applied)
+    this.#listeners.notify(writes.map(changeOf))
+    await this.#unwritten.room()
+  }
+
+  /**
+   * Opens a point-in-time view of the pinset, which the caller must close. First verifies the checksums of the store's
+   * files, unless they were verified within the last `trustedMs`.
+   */
+  async view(trustedMs?: number): Promise<PinsetView> {
+    await this.#settle()
+    const use = this.#current
+    await this.#watch.verifyIntact(use.level, trustedMs)
+    return viewOf(use)
+  }
+
+  /** Fills a new store with `records`, and then switches to it. On failure, the current store stays in use. */
+  async replaceWith(applied: number, records: AsyncIterable<readonly Uint8Array[]>): Promise<void> {
+    // Flush first: buffered changes belong to the old store, and writing them may fail.
+    await this.#settle()
+    const fresh = await this.#stores.create()
+    let meta: StoreMeta
+    let level: Level
+    try {
+      meta = await fillStore(fresh.level, applied, records)
+      this.#journal?.skipped(this.#applied, applied)
+      await this.#journal?.flush()
+      level = await fresh.adopt()
+    } catch (err) {
+      await fresh.discard()
+      throw err
+    }
+    const old = this.#current
+    this.#current = new StoreUse(level)
+    this.#recent.clear()
+    this.#everHeld = meta.count === 0 ? new CidSet() : undefined
+    this.#applied = applied
+    this.#stored = applied
+    this.#count = meta.count
+    this.#digests = new Digests(meta)
+    this.#unsummed = undefined
+    this.#listeners.notify([{ type: 'replaced', index: applied }])
+    this.#replaced.add(old)
+    old.whenUnused(() => void this.#remove(old))
+  }
+
+  /** Terminates all listings. Afterwards reads throw STOPPED, and no other method may be called. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    try {
+      await this.#settle()
+      await this.#saveDigests()
+    } finally {
+      await this.#stores.close(this.#current.level)
+      await Promise.all([...this.#replaced].map((old) => this.#remove(old)))
+    }
+  }
+
+  /**
+   * Persists the recent pinset digests. After a restart, this peer needs them to compare its pinset with those of
+   * lagging peers.
+   */
+  async #saveDigests(): Promise<void> {
+    try {
+      const { key, value } = metaPut({ applied: this.#applied, count: this.#count, ...this.#digests.allSaved })
+      await this.#current.level.put(key, value)
+    } catch (err) {
+      this.#logger.warn('cannot save the recent pinset digests to disk', { err })
+    }
+  }
+
+  #readError(err: unknown): unknown {
+    return this.#isClosed ? new ClusterError('STOPPED', {}, { cause: err }) : err
+  }
+
+  async #remove(old: StoreUse): Promise<void> {
+    try {
+      await old.remove(this.#stores)
+    } catch (err) {
+      this.#logger.warn('cannot delete the old copy of the pinset from disk', { err })
+    }
+    this.#replaced.delete(old)
+  }
+
+  /** Looks up the record of a CID synchronously, since the thread pool would take five times as long as the lookup. */
+  #record(cid: CidText): Uint8Array | undefined {
+    if (this.#isClosed) throw new Error('the state is closed')
+    this.#watch.throwIfDamaged()
+    const unwritten = this.#unwritten.get(cid)
+    if (unwritten !== undefined) return unwritten.value
+    if (this.#recent.has(cid)) return this.#recent.get(cid)
+    if (this.#everHeld?.has(cid) === false) return undefined
+    const value = this.#current.level.getSync(cidToBytes(cid))
+    this.#recent.set(cid, value)
+    return value
+  }
+
+  /** Resolves when all applied changes and the applied index have been written to the store. */
+  async #settle(): Promise<void> {
+    if (this.#stored !== this.#applied) await this.#unwritten.flush()
+  }
+
+  async #applyWrites(writes: readonly PinWrite[]): Promise<void> {
+    const records = await this.#recordsOf(writes)
+    for (const write of writes) {
+      const { index, cid, value } = write
+      const before = records.get(cid)
+      this.#count += Number(value !== undefined) - Number(before !== undefined)
+      this.#digests.change(index, before, value)
+      this.#journal?.record(write, before)
+      // The same CID may appear again later in this batch.
+      records.set(cid, value)
+      this.#everHeld?.add(cid)
+      this.#unwritten.put(cid, write)
+    }
+  }
+
+  async #write(writes: ReadonlyMap<CidText, PinWrite>): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure
+    const applied = this.#applied
+    try {
+      // A chained batch takes half the CPU time of an array of operations.
+      const batch = this.#current.level.batch()
+      for (const { key, value } of writes.values()) {
+        if (value === undefined) batch.del(key)
+        else batch.put(key, value)
+      }
+      const meta = metaPut({ applied, count: this.#count, ...this.#digests.saved })
+      await this.#journal?.flush()
+      await batch.put(meta.key, meta.value).write()
+    } catch (err) {
+      // Reject all further writes. Part of the failed batch may be in LevelDB's log. LevelDB could drop the batches
+      // that follow such a torn write at the next start, and a newer applied index would hide that loss. After a
+      // restart, raft replays the unwritten entries.
+      this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
+      throw this.#failure
+    }
+    for (const [cid, { value }] of writes) this.#recent.set(cid, value)
+    this.#stored = applied
+  }
+
+  /** Returns the records that `writes` are about to overwrite, by CID. */
+  async #recordsOf(writes: readonly PinWrite[]): Promise<Map<CidText, Uint8Array | undefined>> {
+    const records = new Map<CidText, Uint8Array | undefined>()
+    const unknown: PinWrite[] = []
+    for (const write of writes) {
+      const { cid } = write
+      const unwritten = this.#unwritten.get(cid)
+      if (unwritten !== undefined) records.set(cid, unwritten.value)
+      else if (this.#recent.has(cid)) records.set(cid, this.#recent.get(cid))
+      else if (this.#everHeld?.has(cid) !== false) unknown.push(write)
+    }
+    const { level } = this.#current
+    const keys = unknown.map(({ key }) => key)
+    const found = keys.length <= SYNC_LOOKUPS_MAX ? keys.map((key) => level.getSync(key)) : await level.getMany(keys)
+    for (const [i, { cid }] of unknown.entries()) records.set(cid, found[i])
+    return records
+  }
+
+  /**
+   * Computes the digest of the pins that existed at startup. It runs in the background, a millisecond at a time, so as
+   * not to delay startup.
+   */
+  async #computeDigest(view: View): Promise<void> {
+    const digests = this.#digests
+    try {
+      digests.complete((await computeDigest(this.#current.level, { snapshot: view })).sum)
+      await view.close()
+    } catch (err) {
+      // Do not warn if the computation failed only because the store was replaced or closed meanwhile.
+      if (digests === this.#digests && !this.#isClosed) this.#logger.warn('cannot compute the pinset digest', { err })
+    }
+  }
+}
+
+const changeOf = ({ index, cid, pin }: PinWrite): StateChange =>
+  pin === undefined ? { type: 'unpin', index, cid } : { type: 'pin', index, pin }
