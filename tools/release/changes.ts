@@ -19,7 +19,21 @@ export function parseChange(file: string): Change | undefined {
 const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[] = [
   ['ipfs-cluster-ctl', ['ctl']],
   ['HTTP APIs and their client', ['rest-api']],
-  ['Peers', ['service', 'core', 'consensus-raft', 'pinset', 'ipfs-connector', 'kubo-connector', 'host', 'peerstore', 'rpc', 'raft']],
+  [
+    'Peers',
+    [
+      'service',
+      'core',
+      'consensus-raft',
+      'pinset',
+      'ipfs-connector',
+      'kubo-connector',
+      'host',
+      'peerstore',
+      'rpc',
+      'raft',
+    ],
+  ],
   ['Libraries', []],
 ]
 const FIXES = 'Fixed'

@@ -42,10 +42,6 @@ export {
   /** @deprecated An internal. */
   stateHash,
 } from '@cluster/pinset'
-export {
-  /** @deprecated Use `adminStateFile`. */
-  adminStateFile as upkeepFile,
-} from './cluster/admin-state-file.ts'
 export type {
   /** @deprecated Use `PeerAdapters`. */
   PeerAdapters as PeerEdges,
@@ -68,3 +64,7 @@ export {
   /** @deprecated An internal. */
   type ReadGateDeps,
 } from './node/read-gate.ts'
+export {
+  /** @deprecated Use `adminStateFile`. */
+  adminStateFile as upkeepFile,
+} from './peers/admin-state-file.ts'

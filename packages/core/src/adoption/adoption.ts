@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, Logger, PeerId, Startable, StateChange } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
-import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
+import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { hasEntries } from '../tracker/ledger.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'

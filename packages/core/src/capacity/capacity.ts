@@ -8,7 +8,7 @@ import type {
   Startable,
   StateChange,
 } from '@cluster/interface'
-import type { DiskConfig } from '../informer/config.ts'
+import type { DiskConfig } from '../monitor/informer/config.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace } from './own-space.ts'
 import { Reclaimer, type ReclaimerDeps } from './reclaimer.ts'

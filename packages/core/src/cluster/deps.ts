@@ -23,18 +23,18 @@ import type {
   TrackerExplanation,
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
-import type { BlockIntake } from '../adder/block-intake.ts'
-import type { InFlight } from '../allocator/in-flight.ts'
 import type { Capacity } from '../capacity/capacity.ts'
+import type { BlockIntake } from '../content/adder/block-intake.ts'
 import type { History } from '../history/history.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
+import type { OwnIdentity } from '../peers/identity.ts'
+import type { InFlight } from '../placement/allocator/in-flight.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
+import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import type { Holding } from '../tracker/holders.ts'
 import type { ReleasedPins } from '../tracker/released-pins.ts'
-import type { AdminStates } from './admin-states.ts'
-import type { ClusterSettings } from './config.ts'
-import type { FailureLog } from './failure-log.ts'
-import type { OwnIdentity } from './identity.ts'
 
 /** What the cluster logic needs from the libp2p host. */
 export interface HostInfo {

@@ -13,10 +13,10 @@ import {
 import type { Level } from '@cluster/pinset'
 import { isPart } from '@cluster/pinset'
 import * as z from 'zod'
+import type { HistorySettings } from '../settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type Hold, Holds } from './holds.ts'
 import { SINGLE_COMMANDS } from './operation.ts'
-import type { HistorySettings } from './settings.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')

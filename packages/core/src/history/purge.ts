@@ -1,8 +1,8 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { logPurge } from '../cluster/log-lines.ts'
-import { assertWritable } from '../cluster/pin.ts'
+import { logPurge } from '../common/log-lines.ts'
+import { assertWritable } from '../pins/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
 

@@ -11,7 +11,7 @@ import {
 import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, keyOfRecord } from '@cluster/pinset'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { catchUp } from '../cluster/pin.ts'
+import { catchUp } from '../pins/pin.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import { fillGap } from './sync.ts'
 

@@ -1,6 +1,6 @@
 import { defaultConsensusSettings } from '@cluster/consensus-raft'
-import { defaultClusterSettings } from '../cluster/config.ts'
 import { DEFAULT_CHECK_INTERVAL_MS } from '../monitor/section.ts'
+import { defaultClusterSettings } from '../settings/cluster.ts'
 import { defaultTrackerConfig } from '../tracker/config.ts'
 import type { PeerSettings } from './compose.ts'
 

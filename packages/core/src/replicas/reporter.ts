@@ -8,8 +8,8 @@ import {
   type Startable,
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
-import type { AdminStates } from '../cluster/admin-states.ts'
-import { Cached } from '../cluster/cached.ts'
+import { Cached } from '../common/cached.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 

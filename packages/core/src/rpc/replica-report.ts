@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { DEVIATIONS } from '../tracker/deviations.ts'
 
-/** Admin records (drain, maintenance and so on). `cluster/admin-states.ts` validates each one. */
+/** Admin records (drain, maintenance and so on). `peers/admin-states.ts` validates each one. */
 const notes = z.array(z.unknown()).readonly()
 
 const request = z.object({

@@ -1,5 +1,5 @@
 import { type AbortOptions, type CidText, type IpfsConnector, isClusterError } from '@cluster/interface'
-import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
+import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'

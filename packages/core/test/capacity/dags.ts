@@ -1,9 +1,9 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import type { AddSource, CidText } from '@cluster/interface'
-import { parseChunker } from '../../src/adder/chunkers.ts'
-import { hasherNamed } from '../../src/adder/hashers.ts'
-import { importSources } from '../../src/adder/import.ts'
-import { NodeMaker } from '../../src/adder/nodes.ts'
+import { parseChunker } from '../../src/content/adder/chunkers.ts'
+import { hasherNamed } from '../../src/content/adder/hashers.ts'
+import { importSources } from '../../src/content/adder/import.ts'
+import { NodeMaker } from '../../src/content/adder/nodes.ts'
 import { addOptions, upload } from '../support/uploads.ts'
 
 /** Deterministic random bytes without repeated blocks. */

@@ -26,7 +26,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 14,
     edits: [
       {
-        file: 'cluster/drain.ts',
+        file: 'placement/drain.ts',
         right: "await adminStates.set('drain', peer, NEVER_EXPIRES)",
         wrong:
           "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.set('drain', peer, NEVER_EXPIRES)",
@@ -39,30 +39,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 50,
     edits: [
       {
-        file: 'cluster/allocation.ts',
+        file: 'placement/allocation.ts',
         right: "...adminStates.peers('drain').map(",
         wrong: "...adminStates.peers('drain').filter((peer) => !adminStates.has('leave', peer)).map(",
       },
       {
-        file: 'cluster/metrics-push.ts',
+        file: 'monitor/metrics-push.ts',
         right: "adminStates.peers('drain').includes(self)",
         wrong: "adminStates.has('drain', self) && !adminStates.has('leave', self)",
       },
       { file: 'node/assemble.ts', right: "adminStates.has('leave', self) || ", wrong: '' },
       {
-        file: 'reconciler/departure.ts',
+        file: 'placement/reconciler/departure.ts',
         right: 'export async function assessDeparture(',
         wrong: 'const firstSeen = new WeakMap()\nexport async function assessDeparture(',
       },
       {
-        file: 'reconciler/departure.ts',
+        file: 'placement/reconciler/departure.ts',
         right: 'const { guard } = replicas',
         wrong: `const { guard } = replicas
           const note = adminStates.get('leave', peer)
           if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(deps.state.list())).flat())`,
       },
       {
-        file: 'reconciler/departure.ts',
+        file: 'placement/reconciler/departure.ts',
         right: 'if (!isListed && !holds) return',
         wrong: 'if ((!isListed && !holds) || (note && !firstSeen.get(note).some(({ cid }) => cid === pin.cid))) return',
       },
@@ -74,7 +74,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 39,
     edits: [
       {
-        file: 'reconciler/departure.ts',
+        file: 'placement/reconciler/departure.ts',
         right: 'if (isEverywhere(pin)) counts.everywhere++',
         wrong: 'if (isEverywhere(pin)) return void counts.everywhere++',
       },
@@ -97,7 +97,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'a pin that does not fit stays on the full peer',
     violates: ['convergence'],
     seed: 2,
-    edits: [{ file: 'reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
+    edits: [{ file: 'placement/reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
   },
   'trusts-cut-list': {
     bug: 'a mirror does not confirm its removals with the source',
@@ -115,7 +115,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the content of a bulk removal is freed at once',
     violates: ['undo'],
     seed: 1,
-    edits: [{ file: 'bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
+    edits: [{ file: 'pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
   },
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',

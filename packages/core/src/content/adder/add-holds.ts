@@ -1,0 +1,182 @@
+import {
+  type AbortOptions,
+  type BlockPutOptions,
+  type CidText,
+  type Clock,
+  type IpfsConnector,
+  isClusterError,
+  type Logger,
+  type PeerId,
+  type Startable,
+  type StateReader,
+} from '@cluster/interface'
+import { Deadline, pause, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
+import { decode } from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import { isHeldMark, type PinLedger } from '../../tracker/ledger.ts'
+import { pinnedHere } from '../../tracker/pinned-here.ts'
+
+/**
+ * How long to wait for an add's content to be pinned once its blocks are stored. After that, the add counts as failed.
+ */
+const PIN_TIMEOUT_MS = 60_000
+/** Retry delay while IPFS is unreachable. */
+const RETRY_MS = 2_000
+const CHECKS_PER_YIELD = 200
+/** Maximum concurrent requests to IPFS. */
+const CONCURRENCY = 4
+
+export interface AddHoldsDeps {
+  readonly self: PeerId
+  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'blockGet'>
+  readonly ledger: PinLedger
+  readonly state: Pick<StateReader, 'get'>
+  /** Whether the tracker has a pending operation for the CID. */
+  readonly isBusy: (cid: CidText) => boolean
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/**
+ * An add (upload) pins its root only at the end, so IPFS could garbage-collect the uploaded blocks before then. To
+ * prevent this, the IPFS connector pins temporary DAG nodes ("hold nodes") that link to the blocks. This class unpins
+ * each hold node once the content itself is pinned or the add has failed (docs/content.md).
+ */
+export class AddHolds implements Startable {
+  readonly #deps: AddHoldsDeps
+  /** For each temporary hold node, the task that will unpin it. These promises never reject. */
+  readonly #held = new Map<CidText, Promise<void>>()
+  /** Callbacks to run when the tracker is done with a CID. */
+  readonly #waiting = new Map<CidText, Set<() => void>>()
+  /** IPFS requests are spread over `CONCURRENCY` sequential lanes. This array has the latest request of each lane. */
+  readonly #lanes: Promise<unknown>[] = []
+  readonly #stopped = new AbortController()
+  #requests = 0
+  #checks = 0
+
+  constructor(deps: AddHoldsDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Call this before IPFS pins the temporary DAG nodes that protect an upload's blocks. It records those nodes in this
+   * peer's ledger of IPFS pins, so that they can still be found and unpinned after a crash.
+   */
+  readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
+    for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
+    await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, 'adding')))
+  }
+
+  /** Call this when the tracker has no more operations pending for a CID. */
+  done(cid: CidText): void {
+    for (const wake of this.#waiting.get(cid) ?? []) wake()
+  }
+
+  /**
+   * Finds the temporary pins that protected uploads before this peer restarted, and resumes the work of removing those
+   * pins.
+   */
+  async start(): Promise<void> {
+    for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
+      for (const [cid, mark] of entries)
+        if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort()
+    await Promise.all(this.#held.values())
+  }
+
+  /**
+   * Unpins the temporary hold node `cid` once the content that it links to no longer needs protection. After a restart
+   * `links` is unknown, so the links are read from the node itself.
+   */
+  async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
+    const { ipfs, ledger, clock, logger } = this.#deps
+    const { signal } = this.#stopped
+    // Ignore the error if this peer is stopping. The temporary pin then stays recorded on disk, and is removed after
+    // the next start.
+    const unlessStopped = (err: unknown) => {
+      if (!signal.aborted) logger.error('cannot tell whether an add still needs its temporary pin', { cid, err })
+    }
+    // Wait for the request that creates the temporary pin. If the unpin request reached IPFS first, that pin would
+    // never be removed.
+    await unlessAborted(requestEnded, signal).catch(unlessStopped)
+    using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
+    while (!signal.aborted) {
+      try {
+        for (const link of links ?? (await this.#request(() => this.#linksOf(cid, { signal }))))
+          await this.#untilSettled(link, pinDeadline)
+        await this.#request(() => ipfs.unpin(cid, { signal }))
+        await ledger.delete(cid)
+        break
+      } catch (err) {
+        if (!signal.aborted) logger.debug('cannot remove the temporary pin of an add yet; retrying', { cid, err })
+        await pause(clock, RETRY_MS, signal).catch(unlessStopped)
+      }
+    }
+    this.#held.delete(cid)
+  }
+
+  /** Resolves once the tracker is done with the CID, and either IPFS has pinned the CID or `pinDeadline` has passed. */
+  async #untilSettled(cid: CidText, pinDeadline: Deadline): Promise<void> {
+    for (;;) {
+      this.#stopped.signal.throwIfAborted()
+      // Subscribe before checking, so that no notification is missed.
+      using done = this.#listen(cid, pinDeadline.hasPassed ? this.#stopped.signal : pinDeadline.signal)
+      const isDue = pinDeadline.hasPassed || (await this.#isPinned(cid))
+      if (isDue && !this.#deps.isBusy(cid)) break
+      await done.promise
+    }
+    // Yield to the event loop now and then, since this method may run for thousands of links in a row.
+    if (++this.#checks % CHECKS_PER_YIELD === 0) await yieldToEventLoop()
+  }
+
+  /**
+   * Whether the CID is allocated to this peer and pinned in its IPFS node. Content that is allocated only to other
+   * peers does not count, since those peers may still be fetching it from this peer.
+   */
+  async #isPinned(cid: CidText): Promise<boolean> {
+    const { self, state, ledger } = this.#deps
+    const pin = await state.get(cid)
+    return pin !== undefined && pinnedHere(pin, self) && isHeldMark(await ledger.get(cid))
+  }
+
+  /** The promise resolves when the tracker is done with the CID, or when the signal fires. */
+  #listen(cid: CidText, signal: AbortSignal): { promise: Promise<void> } & Disposable {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const wake = () => resolve()
+    const all = this.#waiting.get(cid) ?? new Set()
+    this.#waiting.set(cid, all.add(wake))
+    signal.addEventListener('abort', wake)
+    return {
+      promise,
+      [Symbol.dispose]: () => {
+        signal.removeEventListener('abort', wake)
+        all.delete(wake)
+        if (all.size === 0) this.#waiting.delete(cid)
+      },
+    }
+  }
+
+  #request<T>(call: () => Promise<T>): Promise<T> {
+    const lane = this.#requests++ % CONCURRENCY
+    const response = Promise.resolve(this.#lanes[lane]).then(call)
+    // Swallow the error in this copy of the promise, which only tells the next request when to start. The caller still
+    // gets the error from `response`.
+    this.#lanes[lane] = response.catch(() => undefined)
+    return response
+  }
+
+  /** Returns the CIDs that the temporary DAG node `cid` links to, or an empty list if IPFS never stored that node. */
+  async #linksOf(cid: CidText, { signal }: AbortOptions): Promise<readonly CidText[]> {
+    try {
+      const node: unknown = decode(await this.#deps.ipfs.blockGet(cid, { isOffline: true, ...(signal && { signal }) }))
+      const links = typeof node === 'object' && node !== null && 'links' in node ? node.links : undefined
+      return Array.isArray(links) ? links.flatMap((link) => CID.asCID(link)?.toString() ?? []) : []
+    } catch (err) {
+      if (isClusterError(err, 'CONTENT_NOT_HERE')) return []
+      throw err
+    }
+  }
+}

@@ -1,0 +1,182 @@
+import {
+  type AddedOutput,
+  type AddOptions,
+  type AddSource,
+  type ChangeOptions,
+  ClusterError,
+  type Requester,
+} from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
+import type { CID } from 'multiformats/cid'
+import type { ClusterDeps } from '../../cluster/deps.ts'
+import { logPinned } from '../../common/log-lines.ts'
+import { assertWritable, pinCid } from '../../pins/pin.ts'
+import { BlockSpread, type SendBlocks } from './block-spread.ts'
+import { importCar } from './car.ts'
+import { Channel } from './channel.ts'
+import { parseChunker } from './chunkers.ts'
+import { hasherNamed } from './hashers.ts'
+import { importSources } from './import.ts'
+import { NodeMaker } from './nodes.ts'
+import { placementOf } from './placement.ts'
+import { Sharder } from './sharding.ts'
+
+/** Maximum number of results and progress updates that an add buffers until the client reads them. */
+const OUTPUTS_MAX = 16
+
+type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
+type Put = (cid: CID, block: Uint8Array) => Promise<void>
+type Root = { cid: string; size?: number }
+/** Reads the upload and returns the roots to pin. */
+type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
+
+const refuse = (why: string): never => {
+  throw new ClusterError('BAD_REQUEST', { why })
+}
+
+/** Adds files. Blocks are streamed to all allocated peers during the upload, and the root is pinned at the end. */
+export async function* add(
+  deps: ClusterDeps,
+  sources: AsyncIterable<AddSource>,
+  addOptions: AddOptions,
+  options: ChangeOptions = {},
+): AsyncIterable<AddedOutput> {
+  refuseUnsupported(addOptions)
+  const { cidVersion } = addOptions
+  const hasher = hasherNamed(addOptions.hashFunction)
+  if (cidVersion === 0 && hasher.code !== 0x12)
+    refuse(`invalid cid: invalid v0 prefix: with ${addOptions.hashFunction}, cid-version has to be 1`)
+  const chunker = parseChunker(addOptions.chunker)
+  yield* run(deps, addOptions, options, async (put, emit) => {
+    const make = new NodeMaker(hasher, cidVersion, put)
+    const roots = await importSources({ make, chunker, options: addOptions, emit }, sources)
+    if (roots.length === 0) refuse('nothing to add: the upload is empty')
+    return roots.map(({ cid, size }) => ({ cid: cid.toString(), size: Number(size) }))
+  })
+}
+
+/** Adds the blocks of a CAR file unchanged, and pins its root. The caller has to fill in the `name` of the output. */
+export async function* addCar(
+  deps: ClusterDeps,
+  car: AsyncIterable<Uint8Array>,
+  addOptions: AddOptions,
+  options: ChangeOptions = {},
+): AsyncIterable<AddedOutput> {
+  refuseUnsupported(addOptions)
+  if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
+  yield* run(deps, addOptions, options, async (put, emit) => {
+    // Send the root block last. A peer that receives the blocks treats the last CID of the stream as the root, and
+    // waits for that CID to be pinned. A sharded add needs no reordering, since each shard's stream ends with the
+    // shard's root.
+    const output = await importCar(car, put, { isRootLast: !addOptions.shard })
+    await emit(output)
+    return output.cid === undefined ? [] : [{ cid: output.cid }]
+  })
+}
+
+function refuseUnsupported({ noCopy }: AddOptions): void {
+  if (noCopy) refuse("missing file path or URL, can't create filestore reference")
+}
+
+async function* run(
+  deps: ClusterDeps,
+  addOptions: AddOptions,
+  { signal, by }: ChangeOptions,
+  importAll: Import,
+): AsyncIterable<AddedOutput> {
+  const control = new AbortController()
+  const joined = signal === undefined ? control.signal : AbortSignal.any([control.signal, signal])
+  const outputs = new Channel<AddedOutput>(OUTPUTS_MAX)
+  joined.addEventListener('abort', () => outputs.close(joined.reason), { once: true })
+  const job = { deps, addOptions, signal: joined, by, importAll, emit: (output: AddedOutput) => outputs.push(output) }
+  const done = storeWithHold(job).then(
+    () => outputs.close(),
+    (err: unknown) => outputs.close(err ?? new Error('failed')),
+  )
+  try {
+    yield* outputs
+  } finally {
+    control.abort()
+    await done
+  }
+}
+
+interface Job {
+  deps: ClusterDeps
+  addOptions: AddOptions
+  signal: AbortSignal
+  by: Requester | undefined
+  importAll: Import
+  emit: (output: AddedOutput) => Promise<void>
+}
+
+/** Runs the add. IPFS garbage collection is blocked until the add's pin is committed or the add has failed. */
+async function storeWithHold(job: Job): Promise<void> {
+  const release = await job.deps.intake.hold({ signal: job.signal })
+  try {
+    await (job.addOptions.shard ? storeShards(job) : storeWhole(job))
+  } finally {
+    release()
+  }
+}
+
+async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+  const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
+  const spread = new BlockSpread(destinations, { ...deps, send: sender(deps), signal })
+  try {
+    const put: Put = async (cid, data) => {
+      signal.throwIfAborted()
+      await spread.put({ cid: cidFromBytes(cid.bytes), data })
+    }
+    const roots = await importAll(put, (output) =>
+      emit({ ...output, allocations: allocationsFor(output, allocations) }),
+    )
+    await spread.finish()
+    if (addOptions.noPin) return
+    for (const { cid, size } of roots) {
+      const pin = await pinCid(deps, pinFor(cid), { signal, ...(by && { by }) })
+      if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
+    }
+    spread.checkMembers()
+  } catch (err) {
+    spread.abandon(err)
+    throw err
+  }
+}
+
+async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+  assertWritable(deps)
+  const sharder = new Sharder({ deps, addOptions, send: sender(deps), emit, signal })
+  try {
+    const put: Put = async (cid, data) => {
+      signal.throwIfAborted()
+      await sharder.put(cid, data)
+    }
+    const roots = await importAll(put, (output) =>
+      emit({ ...output, allocations: allocationsFor(output, sharder.allocations) }),
+    )
+    const [root, second] = roots
+    if (root === undefined || second !== undefined)
+      refuse('a sharded add accepts only one top-level entry: wrap multiple entries in a directory')
+    else {
+      const pin = await sharder.finish(root.cid)
+      if (root.size !== undefined) deps.capacity.sizes.known.record(pin, root.size)
+      logPinned(deps, pin, by === undefined ? {} : { by })
+    }
+  } catch (err) {
+    await sharder.undo(err)
+    throw err
+  }
+}
+
+const sender =
+  ({ self, intake, remote }: ClusterDeps): SendBlocks =>
+  (peer, blocks, signal) =>
+    peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
+
+/**
+ * Returns the allocations to include in one output item of an add. Returns undefined for a progress update, which has
+ * no CID.
+ */
+const allocationsFor = ({ cid }: Pick<AddedOutput, 'cid'>, allocations: readonly string[]) =>
+  cid === undefined ? undefined : allocations

@@ -1,0 +1,83 @@
+import {
+  type AbortOptions,
+  divergedError,
+  errorText,
+  isClusterError,
+  type PeerId,
+  type PeerInfo,
+} from '@cluster/interface'
+import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import type { ClusterDeps } from '../cluster/deps.ts'
+
+export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
+
+export async function ownInfo(deps: ClusterDeps, options: AbortOptions = {}): Promise<PeerInfo> {
+  const { self, version, identity, consensus, addresses, host } = deps
+  const members = consensus.peers()
+  const ipfs = await identity.ipfsIdentity()
+  options.signal?.throwIfAborted()
+  const diverged = deps.divergence()
+  return {
+    id: self,
+    addresses: host.addresses(),
+    clusterPeers: members,
+    clusterPeersAddresses: members.filter((peer) => peer !== self).flatMap((peer) => addresses.addressesOf(peer)),
+    version,
+    commit: '',
+    rpcProtocolVersion: RPC_PROTOCOL,
+    error: diverged === undefined ? '' : divergedError(diverged).message,
+    ipfs,
+    peername: identity.current.peername,
+  }
+}
+
+/** Yields all members in the order they reply. For an unreachable peer, only the ID and the error are set. */
+export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
+  const { self, consensus, remote, clock } = deps
+  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.id(peer, to))
+  for await (const reply of callAll(consensus.peers(), call, { clock, ...options })) {
+    yield 'value' in reply ? reply.value : unreachablePeer(reply.peer, reply.error, hintFor(deps, reply))
+  }
+}
+
+/**
+ * Returns a hint for a peer that is unreachable although its last ping is still valid. Probably the peer is behind a
+ * NAT that changes its port. It may also have just exited, since a ping stays valid for 30 seconds.
+ */
+function hintFor({ monitor }: ClusterDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
+  const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)
+  if (!hasPing || !isClusterError(error, 'PEER_UNREACHABLE')) return ''
+  return '. Pings from that peer still arrive: if it is running, set its cluster.announce_multiaddress to an address that other peers can reach'
+}
+
+const unreachablePeer = (peer: PeerId, err: unknown, hint = ''): PeerInfo => ({
+  id: peer,
+  addresses: [],
+  clusterPeers: [],
+  clusterPeersAddresses: [],
+  version: '',
+  commit: '',
+  rpcProtocolVersion: '',
+  error: `${errorText(err)}${hint}`,
+  ipfs: { id: undefined, addresses: [], error: '' },
+  peername: '',
+})
+
+/**
+ * Adds a peer to the peerset and requests its information. An unreachable peer is still added, so this does not throw
+ * but sets `error` in the result.
+ */
+export async function addPeer(deps: ClusterDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerInfo> {
+  const { consensus, remote, self, clock } = deps
+  await consensus.addPeer(peer, options)
+  if (peer === self) return ownInfo(deps, options)
+  try {
+    const info = await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.id(peer, to))
+    // The new peer may not know the other members yet.
+    const clusterPeers = info.clusterPeers.includes(self) ? info.clusterPeers : [...info.clusterPeers, self]
+    return { ...info, clusterPeers }
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    return unreachablePeer(peer, err)
+  }
+}

@@ -1,0 +1,86 @@
+import { deserialize, serialize } from 'node:v8'
+import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
+import { isPart } from '@cluster/pinset'
+import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
+
+export type Step =
+  /**
+   * `isRequest` is true for a new pin request. Otherwise the pin is being restored, and keeps its timestamp and
+   * allocations.
+   */
+  | { readonly change: 'add' | 'change'; readonly pin: Pin; readonly what: string; readonly isRequest?: boolean }
+  | { readonly change: 'keep' | 'remove'; readonly pin: Pin; readonly what: string }
+
+/**
+ * The phases of a bulk change, in execution order. The root of sharded content is pinned after its `parts` (shards and
+ * cluster DAG nodes), so the root never exists without them. Sharded content is removed one root at a time, because a
+ * shard that several roots share is unpinned only with the last of those roots.
+ */
+const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
+export type Phase = (typeof PHASES)[number]
+
+const CHUNK = 64
+
+function phaseOf({ change, pin }: Step): Phase {
+  if (change === 'keep') return 'kept'
+  if (change === 'remove') return pin.type === PinType.meta ? 'sharded removals' : 'removals'
+  return isPart(pin) ? 'parts' : 'pins'
+}
+
+const prefixOf = (phase: Phase): number => PHASES.indexOf(phase)
+const keyOf = (phase: Phase, cid: CidText): Uint8Array => Buffer.from(`${prefixOf(phase)}${cid}`, 'latin1')
+
+/**
+ * The steps of a bulk change, kept on disk because there may be millions. Within a phase, the last step added for a CID
+ * wins.
+ */
+export class Plan implements AsyncDisposable {
+  readonly #store: TemporaryStore
+
+  private constructor(store: TemporaryStore) {
+    this.#store = store
+  }
+
+  static async create(stores: Pick<HistoryStores, 'temporary'>): Promise<Plan> {
+    return new Plan(await stores.temporary())
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#store[Symbol.asyncDispose]()
+  }
+
+  /** Throws DISK_FAILED. */
+  async add(steps: readonly Step[]): Promise<void> {
+    try {
+      const batch = this.#store.level.batch()
+      for (const step of steps) batch.put(keyOf(phaseOf(step), step.pin.cid), serialize(step))
+      await batch.write()
+    } catch (err) {
+      throw new ClusterError('DISK_FAILED', { file: 'the plan of a bulk change', why: errorText(err) }, { cause: err })
+    }
+  }
+
+  has(phase: Phase, cid: CidText): boolean {
+    return this.#store.level.getSync(keyOf(phase, cid)) !== undefined
+  }
+
+  async count(phase: Phase): Promise<number> {
+    await using keys = this.#store.level.keys(rangeOf(phase))
+    let count = 0
+    for (let chunk = await keys.nextv(1_000); chunk.length > 0; chunk = await keys.nextv(1_000)) count += chunk.length
+    return count
+  }
+
+  /** Yields the steps of a phase in chunks. The steps of one chunk may run concurrently. */
+  async *steps(phase: Phase, { signal }: AbortOptions): AsyncGenerator<readonly Step[]> {
+    const range = { ...rangeOf(phase), highWaterMarkBytes: 1 << 20 }
+    await using values = this.#store.level.values(range)
+    const size = phase === 'sharded removals' ? 1 : CHUNK
+    for (let chunk = await values.nextv(size); chunk.length > 0; chunk = await values.nextv(size)) {
+      signal?.throwIfAborted()
+      yield chunk.map((value): Step => deserialize(value))
+    }
+  }
+}
+
+const rangeOf = (phase: Phase) => ({ gt: Buffer.from(`${prefixOf(phase)}`), lt: Buffer.from(`${prefixOf(phase) + 1}`) })

@@ -1,0 +1,235 @@
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  isClusterError,
+  isCommonCid,
+  modeOfDepth,
+  type PeerId,
+  PIN_TYPE_NAMES,
+  type Pin,
+  type PinOptions,
+  PinType,
+  pinOf,
+  type WriteOptions,
+} from '@cluster/interface'
+import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { logPinned } from '../common/log-lines.ts'
+import { isPast, now } from '../common/time.ts'
+import { asOperation } from '../history/operation.ts'
+import { allocatePin } from '../placement/allocation.ts'
+import { replicationFault } from '../settings/cluster.ts'
+
+export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
+
+/** Guards every mutating request: throws in follower mode, or if this peer has diverged. */
+export const assertWritable = ({ settings, divergence }: ClusterDeps): void => {
+  assertNotDiverged(divergence())
+  if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
+}
+
+/** Pins a CID, or updates its options (docs/go/cluster.md#pinning). Returns the pin as submitted. */
+export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
+  const { consensus, inFlight, capacity } = deps
+  const { pin, gained, size } = await planPin(deps, request, options)
+  inFlight.add(gained, size)
+  await consensus.logPin(pin, asPinOperation(deps, options))
+  if (size !== undefined) capacity.sizes.known.record(pin, size)
+  logPinned(deps, pin, options)
+  return pin
+}
+
+/**
+ * Returns the options for writing a pin. If the request has a user name, the options tag the write as an operation, so
+ * that the undo history records the name. Otherwise no tag is needed, because the history can derive all other details
+ * from the pin.
+ */
+const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
+  options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
+
+/**
+ * Validates a pin request and returns the resulting pin, with the cluster's defaults and the allocations filled in. Has
+ * no side effects. `gained` lists the newly allocated peers. The pin is committed even if it is unchanged, because the
+ * commit makes every peer check the pin again.
+ */
+export async function planPin(
+  deps: ClusterDeps,
+  request: Pin,
+  options: AbortOptions = {},
+): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
+  assertWritable(deps)
+  if (request.cid === '') throw refuse('bad pin object')
+  const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
+  // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
+  if (from !== undefined) await catchUp(deps, options)
+  const existing = await deps.state.get(request.cid)
+  const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
+  const pin = checkPin(deps, withFactors(deps, wanted), existing)
+  const timestamp = now(deps.clock)
+  const everywhere = pin.replicationFactorMin < 0
+  if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
+  // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
+  // left the cluster since.
+  const members = new Set(deps.consensus.peers())
+  const preset = pin.allocations.filter((peer) => members.has(peer))
+  if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
+  const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
+  const size = await deps.capacity.sizes.peek(pin, options)
+  const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
+    // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
+    // allocations rather than fail, because the content is already stored.
+    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
+    throw err
+  })
+  const gained = allocations.filter((peer) => !before.includes(peer))
+  return { pin: { ...pin, allocations, timestamp }, gained, size }
+}
+
+/** Replaces a replication factor of 0 with the cluster default, not with the pin's previous factor. */
+export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
+  const min = pin.replicationFactorMin === 0 ? settings.replicationFactorMin : pin.replicationFactorMin
+  const max = pin.replicationFactorMax === 0 ? settings.replicationFactorMax : pin.replicationFactorMax
+  const fault = replicationFault(min, max)
+  if (fault !== undefined) {
+    const isHalfSet = (pin.replicationFactorMin === 0) !== (pin.replicationFactorMax === 0)
+    throw refuse(
+      `${fault}: they are ${min} and ${max}${isHalfSet ? ', one of which is the cluster default: set both factors' : ''}`,
+    )
+  }
+  return {
+    ...pin,
+    replicationFactorMin: min,
+    replicationFactorMax: max,
+    allocations: min === -1 ? [] : pin.allocations,
+  }
+}
+
+/** Whether a CID is the key of an IPNS name. It has no content, so pinning it would be retried forever. */
+const isKey = (cid: CidText): boolean => {
+  if (isCommonCid(cid)) return false
+  const [version, codec] = cidToBytes(cid)
+  return version === 1 && codec === LIBP2P_KEY
+}
+
+function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | undefined): Pin {
+  if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
+  if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
+  if (existing !== undefined && existing.type !== pin.type)
+    throw refuse(
+      'cannot repin CID with different tracking method, clear state with pin rm to proceed.' +
+        ` New: ${PIN_TYPE_NAMES[pin.type]}. Was: ${PIN_TYPE_NAMES[existing.type]}`,
+    )
+  const recursiveNow = existing !== undefined && modeOfDepth(existing.maxDepth) === 'recursive'
+  if (recursiveNow && pin.type === PinType.data && modeOfDepth(pin.maxDepth) !== 'recursive')
+    throw refuse(
+      `cannot repin a CID which is already pinned in recursive mode (new pin is pinned as ${modeOfDepth(pin.maxDepth)}).` +
+        ' Unpin it first.',
+    )
+  const held = pin.maxDepth === 0 && existing === undefined ? history.holds.get(pin.cid) : undefined
+  if (held !== undefined && held.maxDepth !== 0)
+    throw refuse(
+      `a direct pin would drop the content of ${pin.cid}, which is kept so that its removal can be undone.` +
+        ` To give up that content, first run: ipfs-cluster-ctl history --purge --operation ${held.operation}`,
+    )
+  const fault = typeFault(pin)
+  if (fault !== undefined) throw refuse(fault)
+  return pin
+}
+
+/** Returns why a pin is invalid for its type (docs/go/cluster.md#types-of-pins), or undefined. */
+function typeFault({ type, reference, maxDepth, allocations }: Pin): string | undefined {
+  switch (type) {
+    case PinType.data:
+      return reference === undefined ? undefined : 'data pins should not reference other pins'
+    case PinType.shard:
+      return maxDepth === 1 || maxDepth === 2 ? undefined : 'must pin shards go depth 1'
+    case PinType.clusterDag:
+      if (maxDepth !== 0) return 'must pin roots directly'
+      return reference === undefined ? 'clusterDAG pins should reference a Meta pin' : undefined
+    case PinType.meta:
+      if (allocations.length > 0) return 'meta pin should not specify allocations'
+      return reference === undefined ? 'metaPins should reference a ClusterDAG' : undefined
+    default:
+      return 'unrecognized pin type'
+  }
+}
+
+/**
+ * Resolves when the local state includes every write acknowledged before the call. If the leader is a Go peer, which
+ * does not support read barriers, resolves immediately.
+ */
+export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions): Promise<void> {
+  try {
+    await consensus.readBarrier(options)
+  } catch (err) {
+    if (!isClusterError(err, 'NO_CONSISTENT_READ')) throw err
+  }
+}
+
+/**
+ * Returns the stored pin for a CID. If there is none, this peer catches up with the log and looks again. A client may
+ * unpin right after pinning, before this follower has applied the pin. Throws PIN_NOT_FOUND.
+ */
+export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
+  const { state } = deps
+  const known = await state.get(cid)
+  if (known !== undefined) return known
+  await catchUp(deps, options)
+  const pin = await state.get(cid)
+  if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  return pin
+}
+
+/**
+ * Builds the new pin for a pin update by copying the options of the old pin `from`, which stays pinned
+ * (docs/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
+ * greater depth or more replicas, those values are kept.
+ */
+async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
+  const { state, clock } = deps
+  const old = await state.get(from)
+  if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
+  if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
+  const expires = request.expireAt !== undefined && request.expireAt > now(clock)
+  const updated = {
+    ...old,
+    cid: request.cid,
+    pinUpdate: from,
+    name: request.name === '' ? old.name : request.name,
+    expireAt: expires ? request.expireAt : old.expireAt,
+  }
+  return existing === undefined ? updated : { ...updated, ...strongerOptionsOf(existing, updated) }
+}
+
+/**
+ * Merges two pins of one CID, taking the later expiry, the greater depth and the higher replication factors. Peers that
+ * already hold the content keep it.
+ */
+export function strongerOptionsOf(existing: Pin, updated: Pin): Partial<Pin> {
+  const more = (a: number, b: number) => (a < 0 || b < 0 ? -1 : Math.max(a, b))
+  const maxDepth = more(existing.maxDepth, updated.maxDepth)
+  const replicationFactorMax = more(existing.replicationFactorMax, updated.replicationFactorMax)
+  const holders = new Set([...existing.allocations, ...updated.allocations])
+  return {
+    maxDepth,
+    mode: modeOfDepth(maxDepth),
+    replicationFactorMin: more(existing.replicationFactorMin, updated.replicationFactorMin),
+    replicationFactorMax,
+    allocations: replicationFactorMax < 0 ? [] : [...holders].slice(0, replicationFactorMax),
+    expireAt: existing.expireAt && updated.expireAt && maxOf(existing.expireAt, updated.expireAt),
+  }
+}
+
+const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b)
+
+export async function pinPath(
+  deps: ClusterDeps,
+  path: string,
+  pinOptions: PinOptions,
+  options: ChangeOptions = {},
+): Promise<Pin> {
+  return pinCid(deps, pinOf(await deps.ipfs.resolve(path, options), pinOptions), options)
+}

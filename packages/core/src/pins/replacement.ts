@@ -1,0 +1,132 @@
+import {
+  type AbortOptions,
+  type ChangeOptions,
+  type CidText,
+  type Pin,
+  PinType,
+  replicationStatusOf,
+  successorOf,
+  withSuccessor,
+} from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { logUnpinned } from '../common/log-lines.ts'
+import { asOperation } from '../history/operation.ts'
+import { statusOfCid } from '../status/status.ts'
+import { assertWritable, catchUp, pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
+import { unpinRoot } from './unpin.ts'
+
+/**
+ * Pins `request` as the replacement of the old pin `from`. The new CID is stored in the old pin's metadata, so the
+ * replacement survives a restart. `unpinReplaced` removes the old pin once enough peers have the new content.
+ */
+export async function replacePin(
+  deps: ClusterDeps,
+  from: CidText,
+  request: Pin,
+  options: ChangeOptions = {},
+): Promise<Pin> {
+  const { state, consensus } = deps
+  assertWritable(deps)
+  // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
+  await catchUp(deps, options)
+  const old = await storedPin(deps, from, options)
+  // Sharded content cannot be replaced: its root represents the pins of many shards.
+  if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
+  const requested = withFactors(deps, request)
+  const existing = await state.get(request.cid)
+  const more = {
+    ...requested,
+    ...strongerOptionsOf({ ...old, maxDepth: requested.maxDepth, expireAt: requested.expireAt }, requested),
+  }
+  const least = existing === undefined ? more : { ...more, ...strongerOptionsOf(existing, more) }
+  // Prefer the old pin's peers, which already have most of the new version's blocks.
+  const pin = await pinCid(deps, { ...least, allocations: [], userAllocations: old.allocations }, options)
+  if (pin.cid === from) return pin
+  await consensus.logPin(
+    async (to) => {
+      await catchUp(deps, to)
+      const stored = await state.get(from)
+      return stored && withSuccessor(stored, pin.cid)
+    },
+    asOperation(deps, 'replace', options),
+  )
+  return pin
+}
+
+/**
+ * Removes each replaced pin once enough peers have pinned its replacement. Every peer runs this check. It is not left
+ * to the peer closest to the CID, as pin expiry is, because that may be a Go peer, which would never remove the old
+ * pin.
+ */
+export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
+  const { logger } = deps
+  const order = oldestFirst(replaced)
+  const canUnpin = new Map<CidText, boolean>()
+  try {
+    for (const pin of order.toReversed()) {
+      const by = successorOf(pin) ?? ''
+      canUnpin.set(pin.cid, canUnpin.get(by) || (await isHeld(deps, by, options)))
+    }
+    // Unpin the oldest version first. A replaced pin is kept if its replacement is gone, so unpinning a newer version
+    // first would leave the older version pinned.
+    for (const pin of order) await settle(deps, pin, canUnpin.get(pin.cid) === true, options)
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    logger.error('cannot unpin replaced pins', { pins: replaced.length, err })
+  }
+}
+
+async function isHeld(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
+  const pin = await deps.state.get(cid)
+  return pin !== undefined && replicationStatusOf(pin, await statusOfCid(deps, cid, options)).isHeld
+}
+
+/**
+ * Unpins a replaced pin if `canUnpin`. If its replacement has been unpinned, the old pin is kept and no longer counts
+ * as replaced.
+ */
+async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: AbortOptions): Promise<void> {
+  const { state, consensus } = deps
+  const { cid } = pin
+  const by = successorOf(pin) ?? ''
+  /**
+   * Returns the old pin if its metadata still says that it is replaced by the CID `by`. If a user pins the old CID
+   * again, that metadata is removed, and the CID stays pinned.
+   */
+  const marked = async (to: AbortOptions): Promise<Pin | undefined> => {
+    await catchUp(deps, to)
+    const stored = await state.get(cid)
+    return stored !== undefined && successorOf(stored) === by ? stored : undefined
+  }
+  if (canUnpin) {
+    const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
+    await unpinRoot(deps, pin, { ...asOperation(deps, 'replace', options), isWanted })
+    logUnpinned(deps, pin, { why: `replaced by ${by}` })
+  } else if ((await state.get(by)) === undefined) {
+    await consensus.logPin(async (to) => {
+      const stored = await marked(to)
+      return stored && (await state.get(by)) === undefined ? withSuccessor(stored, undefined) : undefined
+    }, options)
+  }
+}
+
+/** Sorts replaced pins so that each comes before its replacement. */
+function oldestFirst(replaced: readonly Pin[]): readonly Pin[] {
+  const pins = new Map(replaced.map((pin) => [pin.cid, pin]))
+  const successors = new Set(replaced.map(successorOf))
+  const order = new Set<Pin>()
+  for (const first of replaced.filter(({ cid }) => !successors.has(cid))) {
+    const seen = new Set<Pin>()
+    for (
+      let pin: Pin | undefined = first;
+      pin !== undefined && !seen.has(pin);
+      pin = pins.get(successorOf(pin) ?? '')
+    ) {
+      seen.add(pin)
+      // Move the pin to the end, after every pin it replaced.
+      order.delete(pin)
+      order.add(pin)
+    }
+  }
+  return [...order]
+}

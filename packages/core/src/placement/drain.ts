@@ -1,0 +1,97 @@
+import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { NEVER_EXPIRES } from '../peers/admin-states.ts'
+import { catchUp } from '../pins/pin.ts'
+import type { Survey } from '../replicas/survey.ts'
+import {
+  assessDeparture,
+  type Departure,
+  type DepartureOptions,
+  settles,
+  verifiedSurvey,
+} from './reconciler/departure.ts'
+import { polls } from './watch.ts'
+
+/**
+ * Marks a peer as draining, and yields progress updates until other peers have replicas of all its pins. If this call
+ * is interrupted, the reconciler continues the drain. With `isDryRun`, nothing is changed. Throws NOT_A_MEMBER,
+ * PEER_NEEDED, CANCELLED, DISK_FAILED.
+ */
+export async function* drainPeer(
+  deps: ClusterDeps,
+  peer: PeerId,
+  { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
+): AsyncIterable<readonly PeerDrain[]> {
+  const { adminStates, replicas } = deps
+  assertMember(deps, peer)
+  const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
+    using survey = await surveying
+    // Fail if `peer` has left the cluster. Only members are asked which replicas they have, so the drain of a
+    // non-member would wrongly look complete.
+    if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
+    return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
+  }
+  const first = await assess(replicas.survey(options), { readsAll: true })
+  const { everywhere } = first
+  if (isDryRun) {
+    yield [{ moved: 0, pending: Math.max(0, first.allocated - first.short.count), ...shortageOf(first), everywhere }]
+    return
+  }
+  if (!isForced && !adminStates.has('drain', peer)) assertNotNeeded(peer, first)
+  await adminStates.set('drain', peer, NEVER_EXPIRES)
+
+  const progress = new DepartureProgress(first)
+  for await (const _ of polls(deps, options)) {
+    assertMember(deps, peer)
+    if (!adminStates.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
+    const isDone = async (departure: Departure) =>
+      departure.movable === 0 && (await settles(deps, peer, departure, options))
+    let departure = await assess(replicas.survey(options), {})
+    // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
+    // without an error.
+    if (departure.movable > 0) await catchUp(deps, options)
+    yield [{ ...progress.of(departure), everywhere }]
+    if (!(await isDone(departure))) continue
+    departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
+    if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
+    yield [{ ...progress.of(departure), pending: 0, everywhere }]
+    return
+  }
+}
+
+/** Counts how many pins have moved, are pending and so on, for the progress updates of a peer's drain or removal. */
+export class DepartureProgress {
+  #allocated: number
+
+  constructor({ allocated }: Departure) {
+    this.#allocated = allocated
+  }
+
+  /** The highest number of pins seen allocated to the peer. */
+  get allocated(): number {
+    return this.#allocated
+  }
+
+  of(departure: Departure): Omit<PeerDrain, 'everywhere'> {
+    const { allocated, unplaced, movable, uncovered, stuck } = departure
+    this.#allocated = Math.max(this.#allocated, allocated)
+    return {
+      moved: this.#allocated - unplaced,
+      pending: Math.max(uncovered.count, movable),
+      ...shortageOf(departure),
+      ...(stuck.count > 0 && { stuck }),
+    }
+  }
+}
+
+const shortageOf = ({ short }: Departure) => ({ short: short.count, why: short.examples[0]?.why ?? '' })
+
+export function assertNotNeeded(peer: PeerId, { short }: Departure): void {
+  const [first] = short.examples
+  if (first !== undefined)
+    throw new ClusterError('PEER_NEEDED', { peer, pins: short.count, cid: first.cid, why: first.why })
+}
+
+export function assertMember({ consensus }: ClusterDeps, peer: PeerId): void {
+  if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
+}

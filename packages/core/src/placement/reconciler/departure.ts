@@ -1,0 +1,190 @@
+import {
+  type AbortOptions,
+  type BlockedPins,
+  type CidText,
+  isAllocatedTo,
+  isEverywhere,
+  type PeerId,
+  type Pin,
+} from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import type { ClusterDeps } from '../../cluster/deps.ts'
+import { catchUp } from '../../pins/pin.ts'
+import { isCovered } from '../../replicas/guard.ts'
+import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import type { Survey } from '../../replicas/survey.ts'
+import { PinTally } from './blocked-pins.ts'
+import { obstacleOf } from './obstacles.ts'
+import type { Plan } from './plan.ts'
+import { Planner } from './planner.ts'
+import { mayRetain, UnreportedContent } from './unreported.ts'
+
+/** Maximum number of pins examined individually, to get their size or to recheck their replicas. */
+const EXAMINED_MAX = 1_000
+const SOURCES_SHOWN = 16
+/**
+ * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
+ * drain or removal waits for such pins in one check.
+ */
+const SETTLE_ROUNDS = 6
+const SETTLE_MS = 500
+
+export interface DepartureOptions extends AbortOptions {
+  readonly isLenient?: boolean
+  /** Do not wait for a pin if there are too few other peers to take over its replicas. */
+  readonly skipsShort?: boolean
+  /**
+   * Examines every pin. By default, only pins that may be under-replicated or on the wrong peers are examined. That
+   * default includes the departing peer's pins only if the peer is already draining.
+   */
+  readonly readsAll?: boolean
+}
+
+/** What has to happen before the cluster can safely lose a peer's disk. */
+export interface Departure {
+  /** The number of pins allocated to the departing peer. */
+  readonly allocated: number
+  /** The number of the departing peer's pins that have no replacement peer yet. */
+  readonly unplaced: number
+  /** The number of the departing peer's pins whose allocations the reconciler can change but has not changed yet. */
+  readonly movable: number
+  /** Pins with replication factor -1. */
+  readonly everywhere: number
+  /** Pins whose minimum replication factor exceeds the number of other peers. */
+  readonly short: BlockedPins
+  /** Pins that the departing peer may hold, and that have too few confirmed replicas on other peers. */
+  readonly uncovered: BlockedPins
+  /** The CIDs of the first `EXAMINED_MAX` pins counted in `uncovered`. */
+  readonly waiting: readonly CidText[]
+  /** The pins in `uncovered` that cannot get enough replicas without an operator's intervention. */
+  readonly stuck: BlockedPins
+  /**
+   * Pins whose last replica may be on the departing peer: no peer that stays in the cluster has confirmed a replica.
+   */
+  readonly lastReplicas: BlockedPins
+}
+
+export async function assessDeparture(
+  deps: ClusterDeps,
+  survey: Survey,
+  peer: PeerId,
+  { readsAll = false, skipsShort = false, isLenient = false, ...options }: DepartureOptions,
+): Promise<Departure> {
+  const { replicas, adminStates } = deps
+  const { guard } = replicas
+  const planner = new Planner(deps, survey)
+  const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
+  const others = guard.staying(peer).filter(isAvailable).length
+  const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
+  const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
+  const waiting: CidText[] = []
+  let examined = 0
+
+  const needsSize = ({ move }: Plan) => (move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
+  const countAllocation = ({ move, shortage }: Plan) => {
+    counts.allocated++
+    if (move !== undefined) counts.movable++
+    if (shortage !== undefined || (move?.added.length ?? 0) > 0) counts.unplaced++
+  }
+  const assess = async (observed: ObservedPin) => {
+    const { pin } = observed
+    const isListed = pin.allocations.includes(peer)
+    const holds = isOnDisk(observed, peer)
+    if (isEverywhere(pin)) counts.everywhere++
+    if (!isListed && !holds) return
+    const cover = guard.observed(observed, { without: peer, isLenient })
+    const isShort = others < cover.needed && (isListed || !isCovered(cover))
+    if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
+    const whyLast = holds ? whyLastReplica(deps, observed, peer) : undefined
+    if (whyLast !== undefined) last.add(pin, whyLast)
+    const draft = planner.draft(observed)
+    const plan = needsSize(draft) ? await planner.final(observed, options) : draft
+    if (isListed) countAllocation(plan)
+    if (!holds || isCovered(cover) || (isShort && skipsShort)) return
+    uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
+    if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
+    const obstacles = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
+    if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
+  }
+  // With `readsAll`, the result decides whether the departing peer may be removed, so that peer is asked about every
+  // pin that it might store. Without `readsAll`, the result only shows progress, so a few pins are enough.
+  const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
+  const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
+  for await (const chunk of readsAll ? survey.all() : survey.exceptions())
+    await Promise.all((await unreported.mark(chunk, options)).map(assess))
+  return {
+    ...counts,
+    short: short.result,
+    uncovered: uncovered.result,
+    waiting,
+    stuck: stuck.result,
+    lastReplicas: last.result,
+  }
+}
+
+/** If the departing peer's replica may be the last one, returns the reason. */
+function whyLastReplica(deps: ClusterDeps, observed: ObservedPin, peer: PeerId): string | undefined {
+  const holders = otherHolders(observed, peer).filter((other) => !deps.replicas.guard.sharesNode(other, peer))
+  // Also count non-members as leaving: a peer may have left since it reported its replicas.
+  const isLeaving = (other: PeerId) => deps.adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
+  if (!holders.every(isLeaving)) return undefined
+  return `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`
+}
+
+/** Returns why a pin cannot get `needed` replicas on other peers without an operator's intervention. */
+function obstaclesOf(
+  { replicas: { guard } }: ClusterDeps,
+  survey: Survey,
+  observed: ObservedPin,
+  { peer, plan: { move, shortage }, needed }: { peer: PeerId; plan: Plan; needed: number },
+): readonly string[] {
+  const guarantors = guard.guarantors(observed.pin, peer)
+  const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
+  return [
+    sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
+    move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, needed),
+    shortage ?? (guarantors.length === 0 && isEverywhere(observed.pin) ? 'all other peers are draining' : undefined),
+  ].filter((why) => why !== undefined)
+}
+
+function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
+  const state = observed.replicas.get(peer)
+  return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(observed, peer) : mayHold(state)
+}
+
+const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
+  [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
+
+/**
+ * Catches up with the raft log, and then asks every member to report its replicas. Before replying, each member
+ * compares the pinset with the pins in its IPFS node.
+ */
+export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
+  await catchUp(deps, options)
+  return deps.replicas.survey({ ...options, isVerified: true })
+}
+
+/**
+ * Rechecks the pins that had too few replicas on other peers (`uncovered`). Returns whether all of them have enough
+ * replicas now, or within a few seconds.
+ */
+export async function settles(
+  deps: ClusterDeps,
+  peer: PeerId,
+  { uncovered, waiting, stuck }: Departure,
+  options: DepartureOptions,
+): Promise<boolean> {
+  const { state, replicas, clock } = deps
+  if (uncovered.count > waiting.length || stuck.count > 0) return false
+  const isOpen = async (pin: Pin | undefined) =>
+    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))
+  // Check one pin at a time: the first pin that still lacks replicas after the last round makes the result false.
+  let rounds = SETTLE_ROUNDS
+  for (const cid of waiting) {
+    while (await isOpen(await state.get(cid))) {
+      if (rounds-- === 0) return false
+      await pause(clock, SETTLE_MS, options.signal)
+    }
+  }
+  return true
+}

@@ -1,0 +1,56 @@
+import type { ClusterError, Consensus, PeerId } from '@cluster/interface'
+import { quorumRefusal } from '@cluster/raft'
+import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
+import type { Survey } from '../../replicas/survey.ts'
+
+const OBSTACLES: Partial<Record<ReplicaState, string>> = {
+  'no-space': 'has no space for it',
+  stalled: 'finds no source for it',
+  failed: 'has failed to pin it',
+  damaged: 'has a damaged replica',
+}
+
+/**
+ * Explains what prevents these peers from reaching `needed` confirmed replicas of a pin. Returns undefined if enough of
+ * the peers are making progress.
+ */
+export function obstacleOf(
+  survey: Survey,
+  observed: ObservedPin,
+  peers: readonly PeerId[],
+  needed: number,
+): string | undefined {
+  const obstacles = peers.flatMap((peer) => {
+    const report = survey.reports.get(peer)
+    if (report?.confirms === false) return [`${peer} confirms no replicas: ${report.error}`]
+    const obstacle = OBSTACLES[observed.replicas.get(peer) ?? 'unknown']
+    return obstacle === undefined ? [] : [`${peer} ${obstacle}`]
+  })
+  if (obstacles.length === 0 || peers.length - obstacles.length >= needed) return undefined
+  return [...(confirmedOf(observed) === 0 ? ['no peer has a confirmed replica'] : []), ...obstacles].join('; ')
+}
+
+/**
+ * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The leader makes
+ * the final decision (`RaftNode.removeMember`). This earlier check avoids moving pins for a removal that will fail, and
+ * also protects clusters whose leader does not check, such as a Go leader.
+ */
+export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
+  const voters = consensus.voters?.() ?? consensus.peers()
+  // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
+  return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
+}
+
+/**
+ * Checks whether the cluster would keep its quorum if `peer` went down. Returns undefined if so, and otherwise the
+ * reason why not.
+ */
+export function quorumObstacle(survey: Survey, peer: PeerId): string | undefined {
+  const others = [...survey.reports.values()].filter((report) => report.peer !== peer)
+  const unreachable = others.filter(({ isReachable }) => !isReachable).map((report) => report.peer)
+  const left = others.length - unreachable.length
+  const voters = survey.reports.size
+  if (2 * left > voters) return undefined
+  const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
+  return `the cluster would have no quorum: ${left} of ${voters} peers would be up${who}`
+}

@@ -1,0 +1,205 @@
+import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
+import { Loop } from '@cluster/runtime'
+import type { ClusterDeps } from '../../cluster/deps.ts'
+import { WHOLE_CLUSTER } from '../../peers/admin-states.ts'
+import type { Report } from '../../replicas/report.ts'
+import type { Survey } from '../../replicas/survey.ts'
+import { RECONCILER_ROLES, type ReconcilerRole } from '../../rpc/replica-report.ts'
+import type { ClusterSettings } from '../../settings/cluster.ts'
+import { freshMetrics } from '../allocation.ts'
+import { PinTally } from './blocked-pins.ts'
+import { tryLeave } from './leave.ts'
+import { type Move, urgencyOf } from './plan.ts'
+import { Planner } from './planner.ts'
+import { Rebalancer } from './rebalancer.ts'
+import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
+
+/**
+ * Maximum number of moves per reconciler pass. A longer pass would act on outdated information, since the members
+ * report their replicas only at the start of a pass.
+ */
+const MOVES_PER_PASS = 5_000
+/** Minimum delay between passes while a drain, removal or rebalance is in progress. */
+const BUSY_INTERVAL_MS = 1_000
+
+export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
+  followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
+
+/**
+ * Returns the coordinator, the one peer that reallocates pins. It is the reachable member whose settings allow the most
+ * reallocation; ties are broken by peer ID. It is harmless if peers briefly disagree about the coordinator, because a
+ * move is written only if the pin's allocations have not changed since it was planned.
+ */
+export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
+  const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
+  const willing = [...reports.values()].filter(({ isReachable, role }) => isReachable && role !== 'none')
+  return willing.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))[0]?.peer
+}
+
+/**
+ * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
+ * level-triggered: each pass starts from fresh replica reports, so a pass may stop at any point, and any peer can take
+ * over.
+ */
+export class Reconciler implements Startable {
+  readonly #deps: ClusterDeps
+  readonly #moves: Loop
+  readonly #leaves: Loop
+  readonly #rebalancer: Rebalancer
+  #left = Promise.withResolvers<void>()
+  /**
+   * Whether a pass is needed: either the members have reported pins that may need to move, or the desired state has
+   * changed since the last pass.
+   */
+  #hasWork = false
+  /** Until this time, in monotonic milliseconds, a non-urgent `wake` does not start a pass. */
+  #idleUntil = 0
+  #shortage = ''
+  #awaited = ''
+  /**
+   * The fingerprint of the last pass's inputs, if that pass found nothing to do. Planning is skipped while the
+   * fingerprint stays the same.
+   */
+  #settled: string | undefined
+
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    this.#rebalancer = new Rebalancer(deps)
+    const { clock, logger, settings } = deps
+    const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
+    this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
+    // Remove leaving peers in a separate loop. A removal waits for uploads and for IPFS, and must not delay the
+    // reallocation of pins.
+    this.#leaves = new Loop({ ...common, name: 'removing leaving peers', run: (signal) => this.#leave({ signal }) })
+  }
+
+  async start(): Promise<void> {
+    await this.#moves.start()
+    await this.#leaves.start()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#moves.stop(), this.#leaves.stop()])
+  }
+
+  /** Resolves when this peer has left the cluster. */
+  get left(): Promise<void> {
+    return this.#left.promise
+  }
+
+  /**
+   * Requests a reconciler pass. Call this when the desired state has changed, or when members have reported pins that
+   * may need to move.
+   */
+  wake({ isUrgent }: { isUrgent: boolean }): void {
+    this.#hasWork = true
+    if (isUrgent) this.#leaves.trigger()
+    if (isUrgent || this.#deps.clock.monotonic() >= this.#idleUntil) this.#moves.trigger()
+  }
+
+  /**
+   * Reconciles the allocations of one pin now, replacing its unreachable peers without waiting for
+   * `repin_grace_period`.
+   */
+  async repair(cid: CidText, options: AbortOptions): Promise<void> {
+    const deps = this.#deps
+    using survey = await deps.replicas.survey(options)
+    const pin = await deps.state.get(cid)
+    const planner = new Planner(deps, survey, { evictsAll: true })
+    for (const observed of await survey.observe(pin === undefined ? [] : [pin])) {
+      if (planner.draft(observed).shortage !== undefined) await freshMetrics(deps, options)
+      await reconcilePin(deps, new Planner(deps, survey, { evictsAll: true }), observed, options)
+    }
+  }
+
+  /** Runs one pass. Returns the delay until the next one if there is more to do. */
+  async #pass(options: AbortOptions): Promise<number | undefined> {
+    const deps = this.#deps
+    const { self, replicas, adminStates, clock } = deps
+    if (!this.#hasWork || coordinatorOf(replicas.reports) !== self) return undefined
+    this.#hasWork = false
+    using survey = await replicas.survey(options)
+    if (coordinatorOf(survey.reports) !== self) return undefined
+    await this.#endEvictions(survey)
+    const planner = new Planner(deps, survey)
+    const startedAt = clock.monotonic()
+    const { fingerprint } = planner
+    const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
+    this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
+    const idleMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
+    const reconcile = ({ observed }: Move) => reconcilePin(deps, planner, observed, options)
+    const written = await runMoves(deps, moves, MOVES_PER_SECOND, reconcile, options)
+    if (written > 0) deps.logger.info('reallocated pins', { pins: written })
+    await this.#rebalancer.step(survey, options)
+    this.#hasWork ||= written > 0 || adminStates.has('rebalance', WHOLE_CLUSTER)
+    const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
+    this.#idleUntil = clock.monotonic() + idleMs
+    if (written > 0) this.#leaves.trigger()
+    return this.#hasWork ? pauseMs : undefined
+  }
+
+  /** Returns the most urgent moves. */
+  async #plan(survey: Survey, planner: Planner, options: AbortOptions): Promise<readonly Move[]> {
+    const mostUrgent = (moves: Move[]) => moves.sort((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MOVES_PER_PASS)
+    const short = new PinTally()
+    let moves: Move[] = []
+    for await (const chunk of survey.exceptions()) {
+      for (const observed of chunk) {
+        const { move, shortage } = planner.draft(observed)
+        if (move !== undefined) moves.push(move)
+        if (shortage !== undefined) short.add(observed.pin, shortage)
+      }
+      if (moves.length >= 2 * MOVES_PER_PASS) moves = mostUrgent(moves)
+    }
+    const { count, examples } = short.result
+    const shortage = count === 0 ? '' : `${count}`
+    if (count > 0 && shortage !== this.#shortage) {
+      this.#deps.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
+      // Request any missing metrics. Right after startup, allocation may fail only because members have not published
+      // their metrics yet.
+      const notConfirming = [...survey.reports.values()].filter(({ confirms }) => !confirms)
+      await freshMetrics(this.#deps, options, new Map(notConfirming.map(({ peer, error }) => [peer, error])))
+    }
+    this.#shortage = shortage
+    this.#logAwaited(planner.awaited)
+    return mostUrgent(moves)
+  }
+
+  #logAwaited(peers: readonly PeerId[]): void {
+    const { logger, settings } = this.#deps
+    if (peers.length > 0 && peers.join() !== this.#awaited)
+      logger.warn(
+        'pins are allocated to peers that are not members. Unless those peers join within repin_grace_period, the pins move ' +
+          'to other peers; `ipfs-cluster-ctl recover` moves them now',
+        { peers, graceMs: settings.repinGraceMs },
+      )
+    this.#awaited = peers.join()
+  }
+
+  /**
+   * Clears the `evict` state of peers that are back online, so that their next outage is again subject to
+   * `repin_grace_period`.
+   */
+  async #endEvictions({ reports }: Survey): Promise<void> {
+    const { adminStates } = this.#deps
+    for (const peer of adminStates.peers('evict'))
+      if (reports.get(peer)?.confirms && !adminStates.has('leave', peer)) await adminStates.set('evict', peer, 0)
+  }
+
+  async #leave(options: AbortOptions): Promise<number | undefined> {
+    const { self, adminStates, replicas, consensus, clock } = this.#deps
+    adminStates.revokeRecordsOf((peer) => !consensus.peers().includes(peer))
+    const startedAt = clock.monotonic()
+    const leaving = adminStates.peers('leave')
+    const leavesByItself = (report?: Report) =>
+      report === undefined || (report.isReachable && report.kind === 'current')
+    const isCoordinator = coordinatorOf(replicas.reports) === self
+    for (const peer of leaving) {
+      if (peer !== self && (!isCoordinator || leavesByItself(replicas.reports.get(peer)))) continue
+      if (!(await tryLeave(this.#deps, peer, options)) || peer !== self) continue
+      this.#left.resolve()
+      this.#left = Promise.withResolvers()
+    }
+    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, clock.monotonic() - startedAt)
+  }
+}

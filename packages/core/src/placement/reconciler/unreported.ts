@@ -1,0 +1,90 @@
+import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import type { ClusterDeps } from '../../cluster/deps.ts'
+import { hasAllBlocks } from '../../content/gc.ts'
+import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import type { Report } from '../../replicas/report.ts'
+import { hasRoot } from '../../tracker/root-checks.ts'
+
+const CONCURRENCY = 8
+/**
+ * Timeout for checking whether a peer stores a pin. A peer that is still reading the pin's blocks by then has many of
+ * them, and is assumed to store it.
+ */
+const TIMEOUT_MS = 10_000
+
+/**
+ * Whether `peer` may still have a replica of this under-replicated pin from an earlier allocation: the pin is not
+ * allocated to it, and its report does not say whether it has one.
+ */
+export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
+  observed.replicas.get(peer) === 'unknown' &&
+  !isAllocatedTo(observed.pin, peer) &&
+  confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
+
+/**
+ * Asks a departing peer about content that is missing from its replica report. The peer may have the only copy of
+ * content that it has not pinned. That happens if the content was added directly to its IPFS node, or arrived after its
+ * pin attempt. Peers of earlier releases also do not report replicas that they keep from former allocations. Go peers
+ * cannot be asked.
+ */
+export class UnreportedContent {
+  readonly #deps: ClusterDeps
+  readonly #report: Report | undefined
+  #budget: number
+
+  /** `max` limits the number of pins whose blocks the departing peer is asked to read. */
+  constructor(deps: ClusterDeps, report: Report | undefined, max: number) {
+    this.#deps = deps
+    this.#report = report
+    this.#budget = max
+  }
+
+  /**
+   * Returns the same pins with the departing peer's replica state corrected: `unchecked` if it may store the content,
+   * `absent` if it does not.
+   */
+  async mark(pins: readonly ObservedPin[], options: AbortOptions): Promise<readonly ObservedPin[]> {
+    const report = this.#report
+    if (report === undefined) return pins
+    const marked = new Map<ObservedPin, ObservedPin>()
+    const queue = this.#inDoubt(report, pins).values()
+    const worker = async () => {
+      for (const observed of queue) {
+        const isStored = await this.#mayStore(report, observed, options)
+        if (isStored === mayHold(observed.replicas.get(report.peer))) continue
+        const replicas = new Map(observed.replicas).set(report.peer, isStored ? 'unchecked' : 'absent')
+        marked.set(observed, { ...observed, replicas })
+      }
+    }
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+    return pins.map((each) => marked.get(each) ?? each)
+  }
+
+  #inDoubt({ peer, kind, confirms }: Report, pins: readonly ObservedPin[]): readonly ObservedPin[] {
+    if (!confirms || kind === 'go') return []
+    if (kind === 'earlier') return pins.filter((each) => mayRetain(each, peer))
+    const unavailable = pins.filter((each) => !mayHold(each.replicas.get(peer)) && confirmedOf(each) === 0)
+    const queried = unavailable.slice(0, this.#budget)
+    this.#budget -= queried.length
+    return queried
+  }
+
+  async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
+    const { pin } = observed
+    const needsAll = kind === 'current' && !isAwaited(observed, peer)
+    const deps = this.#deps
+    const call = async (to: AbortOptions) => {
+      if (peer === deps.self) return needsAll ? hasAllBlocks(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+      if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
+      return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
+    }
+    try {
+      return await within(deps.clock, TIMEOUT_MS, options, call)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      deps.logger.debug('cannot find out whether a peer stores a pin; assuming that it does', { cid: pin.cid, err })
+      return true
+    }
+  }
+}

@@ -1,0 +1,42 @@
+import type { AbortOptions, PeerId } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { NEVER_EXPIRES } from '../peers/admin-states.ts'
+import { catchUp } from '../pins/pin.ts'
+import { Planner } from './reconciler/planner.ts'
+import { polls } from './watch.ts'
+
+/**
+ * Maximum time that `recover` waits for reallocations. The reconciler handles any remaining pins after the command has
+ * returned.
+ */
+const WAIT_MS = 30_000
+
+/**
+ * Marks the peers that are unreachable or no longer members as evicted. The reconciler then reallocates their pins
+ * without a grace period, even if `disable_repinning` is set. Resolves when no more pins can be reallocated.
+ */
+export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): Promise<void> {
+  const { replicas, adminStates } = deps
+  const until = deps.clock.monotonic() + WAIT_MS
+  for await (const _ of polls(deps, options)) {
+    using survey = await replicas.survey(options)
+    const planner = new Planner(deps, survey, { evictsAll: true })
+    const isLost = (peer: PeerId) => !survey.reports.get(peer)?.isReachable && !adminStates.has('maintenance', peer)
+    const lost = new Set<PeerId>()
+    for await (const chunk of survey.exceptions()) {
+      const check = async (observed: (typeof chunk)[number]) => {
+        const peers = observed.pin.allocations.filter(isLost)
+        if (peers.every((peer) => lost.has(peer)) || !(await planner.final(observed, options)).move?.added.length)
+          return
+        for (const peer of peers) lost.add(peer)
+      }
+      await Promise.all(chunk.map(check))
+    }
+    if (lost.size === 0) return
+    // Reallocation needs a leader. `catchUp` throws if there is none, so that this loop fails instead of waiting
+    // silently.
+    await catchUp(deps, options)
+    for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
+    if (deps.clock.monotonic() >= until) return
+  }
+}

@@ -1,0 +1,218 @@
+import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { NEVER_EXPIRES } from '../peers/admin-states.ts'
+import { catchUp } from '../pins/pin.ts'
+import { assertNotNeeded, DepartureProgress } from './drain.ts'
+import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
+import { expel } from './reconciler/leave.ts'
+import { removalRefusal } from './reconciler/obstacles.ts'
+import type { Reconciler } from './reconciler/reconciler.ts'
+import { polls } from './watch.ts'
+
+/** A forced removal stops waiting when no pin was reallocated for this long. The reconciler continues afterwards. */
+const NO_PROGRESS_MS = 30_000
+const LAST_STEP = 'uploads to or through the leaving peer must finish, and then all members verify their replicas'
+const LAST_STEP_NOTICE_MS = 5_000
+/**
+ * The admin states that a removal sets on the departing peer. `evict` stays set after the removal, so that pins still
+ * allocated to that peer are reallocated even with `disable_repinning`.
+ */
+const LEAVE_STATES = ['drain', 'leave', 'evict'] as const
+
+export interface RemovalOptions extends AbortOptions {
+  /** Removes the peer without waiting until other peers have copied its pins. */
+  readonly isForced?: boolean
+  /**
+   * Allows the removal even if fewer peers remain than a pin's minimum replication factor, as Go does. All remaining
+   * peers must then hold that pin.
+   */
+  readonly isLenient?: boolean
+}
+
+/** Removes a peer for the Go-compatible API calls, which report no progress. */
+export async function removePeer(
+  deps: ClusterDeps,
+  reconciler: Reconciler,
+  peer: PeerId,
+  options: AbortOptions = {},
+): Promise<void> {
+  for await (const [progress] of removalOf(deps, reconciler, peer, { ...options, isLenient: true })) {
+    const last = progress?.lastReplicas
+    if (last?.count && !progress?.isRemoved)
+      deps.logger.warn('the peer being removed may have the last replica of pins', { peer, ...last })
+  }
+}
+
+/**
+ * Marks a peer as leaving, and yields progress updates until the reconciler has removed the peer. The removal continues
+ * even if this call is interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member
+ * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
+ */
+export async function* removalOf(
+  deps: ClusterDeps,
+  reconciler: Reconciler,
+  peer: PeerId,
+  { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
+): AsyncIterable<readonly PeerRemoval[]> {
+  const { consensus, adminStates, logger } = deps
+  if (consensus.peers().length === 1 && consensus.peers()[0] === peer) throw new ClusterError('LAST_PEER', {})
+  const how = { ...options, isLenient }
+  await catchUp(deps, options)
+  if (!consensus.peers().includes(peer)) {
+    // Clean up any admin records and addresses left from a former member.
+    await expel(deps, peer, options)
+    logger.warn('the peer to remove is not a member', { peer })
+    yield [{ isRemoved: true, wasMember: false, moved: 0, pending: 0, short: 0, why: '' }]
+    return
+  }
+  const first = await assess(deps, peer, { ...how, readsAll: true })
+  const isAbrupt = isForced || !first.isReachable
+  // If a graceful removal of `peer` is already in progress, only report its progress and skip the checks below. A
+  // removal that has begun does not fail on those checks: it waits until they pass.
+  const isWatching = !isAbrupt && adminStates.has('leave', peer)
+  if (!isWatching && first.refusal !== undefined) throw first.refusal
+  if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
+  const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, peer))
+  try {
+    yield* depart(deps, reconciler, peer, { first, isAbrupt, isLenient, ...options })
+  } catch (err) {
+    // Cancel the pending removal. Otherwise the peer would be removed later, as soon as the cluster has a quorum
+    // without it, although the caller got an error.
+    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unset)
+    throw err
+  }
+}
+
+async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, states: readonly (typeof LEAVE_STATES)[number][]) {
+  for (const what of states.toReversed()) if (adminStates.has(what, peer)) await adminStates.set(what, peer, 0)
+}
+
+async function* depart(
+  deps: ClusterDeps,
+  { left }: Reconciler,
+  peer: PeerId,
+  {
+    first,
+    isAbrupt,
+    isLenient,
+    ...options
+  }: { first: Assessment; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
+): AsyncIterable<readonly PeerRemoval[]> {
+  const { adminStates, self } = deps
+  const how = { ...options, isLenient }
+  const progress = new DepartureProgress(first.departure)
+  let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
+  if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
+
+  for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
+  if (!first.isReachable) {
+    // `assess` also exchanges admin records with the other members. So if two peers are being removed concurrently, at
+    // least one of the removals learns about the other.
+    await catchUp(deps, options)
+    const { departure } = await assess(deps, peer, { ...how, readsAll: true })
+    warning = { lastReplicas: departure.lastReplicas }
+    yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
+    await expel(deps, peer, options)
+  }
+  const steps = isAbrupt ? abruptly(deps, peer, how) : gracefully(deps, peer, how)
+  for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
+    const isRemoved = !first.isReachable
+    // Refresh the warning about last replicas: the departing peer may have received more pins, or the other peers that
+    // hold its pins may now be leaving too.
+    if (isAbrupt && !isRemoved) warning = { lastReplicas: departure.lastReplicas }
+    yield [{ ...progress.of(departure), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) }]
+  }
+  const { short, why } = progress.of(first.departure)
+  const moved = Math.max(0, progress.allocated - short)
+  yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, short, why, ...warning }]
+}
+
+/**
+ * Implements `leave_on_shutdown`. If this peer cannot leave in time, it stays a member, and returns to the admin state
+ * (such as drained or active) that it had before.
+ */
+export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
+  const { self, adminStates } = deps
+  const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, self))
+  let last: PeerRemoval | undefined
+  try {
+    for await ([last] of removalOf(deps, reconciler, self, { ...options, isLenient: true }));
+  } catch (err) {
+    await withdraw(deps, self, unset)
+    if (last === undefined || !options.signal?.aborted) throw err
+    const why = last.waitingFor ?? `other peers have not confirmed ${last.pending} of its pins in time`
+    throw new ClusterError(
+      'BAD_REQUEST',
+      { why: `${why}. Start this peer again, then remove it with \`ipfs-cluster-ctl peers rm\`` },
+      { cause: err },
+    )
+  }
+}
+
+interface Assessment {
+  readonly departure: Departure
+  readonly isReachable: boolean
+  /** The error to throw if the cluster would have no quorum without the departing peer. */
+  readonly refusal: ClusterError | undefined
+  readonly waitingFor: string | undefined
+}
+
+async function assess(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): Promise<Assessment> {
+  using survey = await deps.replicas.survey(options)
+  const departure = await assessDeparture(deps, survey, peer, options)
+  const report = survey.reports.get(peer)
+  const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
+  const refusal = removalRefusal(deps.consensus, survey, peer)
+  return {
+    departure,
+    isReachable: report?.isReachable === true,
+    refusal,
+    waitingFor: refusal?.message ?? notConfirming,
+  }
+}
+
+async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
+  const { consensus, adminStates, clock } = deps
+  let busyAt = clock.monotonic()
+  for await (const _ of polls(deps, options)) {
+    if (consensus.peers().includes(peer)) {
+      const seen = await assess(deps, peer, options)
+      if (seen.departure.uncovered.count + seen.departure.movable > 0) busyAt = clock.monotonic()
+      const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
+      yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
+    }
+    // If this peer is removing itself, it can no longer catch up with the log once it has left. Skip that step and keep
+    // polling until the reconciler's `left` promise ends this loop.
+    if (peer === deps.self && !consensus.peers().includes(peer)) continue
+    // Catch up first, because the local peerset may reflect a log entry that is not committed yet.
+    await catchUp(deps, options)
+    if (!consensus.peers().includes(peer)) return await expel(deps, peer, options)
+    if (!adminStates.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
+  }
+}
+
+/** Removes a peer as soon as its pins have been reallocated where possible, without waiting for the new replicas. */
+async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
+  let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
+  for await (const _ of polls(deps, options)) {
+    const seen = await assess(deps, peer, options)
+    const { departure, refusal } = seen
+    if (refusal !== undefined) throw refusal
+    yield { ...seen, waitingFor: undefined }
+    const now = deps.clock.monotonic()
+    if (departure.movable < fewest.movable) fewest = { movable: departure.movable, at: now }
+    if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(deps, peer, options)
+    await catchUp(deps, options)
+  }
+}
+
+/** Ends the iteration as soon as `done` resolves, even in the middle of a step. */
+async function* until<T>(done: Promise<void>, steps: AsyncIterable<T>): AsyncIterable<T> {
+  const iterator = steps[Symbol.asyncIterator]()
+  const ended = done.then((): IteratorResult<T> => ({ done: true, value: undefined }))
+  for (;;) {
+    const step = await Promise.race([ended, iterator.next()])
+    if (step.done) return
+    yield step.value
+  }
+}

@@ -1,0 +1,59 @@
+import type { HistorySettings } from './history.ts'
+
+/** The settings of the cluster logic. The `clusterKeys` schema documents each one. */
+export interface ClusterSettings {
+  peername: string
+  leaveOnShutdown: boolean
+  stateSyncIntervalMs: number
+  pinRecoverIntervalMs: number
+  replicationFactorMin: number
+  replicationFactorMax: number
+  monitorPingIntervalMs: number
+  peerWatchIntervalMs: number
+  /** @deprecated Has no effect: with raft every member is trusted. */
+  pinOnlyOnTrustedPeers?: boolean
+  pinOnlyOnUntrustedPeers: boolean
+  disableRepinning: boolean
+  /** How long a peer must be down before its pins are reallocated. */
+  repinGraceMs: number
+  followerMode: boolean
+  /** Defaults to a retention of 7 days and 1 GiB, with a grace period of 24 hours. */
+  history?: HistorySettings
+}
+
+const SECOND_MS = 1_000
+const MINUTE_MS = 60 * SECOND_MS
+
+/** By default every peer pins everything. */
+export const defaultClusterSettings: ClusterSettings = {
+  peername: '',
+  leaveOnShutdown: false,
+  stateSyncIntervalMs: 5 * MINUTE_MS,
+  pinRecoverIntervalMs: 12 * MINUTE_MS,
+  replicationFactorMin: -1,
+  replicationFactorMax: -1,
+  monitorPingIntervalMs: 15 * SECOND_MS,
+  peerWatchIntervalMs: 5 * SECOND_MS,
+  pinOnlyOnUntrustedPeers: false,
+  disableRepinning: false,
+  repinGraceMs: 10 * MINUTE_MS,
+  followerMode: false,
+}
+
+/** Settings that can change while a peer runs. */
+export const LIVE_SETTINGS = [
+  ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
+  ...(['disableRepinning', 'repinGraceMs'] as const),
+] as const satisfies readonly (keyof ClusterSettings)[]
+/** The interval settings that can change while a peer runs. */
+export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'
+export type LiveSettings = Pick<ClusterSettings, (typeof LIVE_SETTINGS)[number]>
+
+/** Returns why these replication factors are invalid, or undefined. The messages are Go's. */
+export const replicationFault = (min: number, max: number): string | undefined => {
+  if (min === 0 || max === 0) return 'cluster.replication_factor_min and max must be set'
+  if (min > max) return 'cluster.replication_factor_min is larger than max'
+  if (min < -1) return 'cluster.replication_factor_min is wrong'
+  if (min === -1 && max !== -1) return 'cluster.replication_factor_min and max must be -1 when one of them is'
+  return undefined
+}

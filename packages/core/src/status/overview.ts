@@ -1,0 +1,105 @@
+import {
+  type AbortOptions,
+  type ClusterOverview,
+  errorText,
+  isClusterError,
+  type PeerId,
+  type PeerOverview,
+  type PeerWork,
+} from '@cluster/interface'
+import { callAll, within } from '@cluster/runtime'
+import { measureSpace, type Space } from '../capacity/space.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { Cached } from '../common/cached.ts'
+import { decodePing } from '../peers/identity.ts'
+import { peerStateOf } from '../placement/reconciler/planner.ts'
+
+/** Per-peer timeout. An overview must be fast even if a peer hangs. */
+const OVERVIEW_TIMEOUT_MS = 1_500
+/** Timeout for a peer's IPFS node. */
+const IPFS_TIMEOUT_MS = 1_000
+/** Cache TTL for disk usage: measuring a large repository can take seconds of disk I/O. */
+const SPACE_TTL_MS = 60_000
+const WORK_TTL_MS = 1_000
+
+/** Summarizes the state of the cluster without reading individual pins. */
+export class Overview {
+  readonly #deps: ClusterDeps
+  readonly #work: Cached<PeerWork>
+  readonly #space: Cached<Space>
+
+  constructor(deps: ClusterDeps) {
+    const { tracker, ipfs, clock } = deps
+    this.#deps = deps
+    this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
+    this.#space = new Cached(clock, SPACE_TTL_MS, () => measureSpace({ ipfs }, undefined, {}))
+  }
+
+  /** The overview of this peer. */
+  async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
+    const { self, version, identity, clock, capacity, host } = this.#deps
+    const withTimeout = <T>(call: () => Promise<T>) => within(clock, IPFS_TIMEOUT_MS, options, call)
+    const [ipfsError, measured, work] = await Promise.all([
+      withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
+      // Prefer the disk informer's measurement, which accounts for free disk space and decides whether the peer is
+      // full. That measurement does not exist if the informer's metric is `reposize`.
+      capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
+      this.#work.get(),
+    ])
+    options.signal?.throwIfAborted()
+    // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
+    const space = ipfsError === '' ? measured : undefined
+    return {
+      peer: self,
+      peername: identity.current.peername,
+      version,
+      error: '',
+      status,
+      ipfsError,
+      work,
+      usedBytes: space?.used,
+      freeBytes: space && (space.free > 0n ? space.free : 0n),
+      dashboards: host.dashboards?.() ?? [],
+    }
+  }
+
+  async all(status: PeerOverview['status'], options: AbortOptions = {}): Promise<ClusterOverview> {
+    const { self, consensus, remote, clock, state } = this.#deps
+    const callOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
+      try {
+        return { ...(await remote.overview(peer, to)), peer, error: '' }
+      } catch (err) {
+        return this.#identityOnly(peer, err, to)
+      }
+    }
+    const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : callOther(peer, to))
+    const found = new Map<PeerId, PeerOverview>()
+    const members = [...consensus.peers()].sort()
+    for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
+      found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
+    const peers = members.map((peer) => ({
+      ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
+      state: peerStateOf(this.#deps, peer),
+    }))
+    return {
+      pins: state.count,
+      ...(status?.replicas && { replicas: status.replicas }),
+      scarcePins: status?.scarcePins ?? 0,
+      peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
+    }
+  }
+
+  /** Fallback for a peer that does not support the overview call: requests only its identity. */
+  async #identityOnly(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
+    if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
+    const { peername, version, error, ipfs } = await this.#deps.remote.id(peer, options)
+    return { ...this.#unreachable(peer, error), peername, version, ipfsError: ipfs.error }
+  }
+
+  /** The overview of an unreachable peer. Its name comes from its last ping. */
+  #unreachable(peer: PeerId, error: string): PeerOverview {
+    const { peerName } = decodePing(this.#deps.monitor.latestOf('ping', peer)?.value)
+    const nothing = { status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] }
+    return { peer, peername: peerName, version: '', error, ipfsError: '', ...nothing }
+  }
+}

@@ -1,0 +1,222 @@
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  errorText,
+  type GlobalPinInfo,
+  isEverywhere,
+  type PeerId,
+  type PeerPinStatus,
+  type Pin,
+  type PinInfo,
+  PinType,
+  type StatusFilter,
+  TrackerStatus,
+} from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
+import type { ClusterDeps } from '../cluster/deps.ts'
+import { partsOf } from '../common/cluster-dag.ts'
+import { now } from '../common/time.ts'
+import { decodePing } from '../peers/identity.ts'
+import { mergeStatuses, type StatusStream } from './status-merge.ts'
+
+/**
+ * Idle timeout for a peer's stream of pin statuses. The peer may have to scan much of a large pinset before it finds a
+ * pin that matches the filter.
+ */
+const STATUS_IDLE_MS = 30_000
+/**
+ * Idle timeout for a peer's reply to a recover request. The reply lists only the pins that are being retried, so it can
+ * be silent for a long time while a large pinset is scanned.
+ */
+const RECOVER_IDLE_MS = 600_000
+
+export type LocalOption = { local?: boolean } & AbortOptions
+
+/** Selects the peers to query about a CID. The status on all other peers is derived from the pinset. */
+type SelectPeers = (pin: Pin | undefined, members: readonly PeerId[]) => readonly PeerId[]
+
+interface Query extends AbortOptions {
+  select: SelectPeers
+  call: (peer: PeerId, options: AbortOptions) => Promise<PinInfo>
+}
+
+const allocatedTo: SelectPeers = (pin, members) => {
+  if (pin === undefined) return []
+  return isEverywhere(pin) ? members : pin.allocations
+}
+
+/** Returns the status of a CID on all peers (docs/go/cluster.md#status). Only its allocated peers are queried. */
+export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+  if (options.local) return globalOf([await deps.tracker.status(cid, options)])
+  return gather(deps, cid, { ...options, select: allocatedTo, call: requestStatus(deps, cid) })
+}
+
+/**
+ * Like `statusOfCid`, but queries all peers, because a peer that has lost its allocation may still hold the content.
+ */
+export function statusOnAll(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
+  const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
+  return gather(deps, cid, { ...options, select, call: requestStatus(deps, cid) })
+}
+
+const requestStatus =
+  ({ tracker, remote, self }: ClusterDeps, cid: CidText): Query['call'] =>
+  (peer, to) =>
+    peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
+
+/** Makes peers retry a failed or missing pin, and returns the resulting statuses. */
+export async function recoverCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+  const { tracker, remote, self } = deps
+  if (options.local) return globalOf([await recoverLocal(deps, cid, options)])
+  // If the CID is not in the pinset, an unpin may have failed on any peer, so query all of them.
+  const select: SelectPeers = (pin, members) => (pin === undefined ? members : allocatedTo(pin, members))
+  const call = (peer: PeerId, to: AbortOptions) =>
+    peer === self ? tracker.recover(cid, to) : remote.recover(peer, cid, to)
+  return gather(deps, cid, { ...options, select, call })
+}
+
+/**
+ * Recovers a CID on this peer only, including the shards and cluster DAG of a meta pin. As in Go, a CID that is not in
+ * the pinset is an error, unless this peer still has to unpin it.
+ */
+export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
+  const { state, tracker } = deps
+  const pin = await state.get(cid)
+  if (pin?.type === PinType.meta)
+    for (const part of await partsOf(deps, pin, options)) await tracker.recover(part, options)
+  const info = await tracker.recover(cid, options)
+  if (pin === undefined && info.status === TrackerStatus.unpinned) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  return info
+}
+
+async function gather(deps: ClusterDeps, cid: CidText, { select, call, ...options }: Query): Promise<GlobalPinInfo> {
+  const { state, consensus, self, settings, clock } = deps
+  const pin = await state.get(cid)
+  const members = settings.followerMode ? [self] : consensus.peers()
+  const peers = settings.followerMode ? members : select(pin, members)
+  const infos = members
+    .filter((peer) => !peers.includes(peer))
+    .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
+  for await (const reply of callAll(peers, call, { clock, ...options })) {
+    if ('value' in reply) infos.push(reply.value)
+    else infos.push(unreachable(deps, reply.peer, cid, pin, reply.error))
+  }
+  if (pin === undefined) return { ...globalOf(infos), cid, created: now(clock) }
+  return { ...globalOf(infos), cid, name: pin.name }
+}
+
+/** Returns the status to report for a peer to which the pin is not allocated. */
+const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
+  if (pin === undefined) return TrackerStatus.unpinned
+  return pin.type === PinType.meta ? TrackerStatus.sharded : TrackerStatus.remote
+}
+
+/** Streams the statuses of all pins on all peers. An unreachable peer shows `cluster_error` for its allocated pins. */
+export function statusAll(
+  deps: ClusterDeps,
+  filter: StatusFilter,
+  options: LocalOption = {},
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const { remote, tracker, self } = deps
+  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS }, (peer, to) =>
+    peer === self ? tracker.statusAll(filter, to) : remote.statusAll(peer, filter, to),
+  )
+}
+
+/** Makes all peers retry their failed or missing pins. Yields only the pins that were requeued. */
+export async function* recoverAll(
+  deps: ClusterDeps,
+  options: LocalOption = {},
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const { remote, tracker, self } = deps
+  yield* gatherAll(deps, { ...options, filter: 0, idleMs: RECOVER_IDLE_MS }, (peer, to) =>
+    peer === self ? tracker.recoverAll(to) : remote.recoverAllLocal(peer, to),
+  )
+}
+
+async function* gatherAll(
+  deps: ClusterDeps,
+  options: LocalOption & { filter: StatusFilter; idleMs: number },
+  call: StatusStream,
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const { self, consensus, settings, state, clock, failureLog } = deps
+  const { filter } = options
+  if (options.local || settings.followerMode) {
+    for await (const infos of call(self, options)) yield infos.map((info) => globalOf([info]))
+    return
+  }
+  yield* mergeStatuses(consensus.peers(), call, {
+    ...options,
+    clock,
+    globalOf,
+    failed: async (peer, cid, err) => {
+      const pin = await state.get(cid)
+      if (pin !== undefined && !isEverywhere(pin) && !pin.allocations.includes(peer)) {
+        const remoteMatches = filter === 0 || (filter & TrackerStatus.remote) !== 0
+        return remoteMatches ? statusFor(deps, peer, cid, pin, { status: TrackerStatus.remote }) : undefined
+      }
+      return unreachable(deps, peer, cid, pin, err)
+    },
+    onFailure: (peer, err) => failureLog.failed(peer, 'report its statuses', err),
+  })
+}
+
+const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
+  statusFor(deps, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
+
+/**
+ * Builds a status for a peer that was not queried or did not reply. That peer's name and addresses come from its last
+ * ping.
+ */
+function statusFor(
+  { monitor, clock }: ClusterDeps,
+  peer: PeerId,
+  cid: CidText,
+  pin: Pin | undefined,
+  { status, error = '' }: { status: TrackerStatus; error?: string },
+): PinInfo {
+  const { peerName, ipfsId, ipfsAddresses } = decodePing(monitor.latestOf('ping', peer)?.value)
+  return {
+    cid,
+    name: pin?.name ?? '',
+    peer,
+    allocations: pin?.allocations ?? [],
+    origins: pin?.origins ?? [],
+    created: pin?.timestamp,
+    metadata: pin?.metadata ?? {},
+    peername: peerName,
+    ipfsPeerId: ipfsId,
+    ipfsPeerAddresses: ipfsAddresses,
+    status,
+    timestamp: now(clock),
+    error,
+    attemptCount: 0,
+    priorityPin: false,
+  }
+}
+
+/** Combines the per-peer statuses of a CID. The name, allocations and so on come from the last peer that replied. */
+export function globalOf(infos: readonly PinInfo[]): GlobalPinInfo {
+  const header = infos.findLast(({ status }) => status !== TrackerStatus.clusterError) ?? infos[0]
+  return {
+    cid: header?.cid ?? '',
+    name: header?.name ?? '',
+    allocations: header?.allocations ?? [],
+    origins: header?.origins ?? [],
+    created: header?.created,
+    metadata: header?.metadata ?? {},
+    peerMap: new Map(infos.map((info) => [info.peer, shortOf(info)])),
+  }
+}
+
+const shortOf = (info: PinInfo): PeerPinStatus => ({
+  peername: info.peername,
+  ipfsPeerId: info.ipfsPeerId,
+  ipfsPeerAddresses: info.ipfsPeerAddresses,
+  status: info.status,
+  timestamp: info.timestamp,
+  error: info.error,
+  attemptCount: info.attemptCount,
+  priorityPin: info.priorityPin,
+})

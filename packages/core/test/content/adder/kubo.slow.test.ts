@@ -1,0 +1,154 @@
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import type { AddOptions, AddSource } from '@cluster/interface'
+import { Kubo, kuboMissing, SeededRandom } from '@cluster/testkit'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { parseChunker } from '../../../src/content/adder/chunkers.ts'
+import { hasherNamed } from '../../../src/content/adder/hashers.ts'
+import { importSources } from '../../../src/content/adder/import.ts'
+import { NodeMaker } from '../../../src/content/adder/nodes.ts'
+import { addOptions, file, upload } from '../../support/uploads.ts'
+
+const missing = await kuboMissing()
+if (missing !== undefined) console.warn(`skipped: ${missing}`)
+
+const random = new SeededRandom(42)
+/** Seeded random bytes that include runs of equal values, so that the content-defined chunkers hit every case. */
+const bytes = (length: number): Uint8Array => {
+  const data = new Uint8Array(length)
+  for (let at = 0; at < length; ) {
+    const run = random.int(1, 4000)
+    const value = random.chance(0.2) ? random.int(0, 255) : undefined
+    for (let i = 0; i < run && at < length; i++, at++) data[at] = value ?? (random.next() * 256) | 0
+  }
+  return data
+}
+
+const FILES: Record<string, Uint8Array> = {
+  empty: new Uint8Array(),
+  small: new TextEncoder().encode('hello\n'),
+  'one chunk': bytes(262_144),
+  'one chunk and a byte': bytes(262_145),
+  'two levels of 256 KiB': bytes(262_144 * 3 + 7),
+  large: bytes(2_500_000),
+}
+
+const VARIANTS: [string, Partial<AddOptions>, string[]][] = [
+  ['defaults', {}, []],
+  ['trickle', { layout: 'trickle' }, ['--trickle']],
+  ['raw leaves', { rawLeaves: true }, ['--raw-leaves']],
+  ['trickle, raw leaves', { layout: 'trickle', rawLeaves: true }, ['--trickle', '--raw-leaves']],
+  ['cid version 1', { cidVersion: 1, rawLeaves: true }, ['--cid-version=1']],
+  ['cid version 1 without raw leaves', { cidVersion: 1 }, ['--cid-version=1', '--raw-leaves=false']],
+  ['small chunks', { chunker: 'size-1000' }, ['--chunker=size-1000']],
+  ['small chunks, trickle', { chunker: 'size-1000', layout: 'trickle' }, ['--chunker=size-1000', '--trickle']],
+  ['tiny chunks, three levels', { chunker: 'size-50' }, ['--chunker=size-50']],
+  ['rabin', { chunker: 'rabin' }, ['--chunker=rabin']],
+  ['rabin with an average', { chunker: 'rabin-50000' }, ['--chunker=rabin-50000']],
+  ['rabin with bounds', { chunker: 'rabin-100-1000-10000' }, ['--chunker=rabin-100-1000-10000']],
+  ['buzhash', { chunker: 'buzhash' }, ['--chunker=buzhash']],
+  ['sha2-512', { cidVersion: 1, rawLeaves: true, hashFunction: 'sha2-512' }, ['--hash=sha2-512']],
+  ['sha3-256', { cidVersion: 1, rawLeaves: true, hashFunction: 'sha3-256' }, ['--hash=sha3-256']],
+  ['blake2b-256', { cidVersion: 1, rawLeaves: true, hashFunction: 'blake2b-256' }, ['--hash=blake2b-256']],
+  ['blake2s-256', { cidVersion: 1, rawLeaves: true, hashFunction: 'blake2s-256' }, ['--hash=blake2s-256']],
+  ['blake3', { cidVersion: 1, rawLeaves: true, hashFunction: 'blake3' }, ['--hash=blake3']],
+]
+
+/** All combinations of leaf format and CID options. */
+const LEAVES: [string, Partial<AddOptions>, string[]][] = [
+  ['CID version 0', { rawLeaves: false }, ['--cid-version=0', '--raw-leaves=false']],
+  ['CID version 0 and raw leaves', { rawLeaves: true }, ['--cid-version=0', '--raw-leaves']],
+  ['CID version 1', { cidVersion: 1, rawLeaves: false }, ['--cid-version=1', '--raw-leaves=false']],
+  ['CID version 1 and raw leaves', { cidVersion: 1, rawLeaves: true }, ['--cid-version=1', '--raw-leaves']],
+  ['another hash function', { cidVersion: 1, rawLeaves: true, hashFunction: 'sha2-512' }, ['--hash=sha2-512']],
+]
+
+const rootOf = async (options: Partial<AddOptions>, sources: readonly AddSource[]): Promise<string> => {
+  const full = addOptions(options)
+  const make = new NodeMaker(hasherNamed(full.hashFunction), full.cidVersion, async () => {})
+  const roots = await importSources(
+    { make, chunker: parseChunker(full.chunker), options: full, emit: async () => {} },
+    upload(...sources),
+  )
+  return String(roots.at(-1)?.cid)
+}
+
+describe.skipIf(missing !== undefined)("the root CID matches Kubo's", () => {
+  let kubo: Kubo
+  let folder: string
+
+  beforeAll(async () => {
+    kubo = await Kubo.start()
+    folder = await mkdtemp(join(tmpdir(), 'add-'))
+    for (const [name, data] of Object.entries(FILES)) await writeFile(join(folder, name), data)
+  }, 240_000)
+
+  afterAll(async () => {
+    await kubo?.[Symbol.asyncDispose]()
+    await rm(folder, { recursive: true, force: true })
+  })
+
+  const kuboRoot = async (path: string, flags: readonly string[]): Promise<string> =>
+    (await kubo.ipfs('add', '-Q', '-n', ...flags, path)).trim()
+
+  it.each(VARIANTS)('%s', async (_, options, flags) => {
+    const ours: Record<string, string> = {}
+    const theirs: Record<string, string> = {}
+    for (const [name, data] of Object.entries(FILES)) {
+      ours[name] = await rootOf(options, [file(name, data)])
+      theirs[name] = await kuboRoot(join(folder, name), flags)
+    }
+    expect(ours).toEqual(theirs)
+  })
+
+  it.each(LEAVES)('for a wrapped file and a wrapped directory, with %s', async (_, options, flags) => {
+    const data = FILES['two levels of 256 KiB'] ?? new Uint8Array()
+    await mkdir(join(folder, 'wrapped'), { recursive: true })
+    await writeFile(join(folder, 'wrapped', 'data'), data)
+    const directory = (): AddSource[] => [{ type: 'directory', path: 'wrapped' }, file('wrapped/data', data)]
+    for (const layout of ['balanced', 'trickle'] as const) {
+      const wrap = { ...options, layout, wrap: true }
+      const more = [...flags, '-w', ...(layout === 'trickle' ? ['--trickle'] : [])]
+      expect(await rootOf(wrap, [file('data', data)])).toBe(await kuboRoot(join(folder, 'wrapped', 'data'), more))
+      expect(await rootOf(wrap, directory())).toBe(await kuboRoot(join(folder, 'wrapped'), ['-r', ...more]))
+    }
+  })
+
+  it('for directories, wrapped files and symlinks', async () => {
+    const tree = join(folder, 'tree')
+    const contents: Record<string, string> = { 'a.txt': 'a', 'sub/b.txt': 'b', 'sub/deep/c': 'c', Z: 'z', ä: 'ä' }
+    for (const [path, text] of Object.entries(contents)) {
+      await mkdir(dirname(join(tree, path)), { recursive: true })
+      await writeFile(join(tree, path), text)
+    }
+    await mkdir(join(tree, 'void'))
+    await symlink('a.txt', join(tree, 'link'))
+    const sources = (): AddSource[] => [
+      { type: 'directory', path: 'tree' },
+      ...Object.entries(contents).map(([path, text]) => file(`tree/${path}`, text)),
+      { type: 'directory', path: 'tree/void' },
+      { type: 'symlink', path: 'tree/link', target: 'a.txt' },
+    ]
+    expect(await rootOf({}, sources())).toBe(await kuboRoot(tree, ['-r']))
+    expect(await rootOf({ wrap: true }, sources())).toBe(await kuboRoot(tree, ['-r', '-w']))
+    expect(await rootOf({ cidVersion: 1, rawLeaves: true }, sources())).toBe(
+      await kuboRoot(tree, ['-r', '--cid-version=1']),
+    )
+    expect(await rootOf({ wrap: true }, [file('small', FILES.small ?? '')])).toBe(
+      await kuboRoot(join(folder, 'small'), ['-w']),
+    )
+  })
+
+  it.each([
+    ['just below the limit', 4_000],
+    ['beyond the limit', 7_000],
+  ])('for a large directory %s', async (_, count) => {
+    const name = `large-${count}`
+    const names = Array.from({ length: count }, (_, i) => `file number ${i}`)
+    await mkdir(join(folder, name))
+    for (const entry of names) await writeFile(join(folder, name, entry), entry)
+    const sources = names.map((entry) => file(`${name}/${entry}`, entry))
+    expect(await rootOf({}, sources)).toBe(await kuboRoot(join(folder, name), ['-r']))
+  })
+})

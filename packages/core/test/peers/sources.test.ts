@@ -1,0 +1,53 @@
+import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { settle } from '@cluster/testkit'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { type SourcesDeps, sourcesOf } from '../../src/peers/sources.ts'
+import { cidOf } from '../support/cids.ts'
+import { World } from '../support/world.ts'
+
+const [pinned, stored, absent] = [cidOf('pinned'), cidOf('stored'), cidOf('absent')]
+const { signal } = new AbortController()
+let world: World
+let refusals: number
+
+beforeEach(async () => {
+  world = await World.start(2)
+  refusals = 0
+  for (const cid of [pinned, stored]) world.peer(1).ipfs.blocks.set(cid, Uint8Array.of(1))
+  await world.first.cluster.pin(pinOf(pinned))
+  await settle()
+  expect((await world.peer(1).tracker.status(pinned)).status).toBe(TrackerStatus.pinned)
+})
+afterEach(() => world.stop())
+
+const asking = (changes: Partial<SourcesDeps['remote']>) => {
+  const { id: self, deps } = world.first
+  const remote = { ...deps.remote, ...changes }
+  const sources = sourcesOf({ self, members: () => world.members, remote, clock: world.clock })
+  return () => sources.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
+}
+const refuse = async (): Promise<never> => {
+  refusals++
+  throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
+}
+
+it('a member reports what it holds', async () => {
+  expect(await asking({ blockGet: refuse, status: refuse })()).toEqual(['pin', 'root', 'none'])
+})
+
+it('falls back to requesting root blocks from an earlier release', async () => {
+  expect(await asking({ holdings: refuse })()).toEqual(['pin', 'root', 'none'])
+})
+
+it('falls back to statuses for a Go peer, and does not repeat rejected calls', async () => {
+  const ask = asking({ holdings: refuse, blockGet: refuse })
+  expect(await ask()).toEqual(['pin', 'none', 'none'])
+  refusals = 0
+  expect(await ask()).toEqual(['pin', 'none', 'none'])
+  expect(refusals).toBe(0)
+})
+
+it('a member that is down yields no result, so that it is queried again', async () => {
+  world.crash(1)
+  await expect(asking({})()).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
+})

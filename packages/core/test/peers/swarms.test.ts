@@ -1,0 +1,145 @@
+import type { Metric, MultiaddrText } from '@cluster/interface'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { beforeEach, expect, it } from 'vitest'
+import { encodePing } from '../../src/peers/identity.ts'
+import { SwarmLinks } from '../../src/peers/swarms.ts'
+
+const INTERVAL_MS = 30_000
+const address = '/ip4/10.0.0.2/tcp/4001'
+
+/** The addresses of the cluster peers. */
+let known: readonly MultiaddrText[]
+let connected: string[]
+/** The connected nodes that IPFS asks for content. Undefined means that IPFS asks all connected nodes. */
+let asked: string[] | undefined
+let dialled: (readonly MultiaddrText[])[]
+let isReachable: boolean
+let notifications: number
+let clock: VirtualClock
+let receive: (metric: Metric) => void
+
+const pingOf = (peer: string, addresses: readonly MultiaddrText[]): Metric => ({
+  name: 'ping',
+  peer,
+  value: encodePing(
+    { peername: peer, ipfsId: `ipfs of ${peer}`, ipfsAddresses: addresses },
+    { leavesToOthers: [], upkeep: [] },
+  ),
+  expire: 2n ** 62n,
+  valid: true,
+  weight: 0n,
+  partitionable: false,
+  receivedAt: 0n,
+})
+
+const start = async (intervalMs: number): Promise<SwarmLinks> => {
+  const pings = new Map<string, Metric>()
+  const links = new SwarmLinks({
+    self: 'self',
+    ipfs: {
+      swarmPeers: async () => connected,
+      ...(asked && { askedPeers: async () => asked ?? [] }),
+      async connectSwarms(addresses, { isLasting } = {}) {
+        dialled.push(addresses)
+        if (!isReachable) return
+        connected.push('ipfs of other')
+        if (isLasting) asked?.push('ipfs of other')
+      },
+    },
+    monitor: {
+      latest: () => [...pings.values()],
+      onMetric(listener) {
+        receive = (metric) => {
+          pings.set(metric.peer, metric)
+          listener(metric)
+        }
+        return () => {}
+      },
+    },
+    members: () => ['self', 'other'],
+    addresses: { addressesOf: () => known },
+    intervalMs,
+    onConnected: () => {
+      notifications++
+    },
+    clock,
+    logger: new MemoryLogger(),
+  })
+  await links.start()
+  return links
+}
+
+beforeEach(() => {
+  connected = []
+  asked = undefined
+  known = []
+  dialled = []
+  isReachable = true
+  notifications = 0
+  clock = new VirtualClock()
+  receive = () => {}
+})
+
+it('connects to the IPFS node of a member as soon as it is known, and again when its address changes', async () => {
+  await start(INTERVAL_MS)
+  receive(pingOf('other', [address]))
+  await settle()
+  expect(dialled).toEqual([[`${address}/p2p/ipfs of other`]])
+  receive(pingOf('other', [address]))
+  await settle()
+  expect(dialled).toHaveLength(1)
+  connected = []
+  receive(pingOf('other', ['/ip4/10.0.0.3/tcp/4001']))
+  await settle()
+  expect(dialled).toHaveLength(2)
+})
+
+it('also dials the host of the cluster peer, if the IPFS node does not announce that address', async () => {
+  known = ['/ip4/192.0.2.2/tcp/9096/p2p/other']
+  await start(INTERVAL_MS)
+  receive(pingOf('other', ['/ip4/127.0.0.1/tcp/4001/p2p/X', '/ip4/172.17.0.2/tcp/4001/p2p/X']))
+  await settle()
+  expect(dialled).toEqual([['/ip4/172.17.0.2/tcp/4001/p2p/X', '/ip4/192.0.2.2/tcp/4001/p2p/X']])
+})
+
+it('reconnects after IPFS loses its connections: immediately if notified, otherwise at the next check', async () => {
+  const links = await start(INTERVAL_MS)
+  receive(pingOf('other', [address]))
+  await settle()
+  connected = []
+  links.connectNow()
+  await settle()
+  expect(dialled).toHaveLength(2)
+  connected = []
+  await clock.advance(INTERVAL_MS)
+  expect(dialled).toHaveLength(3)
+})
+
+it('makes IPFS request content from a member that it already happened to be connected to', async () => {
+  connected = ['ipfs of other']
+  asked = []
+  await start(INTERVAL_MS)
+  receive(pingOf('other', [address]))
+  await settle()
+  expect(asked).toEqual(['ipfs of other'])
+  await clock.advance(INTERVAL_MS)
+  expect(dialled).toHaveLength(1)
+  expect(notifications).toBe(1)
+})
+
+it('does not report a connection to an unreachable node', async () => {
+  isReachable = false
+  await start(INTERVAL_MS)
+  receive(pingOf('other', [address]))
+  await settle()
+  expect(dialled).toHaveLength(1)
+  expect(notifications).toBe(0)
+})
+
+it('connects nothing when disabled', async () => {
+  const links = await start(0)
+  links.connectNow()
+  receive(pingOf('other', [address]))
+  await clock.advance(INTERVAL_MS)
+  expect(dialled).toEqual([])
+})
