@@ -28,6 +28,10 @@ export const ERRORS: ErrorTable = {
     text: ({ leader }) => `the leader ${leader} does not support consistent reads`,
     fix: 'read without `consistent`, or make a TypeScript peer the leader: Go peers do not support consistent reads',
   },
+  CONSENSUS_UNSUPPORTED: {
+    text: ({ what, capability }) => `cannot ${what}: the consensus provider has no ${capability}`,
+    fix: 'do without this feature, or use raft, which supports it',
+  },
   PROPOSAL_DROPPED: {
     text: () => 'the write was dropped before it was replicated',
     fix: 'retry the write',

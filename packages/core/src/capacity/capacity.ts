@@ -8,7 +8,6 @@ import type {
   Startable,
   StateChange,
 } from '@cluster/interface'
-import type { DiskConfig } from '../monitor/informer/config.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace } from './own-space.ts'
 import { Reclaimer, type ReclaimerDeps } from './reclaimer.ts'
@@ -22,7 +21,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   ipfs: IpfsConnector
   /** By default, sizes are kept in memory. */
   sizes?: SizeStore | undefined
-  config: Pick<DiskConfig, 'reserve_bytes' | 'gc_when_full'> | undefined
+  config: { readonly reserve_bytes?: number | undefined; readonly gc_when_full?: boolean | undefined } | undefined
   metrics: Monitor['latest']
   collect: ReclaimerDeps['collect']
   random: Random

@@ -1,6 +1,6 @@
 import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
 import { alertOf } from '@cluster/runtime'
-import { AlertLog } from '../common/alerts.ts'
+import { AlertLog } from '../common/alert-log.ts'
 import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 
 /** Tracks the free disk space of all members, based on their metrics. */

@@ -1,21 +1,22 @@
-import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
-import { hasNeeds, needsOf, withNeeds } from '@cluster/pinset'
-import { within } from '@cluster/runtime'
+import {
+  type AbortOptions,
+  type CidText,
+  type IpfsConnector,
+  type Pin,
+  PinType,
+  type StateReader,
+} from '@cluster/interface'
+import { hasNeeds } from '@cluster/pinset'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { changePart } from '../pins/shards/part-changes.ts'
-import { isIpfsUnreachable } from './ipfs-unreachable.ts'
 
 /** Timeout for reading a cluster DAG. It can be short because every peer's IPFS daemon pins the DAG. */
 export const DAG_READ_TIMEOUT_MS = 10_000
-/**
- * Number of cluster DAGs that are read concurrently. Reading them one by one would delay garbage collection, which
- * waits for all of them: each lost DAG takes the full timeout.
- */
-const READ_CONCURRENCY = 32
 
-type Readers = Pick<ClusterDeps, 'ipfs' | 'state'>
+interface Readers {
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly state: Pick<StateReader, 'get'>
+}
 
 /** Returns the CIDs of a meta pin's shards, followed by those of its cluster DAG nodes. The DAG is read from IPFS. */
 export async function partsOf(
@@ -40,64 +41,10 @@ export async function partsOf(
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 
 /**
- * Pins all nodes of the cluster DAGs whose top nodes are `tops`, so that garbage collection cannot remove those nodes
- * and orphan the shards. The pin of each top node is updated last, to record that its whole DAG is pinned.
- */
-export async function pinAllNodes(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
-  for (let at = 0; at < tops.length; at += READ_CONCURRENCY) {
-    const some = tops.slice(at, at + READ_CONCURRENCY)
-    const read = await Promise.all(some.map((top) => nodesBelow(deps, top, options)))
-    for (const [i, { cid }] of some.entries()) {
-      const nodes = read[i]
-      if (nodes === undefined) continue
-      for (const node of nodes) await pinNode(deps, node, cid, options)
-      await pinNode(deps, cid, cid, options)
-    }
-  }
-}
-
-/** Returns the cluster DAG nodes under a top node, or undefined if the top node cannot be read. */
-async function nodesBelow(
-  deps: ClusterDeps,
-  { cid, reference: root }: Pin,
-  options: AbortOptions,
-): Promise<readonly CidText[] | undefined> {
-  const { clock, logger } = deps
-  try {
-    return await within(clock, DAG_READ_TIMEOUT_MS, options, async (to) =>
-      nodesAmong(deps, cid, await linksOf(deps, cid, to), to),
-    )
-  } catch (err) {
-    options.signal?.throwIfAborted()
-    if (isIpfsUnreachable(err)) throw err
-    logger.error('cannot read a Cluster DAG, so the shards that it lists are unknown: add the sharded content again', {
-      root,
-      err,
-    })
-    return undefined
-  }
-}
-
-/** Pins a cluster DAG node and marks it as needed by sharded content. Does nothing if `top` is no longer pinned. */
-async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: AbortOptions): Promise<void> {
-  await changePart(
-    deps,
-    node,
-    async (stored) => {
-      const pin = await deps.state.get(top)
-      const needs = needsOf(stored)
-      if (pin === undefined || (stored !== undefined && hasNeeds(stored) && needs.isRooted)) return undefined
-      return { type: 'pin', pin: withNeeds(stored ?? { ...pin, cid: node }, stored, { ...needs, isRooted: true }) }
-    },
-    options,
-  )
-}
-
-/**
  * Returns the links of a cluster DAG node that point to further nodes rather than to shards. Such nodes exist when the
  * shard links do not fit into a single node.
  */
-async function nodesAmong(
+export async function nodesAmong(
   deps: Readers,
   node: CidText,
   links: readonly CidText[],
@@ -126,7 +73,7 @@ async function nodesAmong(
 }
 
 /** Returns the links of a cluster DAG node, which is a dag-cbor map of CIDs. */
-async function linksOf({ ipfs }: Readers, cid: CidText, options: AbortOptions): Promise<readonly CidText[]> {
+export async function linksOf({ ipfs }: Readers, cid: CidText, options: AbortOptions): Promise<readonly CidText[]> {
   const node: unknown = decode(await ipfs.blockGet(cid, options))
   if (typeof node !== 'object' || node === null) return []
   return Object.values(node).flatMap((link: unknown) => CID.asCID(link)?.toString() ?? [])

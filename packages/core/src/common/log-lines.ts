@@ -1,10 +1,9 @@
-import type { ChangeOptions, PeerId, Pin } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { ChangeOptions, Logger, PeerId, Pin } from '@cluster/interface'
 
 /** Pin names can be arbitrarily long, so they are truncated in log lines. */
 const NAME_MAX = 100
 
-type Deps = Pick<ClusterDeps, 'logger'>
+type Deps = { readonly logger: Logger }
 
 /**
  * Logs a pinset change and who requested it. Only the peer that received the request logs this line; the other peers

@@ -1,6 +1,26 @@
-import { type AbortOptions, type CidText, IpfsPinStatus, type Pin, TrackerStatus } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import {
+  type AbortOptions,
+  type CidText,
+  type IpfsConnector,
+  IpfsPinStatus,
+  type Logger,
+  type PeerId,
+  type Pin,
+  type Random,
+  type StateReader,
+  TrackerStatus,
+} from '@cluster/interface'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
+
+export interface AuditorDeps {
+  readonly self: PeerId
+  readonly state: StateReader
+  readonly tracker: Pick<ControlledTracker, 'status' | 'repair'>
+  readonly ipfs: Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
+  readonly random: Random
+  readonly logger: Logger
+}
 
 export const AUDIT_INTERVAL_MS = 60_000
 /** Each pin is audited once a week. */
@@ -11,11 +31,11 @@ const RUNS_PER_ROUND = (7 * 24 * 60 * 60 * 1_000) / AUDIT_INTERVAL_MS
  * other peers still have the content.
  */
 export class Auditor {
-  readonly #deps: ClusterDeps
+  readonly #deps: AuditorDeps
   #after: CidText | undefined
   #isFirst = true
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: AuditorDeps) {
     this.#deps = deps
   }
 

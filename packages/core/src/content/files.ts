@@ -1,15 +1,16 @@
 import {
   type AbortOptions,
+  type Clock,
   ClusterError,
   type ContentEntry,
   type ContentFile,
   errorText,
+  type IpfsConnector,
   isClusterError,
 } from '@cluster/interface'
 import { unlessAborted, within } from '@cluster/runtime'
 import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
-import type { ClusterDeps } from '../cluster/deps.ts'
 
 /** Timeout for fetching one block. Without it, a request for a block that no IPFS node has would hang. */
 const BLOCK_TIMEOUT_MS = 30_000
@@ -18,7 +19,10 @@ const READ_AHEAD = 8
 /** Directory entries per chunk of a listing. */
 const CHUNK = 20
 
-type Deps = Pick<ClusterDeps, 'ipfs' | 'clock'>
+interface Deps {
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve'>
+  readonly clock: Clock
+}
 
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
 export async function fileAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentFile> {

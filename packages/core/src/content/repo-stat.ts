@@ -1,12 +1,22 @@
-import type { AbortOptions, PeerId, RepoStat } from '@cluster/interface'
+import type { AbortOptions, Clock, IpfsConnector, PeerId, PeerSet, RepoStat } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { FailureLog } from '../rpc/failure-log.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+
+export interface RepoStatDeps {
+  readonly self: PeerId
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly ipfs: Pick<IpfsConnector, 'repoStat'>
+  readonly remote: Pick<RemotePeers, 'repoStat'>
+  readonly failureLog: FailureLog
+  readonly clock: Clock
+}
 
 const REPORT_SIZE = 'report its IPFS repository size for the total'
 
 /** Sums the repository stats of all members, omitting unreachable ones. */
-export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {}): Promise<RepoStat> {
-  const { self, consensus, remote, ipfs, clock, failureLog } = deps
+export async function totalRepoStat(deps: RepoStatDeps, options: AbortOptions = {}): Promise<RepoStat> {
+  const { self, peerSet, remote, ipfs, clock, failureLog } = deps
   const statOf = async (peer: PeerId): Promise<RepoStat> => {
     try {
       const stat = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
@@ -20,7 +30,7 @@ export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {
       return { repoSize: 0n, storageMax: 0n }
     }
   }
-  const stats = await Promise.all(consensus.peers().map(statOf))
+  const stats = await Promise.all(peerSet.storagePeers().map(statOf))
   return stats.reduce(
     (sum, { repoSize, storageMax }) => ({
       repoSize: sum.repoSize + repoSize,

@@ -1,23 +1,43 @@
 import {
   type AbortOptions,
   type CidText,
+  type Clock,
   ClusterError,
   errorText,
+  type IpfsConnector,
   isClusterError,
+  type Monitor,
   type PeerId,
+  type PeerSet,
   type PinFault,
   type PinInfo,
   type PinsetCheck,
   PinType,
+  type Random,
   type ReadBack,
+  type StateReader,
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import { partsOf } from '../common/cluster-dag.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
-import { decodePing } from '../peers/identity.ts'
+import { decodePing, type OwnIdentity } from '../peers/identity.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+
+export interface VerifyDeps {
+  readonly self: PeerId
+  readonly identity: OwnIdentity
+  readonly state: StateReader
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+  readonly remote: Pick<RemotePeers, 'verifyLocal'>
+  readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly random: Random
+  readonly clock: Clock
+}
 
 /** Number of random pins whose blocks are sampled, unless a full check is requested. */
 const SAMPLES = 1_000
@@ -32,10 +52,10 @@ const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
 
 /** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
 export async function* verifyAll(
-  deps: ClusterDeps,
+  deps: VerifyDeps,
   { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
 ): AsyncIterable<readonly PinsetCheck[]> {
-  const { self, consensus, remote, monitor, clock, state } = deps
+  const { self, peerSet, remote, monitor, clock, state } = deps
   const { cid } = wanted
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
@@ -52,7 +72,7 @@ export async function* verifyAll(
     }
   }
   const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
-  for await (const reply of callAll(local ? [self] : consensus.peers(), call, options)) {
+  for await (const reply of callAll(local ? [self] : peerSet.storagePeers(), call, options)) {
     signal?.throwIfAborted()
     yield ['value' in reply ? reply.value : failedCheck(reply.peer, reply.error)]
   }
@@ -72,7 +92,7 @@ const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
 
 /** Checks that this peer's IPFS node has the pins that are allocated to this peer, and starts repairing any faults. */
 export async function verifyHere(
-  deps: ClusterDeps,
+  deps: VerifyDeps,
   { cid, isWhole = false }: VerifyOptions,
   options: AbortOptions = {},
 ): Promise<PinsetCheck> {
@@ -118,7 +138,7 @@ const WANTED = new Set<TrackerStatus>([
 ])
 
 /** Yields the local status of one pin or, for sharded content, the statuses of its shards and cluster DAG nodes. */
-async function* statusesOf(deps: ClusterDeps, cid: CidText, options: AbortOptions): AsyncIterable<readonly PinInfo[]> {
+async function* statusesOf(deps: VerifyDeps, cid: CidText, options: AbortOptions): AsyncIterable<readonly PinInfo[]> {
   const pin = await deps.state.get(cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const cids = pin.type === PinType.meta ? await partsOf(deps, pin, options) : [cid]
@@ -139,7 +159,7 @@ interface Finding {
 
 /** Returns what is wrong with a pin, or why it could not be checked; undefined if no problem was found. */
 async function findingOf(
-  deps: ClusterDeps,
+  deps: VerifyDeps,
   { cid, status, error }: PinInfo,
   inspect: Inspection,
 ): Promise<Finding | undefined> {
@@ -163,7 +183,7 @@ async function findingOf(
 
 /** Returns the read result, or the reason why reading failed. Returns undefined if the pin was not sampled. */
 async function readPin(
-  { state, ipfs }: ClusterDeps,
+  { state, ipfs }: VerifyDeps,
   cid: CidText,
   { isRead, isWhole, check, options }: Inspection,
 ): Promise<ReadBack | string | undefined> {

@@ -1,7 +1,7 @@
 import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { sizeFromRoot } from '../capacity/root-size.ts'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { UndoDeps } from './deps.ts'
 import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000
@@ -16,7 +16,7 @@ const SOON_MS = 1_000
  * measures how much content is held for undo.
  */
 export class HistoryMaintenance implements Startable {
-  readonly #deps: ClusterDeps
+  readonly #deps: UndoDeps
   readonly #loop: Loop
   #hasChanged = true
   #isRunning = false
@@ -24,7 +24,7 @@ export class HistoryMaintenance implements Startable {
   #nextExpiry = 0
   #pausedUntil = 0
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: UndoDeps) {
     const { clock, logger, history } = deps
     this.#deps = deps
     this.#loop = new Loop({ name: 'history', intervalMs: INTERVAL_MS, clock, logger, run: (s) => this.#run(s) })

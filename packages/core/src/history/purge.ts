@@ -1,8 +1,8 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { assertWritable } from '../common/consensus.ts'
 import { logPurge } from '../common/log-lines.ts'
-import { assertWritable } from '../pins/pin.ts'
+import type { UndoDeps } from './deps.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
 
@@ -14,17 +14,17 @@ const PURGE_TIMEOUT_MS = 3_600_000
  * content for undo, so the result omits them.
  */
 export async function purgeAll(
-  deps: ClusterDeps,
+  deps: UndoDeps,
   { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
 ): Promise<readonly Purged[]> {
-  const { self, consensus, remote, clock } = deps
+  const { self, peerSet, remote, clock } = deps
   assertWritable(deps)
   if (operation !== undefined) await assertExists(deps, operation, options)
   logPurge(deps, operation, options)
   const call = (peer: string, to: AbortOptions) =>
     peer === self ? purgeHere(deps, operation, to) : remote.purge(peer, operation, to)
   const results: Purged[] = []
-  for await (const reply of callAll(consensus.peers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
+  for await (const reply of callAll(peerSet.storagePeers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })
     else if (!lacksHistory(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })
@@ -32,7 +32,7 @@ export async function purgeAll(
   return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
 }
 
-async function assertExists(deps: ClusterDeps, operation: string, options: AbortOptions): Promise<void> {
+async function assertExists(deps: UndoDeps, operation: string, options: AbortOptions): Promise<void> {
   for await (const _ of listHistory(deps, { ...options, operation })) return
   throw new ClusterError('OPERATION_NOT_FOUND', { operation })
 }
@@ -41,11 +41,7 @@ async function assertExists(deps: ClusterDeps, operation: string, options: Abort
  * Ends the undo grace period of one or all operations on this peer. Waits until IPFS has unpinned the affected CIDs, so
  * that garbage collection can free their blocks. Returns the number of those CIDs.
  */
-export async function purgeHere(
-  deps: ClusterDeps,
-  operation: string | undefined,
-  options: AbortOptions,
-): Promise<number> {
+export async function purgeHere(deps: UndoDeps, operation: string | undefined, options: AbortOptions): Promise<number> {
   const { history, tracker, capacity } = deps
   await completeHistory(deps, options)
   let pins = 0

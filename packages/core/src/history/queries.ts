@@ -10,23 +10,23 @@ import {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, keyOfRecord } from '@cluster/pinset'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { catchUp } from '../pins/pin.ts'
+import { catchUp } from '../common/consensus.ts'
+import type { UndoDeps } from './deps.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import { fillGap } from './sync.ts'
 
 const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
-export async function completeHistory(deps: ClusterDeps, options: AbortOptions): Promise<void> {
-  assertNotDiverged(deps.divergence())
+export async function completeHistory(deps: UndoDeps, options: AbortOptions): Promise<void> {
+  assertNotDiverged(deps.consensus.divergence())
   await catchUp(deps, options)
   if (await fillGap(deps, options)) return
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching the history from other peers' })
 }
 
 export async function* listHistory(
-  deps: ClusterDeps,
+  deps: UndoDeps,
   { cid, operation, ...options }: HistoryFilter & AbortOptions = {},
 ): AsyncGenerator<readonly HistoryEntry[]> {
   await completeHistory(deps, options)
@@ -44,7 +44,7 @@ export async function* listHistory(
 }
 
 export async function listOperations(
-  deps: ClusterDeps,
+  deps: UndoDeps,
   { limit = OPERATIONS_LIMIT, ...options }: { limit?: number } & AbortOptions = {},
 ): Promise<readonly OperationSummary[]> {
   await completeHistory(deps, options)
@@ -70,7 +70,7 @@ export async function listOperations(
   return [...found.values()]
 }
 
-function infoOf({ history }: ClusterDeps, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
+function infoOf({ history }: UndoDeps, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
   const hold = history.holds.get(cid)
   const { id, command, user, time } = operation
   return {

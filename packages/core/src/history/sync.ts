@@ -2,8 +2,8 @@ import { type AbortOptions, assertNotDiverged, type CidText, isClusterError, typ
 import { CidSet } from '@cluster/pinset'
 import { NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
+import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 
 const PAGE_BYTES = 1 << 20
@@ -18,11 +18,11 @@ export const lacksHistory = (err: unknown): boolean =>
  * Returns the members that run Go or an earlier release, and so keep no history. Members that time out are not
  * included.
  */
-export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptions): Promise<readonly PeerId[]> {
-  const { consensus, remote, clock, self } = deps
+export async function peersWithoutHistory(deps: UndoDeps, options: AbortOptions): Promise<readonly PeerId[]> {
+  const { peerSet, remote, clock, self } = deps
   const lacks = (peer: PeerId, to: AbortOptions) =>
     remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
-  const others = consensus.peers().filter((peer) => peer !== self)
+  const others = peerSet.storagePeers().filter((peer) => peer !== self)
   const replies = await Array.fromAsync(callAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
   return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
 }
@@ -31,12 +31,12 @@ export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptio
  * Returns the next page of history entries in a range, for a peer that skipped those entries by installing a snapshot.
  */
 export async function historyPage(
-  { history, clock, stateAge, divergence }: ClusterDeps,
+  { history, clock, consensus }: UndoDeps,
   { after, through }: HistoryRequest,
   options: AbortOptions,
 ): Promise<HistoryPage> {
-  assertNotDiverged(divergence())
-  const isComplete = history.isCompleteAfter(after) && stateAge().appliedIndex >= through
+  assertNotDiverged(consensus.divergence())
+  const isComplete = history.isCompleteAfter(after) && consensus.stateAge().appliedIndex >= through
   const entries: HistoryPage['entries'][number][] = []
   let bytes = 0
   for await (const chunk of history.entries({ ...options, after, through })) {
@@ -54,18 +54,18 @@ export async function historyPage(
 
 /**
  * Fetches the history entries that this peer skipped by installing a snapshot. This is finished when one member has
- * sent all of them, or when a majority of the members have each sent what they have. Returns false if it is not
+ * sent all of them, or when a majority of the voters have each sent what they have. Returns false if it is not
  * finished yet.
  */
-export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise<boolean> {
-  const { history, consensus, self, logger } = deps
+export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<boolean> {
+  const { history, consensus, peerSet, self, logger } = deps
   const { gap } = history
   if (gap === undefined) return true
-  const members = consensus.peers()
-  const leader = consensus.leader()
+  const members = peerSet.storagePeers()
+  const { leader } = consensus.status()
   const others = members.filter((peer) => peer !== self).sort((a, b) => Number(b === leader) - Number(a === leader))
   const truncated: string[] = []
-  let replies = 1
+  const replied = new Set([self])
   let isComplete = false
   for (const peer of others) {
     try {
@@ -73,15 +73,17 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
       truncated.push(...last.truncated)
       isComplete = last.isComplete
       if (isComplete) break
-      replies++
+      replied.add(peer)
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (lacksHistory(err)) replies++
+      if (lacksHistory(err)) replied.add(peer)
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
   if (isComplete && gap.after > 0) await holdUnexplained(deps, gap.through, options)
-  if (isComplete || 2 * replies > members.length) await history.closeGap(gap.through, { isComplete, truncated })
+  const voters = peerSet.voters()
+  const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
+  if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }
 
@@ -90,7 +92,7 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
  * unpin for them. That happens if the snapshot came from a peer whose pinset has diverged from this peer's. Such a
  * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared.
  */
-async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
+async function holdUnexplained(deps: UndoDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
@@ -111,7 +113,7 @@ async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortO
 }
 
 async function fetchFrom(
-  { history, remote, clock }: ClusterDeps,
+  { history, remote, clock }: UndoDeps,
   peer: PeerId,
   { after: first, through }: HistoryRequest,
   options: AbortOptions,

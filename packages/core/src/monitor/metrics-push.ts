@@ -12,6 +12,7 @@ import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { AdminStates } from '../peers/admin-states.ts'
 import { encodePing, type OwnIdentity } from '../peers/identity.ts'
+import { pingLifetimeMs } from '../peers/liveness.ts'
 
 export interface MetricsPushDeps {
   self: PeerId
@@ -100,9 +101,6 @@ export class MetricsPush implements Startable {
     for (const loop of this.#pushes) loop.trigger()
   }
 }
-
-/** The TTL of a ping: two ping intervals. */
-export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
 
 const pingMetric = ({
   self,

@@ -43,54 +43,22 @@ import type {
   StatusFilter,
   VerifyOptions,
 } from '@cluster/interface'
-import { assertNotDiverged, ClusterError, pinOf } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { AlertLog, newestFirst } from '../common/alerts.ts'
-import { logAdminState, logPeerRequest } from '../common/log-lines.ts'
-import { add, addCar } from '../content/adder/add.ts'
-import { collectGarbage } from '../content/gc.ts'
-import { totalRepoStat } from '../content/repo-stat.ts'
-import { verifyAll } from '../content/verify.ts'
-import { purgeAll } from '../history/purge.ts'
-import { listHistory, listOperations } from '../history/queries.ts'
-import { MetricHistories } from '../monitor/history.ts'
-import { WHOLE_CLUSTER } from '../peers/admin-states.ts'
-import { connectGraph } from '../peers/graph.ts'
-import { addPeer, allPeers, ownInfo } from '../peers/peers.ts'
-import { applyChanges } from '../pins/bulk/changes.ts'
-import { backupOf, restorePins } from '../pins/bulk/restore.ts'
-import { undoOperation } from '../pins/bulk/undo.ts'
-import { assertWritable, pinCid, pinPath, planPin } from '../pins/pin.ts'
-import { replacePin } from '../pins/replacement.ts'
-import { unpinCid, unpinPath } from '../pins/unpin.ts'
-import { assertMember, drainPeer } from '../placement/drain.ts'
-import { checkPeer } from '../placement/peer-check.ts'
-import { rebalance } from '../placement/rebalance.ts'
-import { evictLostPeers } from '../placement/recover.ts'
-import { leaveOrStay, removalOf, removePeer } from '../placement/removal.ts'
+import { pinOf } from '@cluster/interface'
+import type { LocalOption } from '../rpc/remote-peers.ts'
 import type { LiveSettings } from '../settings/cluster.ts'
-import { explainPin } from '../status/explain.ts'
-import { Overview } from '../status/overview.ts'
-import { withReplicas, withReplicasIfUnder } from '../status/pin-count.ts'
-import { type LocalOption, recoverAll, recoverCid, statusAll, statusOfCid } from '../status/status.ts'
-import { Tasks } from './tasks.ts'
+import type { Services } from './services.ts'
+import type { Tasks } from './tasks.ts'
 
 type Api = Required<ClusterApi>
 
-/** The API of a cluster peer. Each use case is implemented in its own file. */
+/** The API of a cluster peer: a facade, which passes each call to the service of its capability. */
 export class Cluster implements ClusterApi, Startable {
-  readonly #deps: ClusterDeps
-  readonly #alerts = new AlertLog()
-  readonly #metricHistories = new MetricHistories()
-  readonly #overview: Overview
+  readonly #services: Services
   readonly #tasks: Tasks
 
-  constructor(deps: ClusterDeps) {
-    this.#deps = deps
-    this.#tasks = new Tasks(deps)
-    this.#overview = new Overview(deps)
-    deps.monitor.onAlert((alert) => this.#alerts.add(alert))
-    deps.monitor.onMetric((metric) => this.#metricHistories.take(metric))
+  constructor(services: Services, tasks: Tasks) {
+    this.#services = services
+    this.#tasks = tasks
   }
 
   /** Starts the background tasks. A failing task does not make this reject. */
@@ -109,100 +77,77 @@ export class Cluster implements ClusterApi, Startable {
 
   /** Publishes this peer's metrics immediately. Called when another peer has no current metrics from this peer. */
   publishMetrics(): void {
-    this.#tasks.push.now()
+    this.#services.monitoring.push.now()
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
-    return ownInfo(this.#deps, options)
+    return this.#services.peers.self(options)
   }
 
   version(): string {
-    return this.#deps.version
+    return this.#services.peers.version
   }
 
   peerStatus(): PeerStatus {
-    const replicas = this.#tasks.health.counts
-    const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
-    return { ...this.#deps.peerStatus(), ...(replicas && { replicas }), ...deprecated }
+    return this.#services.status.ofPeer()
   }
 
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
-    return this.#tasks.health.refresh(options)
+    return this.#services.status.health.refresh(options)
   }
 
   peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
-    return checkPeer(this.#deps, peer, options)
+    return this.#services.placement.check(peer, options)
   }
 
   stateAge(): StateAge {
-    return this.#deps.stateAge()
+    return this.#services.status.stateAge()
   }
 
   readBarrier(options?: AbortOptions): Promise<void> {
-    return this.#deps.consensus.readBarrier(options)
+    return this.#services.pins.readBarrier(options)
   }
 
   peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
-    return allPeers(this.#deps, options)
+    return this.#services.peers.list(options)
   }
 
-  async peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
-    assertWritable(this.#deps)
-    logPeerRequest(this.#deps, 'add', peer, options ?? {})
-    return addPeer(this.#deps, peer, options)
+  peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
+    return this.#services.peers.add(peer, options)
   }
 
-  async peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    assertWritable(this.#deps)
-    return this.removeFor(peer, options ?? {})
+  peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
+    return this.#services.placement.remove(peer, options)
   }
 
   /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
   removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
-    logPeerRequest(this.#deps, 'remove', peer, options)
-    return removePeer(this.#deps, this.#tasks.reconciler, peer, options)
+    return this.#services.placement.removeFor(peer, options)
   }
 
   /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */
   leave(options: AbortOptions): Promise<void> {
-    return leaveOrStay(this.#deps, this.#tasks.reconciler, options)
+    return this.#services.placement.leave(options)
   }
 
-  async *peerRemoval(
-    peer: PeerId,
-    options?: { isForced?: boolean } & ChangeOptions,
-  ): AsyncIterable<readonly PeerRemoval[]> {
-    assertWritable(this.#deps)
-    logPeerRequest(this.#deps, 'remove', peer, options ?? {})
-    yield* removalOf(this.#deps, this.#tasks.reconciler, peer, options)
+  peerRemoval(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]> {
+    return this.#services.placement.removal(peer, options)
   }
 
-  async *peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
-    assertWritable(this.#deps)
-    if (!options?.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options ?? {})
-    yield* drainPeer(this.#deps, peer, options)
+  peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
+    return this.#services.placement.drain(peer, options)
   }
 
   peerUndrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    return this.#set('drain', peer, 0, options)
+    return this.#services.peers.undrain(peer, options)
   }
 
   peerMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
-    return this.#set('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
-  }
-
-  async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
-    assertWritable(this.#deps)
-    assertMember(this.#deps, peer)
-    logAdminState(this.#deps, what, { peer, until }, options)
-    // A graceful removal needs the peer to be drained, so ending the drain also cancels a pending removal.
-    if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
-      await this.#deps.adminStates.set('leave', peer, 0)
-    await this.#deps.adminStates.set(what, peer, until)
+    return this.#services.peers.setMaintenance(peer, forMs, options)
   }
 
   adminStates(): readonly PeerAdminState[] {
-    return this.#deps.adminStates.list()
+    return this.#services.peers.adminStates()
   }
 
   /** @deprecated Use `adminStates`. */
@@ -210,181 +155,161 @@ export class Cluster implements ClusterApi, Startable {
     return this.adminStates()
   }
 
-  async *rebalance(
-    options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions,
-  ): AsyncIterable<readonly Rebalance[]> {
-    assertWritable(this.#deps)
-    yield* rebalance(this.#deps, options)
+  rebalance(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]> {
+    return this.#services.placement.rebalance(options)
   }
 
-  async rebalanceStop(): Promise<void> {
-    assertWritable(this.#deps)
-    await this.#deps.adminStates.set('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
+  rebalanceStop(): Promise<void> {
+    return this.#services.placement.stopRebalance()
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return pinCid(this.#deps, pin, options)
+    return this.#services.pins.pin(pin, options)
   }
 
-  async pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin> {
-    return (await planPin(this.#deps, pin, options)).pin
+  pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin> {
+    return this.#services.pins.plan(pin, options)
   }
 
   async pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin> {
-    return this.pinDryRun(pinOf(await this.#deps.ipfs.resolve(path, options), pinOptions), options)
+    return this.pinDryRun(pinOf(await this.resolve(path, options), pinOptions), options)
   }
 
-  pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return pinPath(this.#deps, path, pinOptions, options)
+  async pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
+    return this.pin(pinOf(await this.resolve(path, options), pinOptions), options)
   }
 
   replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return replacePin(this.#deps, from, pin, options)
+    return this.#services.pins.replace(from, pin, options)
   }
 
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
-    return unpinCid(this.#deps, cid, options)
+    return this.#services.pins.unpin(cid, options)
   }
 
-  unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
-    return unpinPath(this.#deps, path, options)
+  async unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
+    return this.unpin(await this.resolve(path, options), options)
   }
 
-  async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
-    const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
-    for await (const chunk of isUnhealthyOnly ? this.#tasks.health.list(options) : this.#deps.state.list(options)) {
-      const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
-      if (matching.length > 0) yield await this.#deps.capacity.sizes.ofPins(matching)
-    }
+  pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]> {
+    return this.#services.pins.list(filter, options)
   }
 
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
-    assertNotDiverged(this.#deps.peerStatus().diverged)
-    return this.#deps.changes.read(options)
+    return this.#services.pins.changes(options)
   }
 
-  async pinGet(cid: CidText, _options?: AbortOptions): Promise<SizedPin> {
-    const pin = await this.#deps.state.get(cid)
-    if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-    return this.#deps.capacity.sizes.ofPin(pin)
+  pinGet(cid: CidText, _options?: AbortOptions): Promise<SizedPin> {
+    return this.#services.pins.get(cid)
   }
 
   backup(options?: AbortOptions): AsyncIterable<string> {
-    return backupOf(this.#deps, options)
+    return this.#services.pins.backup(options)
   }
 
   restore(
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]> {
-    return restorePins(this.#deps, backup, options)
+    return this.#services.pins.restore(backup, options)
   }
 
-  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#deps, changes, options)
-  readonly history: Api['history'] = (options) => listHistory(this.#deps, options)
-  readonly operations: Api['operations'] = (options) => listOperations(this.#deps, options)
-  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#deps, operation, options)
-  readonly purge: Api['purge'] = (options) => purgeAll(this.#deps, options)
+  readonly bulk: Api['bulk'] = (changes, options) => this.#services.pins.bulk(changes, options)
+  readonly history: Api['history'] = (options) => this.#services.undo.list(options)
+  readonly operations: Api['operations'] = (options) => this.#services.undo.operations(options)
+  readonly undo: Api['undo'] = (operation, options) => this.#services.pins.undo(operation, options)
+  readonly purge: Api['purge'] = (options) => this.#services.undo.purge(options)
 
-  async status(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    const info = await this.#deps.capacity.sizes.ofStatus(await statusOfCid(this.#deps, cid, options))
-    return options.local ? info : withReplicas(this.#deps, this.#tasks.health, info, options)
+  status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
+    return this.#services.status.ofPin(cid, options)
   }
 
-  statusAll(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    const lists = this.#deps.capacity.sizes.ofStatuses(statusAll(this.#deps, filter, options))
-    return options.local ? lists : withReplicasIfUnder(this.#deps, this.#tasks.health, lists)
+  statusAll(filter: StatusFilter, options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
+    return this.#services.status.ofAllPins(filter, options)
   }
 
-  async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    if (!options.local && !this.#deps.settings.followerMode) await this.#tasks.reconciler.repair(cid, options)
-    return recoverCid(this.#deps, cid, options)
+  recover(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
+    return this.#services.status.recover(cid, options)
   }
 
-  async *recoverAll(options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    if (!options.local && !this.#deps.settings.followerMode) await evictLostPeers(this.#deps, options)
-    yield* recoverAll(this.#deps, options)
+  recoverAll(options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
+    return this.#services.status.recoverAll(options)
   }
 
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
-    return explainPin(this.#deps, cid, options)
+    return this.#services.status.explain(cid, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
-    return verifyAll(this.#deps, options)
+    return this.#services.content.verify(options)
   }
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return add(this.#deps, sources, addOptions, options)
+    return this.#services.content.add(sources, addOptions, options)
   }
 
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return addCar(this.#deps, car, addOptions, options)
+    return this.#services.content.addCar(car, addOptions, options)
   }
 
-  async repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
-    if (!options?.local) assertWritable(this.#deps)
-    return collectGarbage(this.#deps, options)
+  repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
+    return this.#services.content.collect(options)
   }
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {
-    return totalRepoStat(this.#deps, options)
+    return this.#services.content.repoStat(options)
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {
-    return this.#deps.ipfs.resolve(path, options)
+    return this.#services.content.resolve(path, options)
   }
 
-  async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
-    // Imported lazily, so that only peers that serve content load the UnixFS library.
-    return (await import('../content/files.ts')).fileAt(this.#deps, path, options)
+  fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
+    return this.#services.content.fileAt(path, options)
   }
 
-  async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('../content/files.ts')).entriesAt(this.#deps, path, options)
+  entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
+    return this.#services.content.entriesAt(path, options)
   }
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph> {
-    return connectGraph(this.#deps, options)
+    return this.#services.peers.graph(options)
   }
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
-    return this.#overview.all(this.peerStatus(), options)
+    return this.#services.status.overview(options)
   }
 
   /** This peer's reply to another peer's overview request. */
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {
-    return this.#overview.here(this.peerStatus(), options)
+    return this.#services.status.overviewHere(options)
   }
 
-  async peerLog(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
-    const { self, host, remote } = this.#deps
-    return peer === self ? (host.log?.() ?? []) : remote.log(peer, options)
+  peerLog(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
+    return this.#services.peers.log(peer, options)
   }
 
-  async peerConfig(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
-    const { self, host, remote } = this.#deps
-    return peer === self ? (host.config?.() ?? []) : remote.config(peer, options)
+  peerConfig(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
+    return this.#services.peers.config(peer, options)
   }
 
   metricHistory(name: string): readonly MetricHistory[] {
-    return this.#metricHistories.of(name, this.#deps.consensus.peers())
+    return this.#services.monitoring.history(name)
   }
 
   alerts(): readonly Alert[] {
-    const alerts = [...this.#deps.session.alerts(), ...this.#tasks.health.alerts, ...this.#deps.capacity.members.alerts]
-    return alerts.length === 0 ? this.#alerts.latest : newestFirst([...alerts, ...this.#alerts.latest])
+    return this.#services.status.alerts()
   }
 
   bandwidth(): ReadonlyMap<string, Bandwidth> {
-    return this.#deps.host.bandwidth()
+    return this.#services.peers.bandwidth()
   }
 
   metrics(name: string): readonly Metric[] {
-    return this.#deps.monitor.latest(name)
+    return this.#services.monitoring.latest(name)
   }
 
   metricNames(): readonly string[] {
-    return this.#deps.monitor.names()
+    return this.#services.monitoring.names()
   }
 }

@@ -19,7 +19,7 @@ export interface RaftComponents {
   readonly consensus: RaftConsensus
 }
 
-export interface ComposedPeer extends Omit<AssembledPeer, 'session'>, RaftComponents {}
+export interface ComposedPeer extends Omit<AssembledPeer, 'session' | 'internals'>, RaftComponents {}
 
 export const raftComponentsOf = ({ raft, pinset, membership, consensus }: RaftSession): RaftComponents => ({
   raft,
@@ -39,7 +39,11 @@ export async function composePeer(
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
   const { peerWatchIntervalMs } = settings.cluster
-  const { session, ...peer } = await assemblePeer(adapters, settings, (hooks) =>
+  const {
+    session,
+    internals: _,
+    ...peer
+  } = await assemblePeer(adapters, settings, (hooks) =>
     openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap),
   )
   return { ...peer, ...raftComponentsOf(session) }

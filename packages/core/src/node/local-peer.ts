@@ -1,52 +1,61 @@
-import { assertNotDiverged, ClusterError, type ConsensusService, isClusterError } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { logPeerRequest } from '../common/log-lines.ts'
-import { collectLocalGarbage, hasAllBlocks } from '../content/gc.ts'
-import { verifyHere } from '../content/verify.ts'
-import { purgeHere } from '../history/purge.ts'
-import { historyPage } from '../history/sync.ts'
-import { addPeer } from '../peers/peers.ts'
+import {
+  assertNotDiverged,
+  type ConsensusSession,
+  type IpfsConnector,
+  isClusterError,
+  type PeerId,
+  type StateReader,
+} from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { BlockIntake } from '../content/adder/block-intake.ts'
 import { encodeHoldings } from '../peers/sources.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
-import { explainHere } from '../status/explain.ts'
-import type { Cluster } from './cluster.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { hasAllBlocks } from '../tracker/root-checks.ts'
+import type { Services } from './services.ts'
+
+export interface LocalPeerDeps {
+  readonly self: PeerId
+  readonly state: Pick<StateReader, 'get'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service'>
+  readonly tracker: ControlledTracker
+  readonly replicas: Pick<ReplicaObserver, 'reporter'>
+  readonly capacity: Pick<Capacity, 'sizes'>
+  readonly ipfs: IpfsConnector
+  readonly intake: BlockIntake
+}
 
 /** Implements the RPC methods that other peers call on this one. */
-export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, service: ConsensusService): LocalPeer => {
-  const { tracker, ipfs, intake, consensus } = deps
+export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer => {
+  const { self, tracker, ipfs, intake, consensus } = deps
+  const { peers, monitoring, placement, status, content, undo } = services
   return {
     id(options) {
       // Publish metrics now: the caller may be about to reject a pin because it lacks this peer's metrics.
-      cluster.publishMetrics()
-      return cluster.id(options)
+      monitoring.push.now()
+      return peers.self(options)
     },
-    peers: (options) => cluster.peers(options),
-    async peerAdd(added, { from, ...options }) {
-      if (from !== added && !consensus.peers().includes(from))
-        throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
-      // Log the request only if the caller asks to add a different peer. If the caller asks to add itself, that is
-      // logged later, once it has been added.
-      if (from !== added) logPeerRequest(deps, 'add', added, { by: { user: undefined, address: from } })
-      return addPeer(deps, added, options)
-    },
+    peers: (options) => peers.list(options),
+    peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
-      cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
+      placement.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
       // If this peer's pinset has diverged, fail the request. Other peers then treat this peer as unreachable, so it
       // counts neither as a replica nor towards the quorum.
-      assertNotDiverged(deps.divergence())
+      assertNotDiverged(consensus.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },
-    version: async () => ({ version: cluster.version() }),
-    clusterId: async () => cluster.peerStatus().cluster,
+    version: async () => ({ version: peers.version }),
+    clusterId: async () => consensus.status().cluster,
     status: (cid, options) => tracker.status(cid, options),
     statusAll: (filter, options) => tracker.statusAll(filter, options),
     recover: (cid, options) => tracker.recover(cid, options),
     recoverAllLocal: (options) => tracker.recoverAll(options),
-    overview: (options) => cluster.overviewHere(options),
-    log: async () => deps.host.log?.() ?? [],
-    config: async () => deps.host.config?.() ?? [],
-    explain: (cid, options) => explainHere(deps, cid, options),
+    overview: (options) => status.overviewHere(options),
+    log: () => peers.log(self),
+    config: () => peers.config(self),
+    explain: (cid, options) => status.explainHere(cid, options),
     async blockGet(cid, options) {
       try {
         return await ipfs.blockGet(cid, { ...options, isOffline: true })
@@ -57,17 +66,17 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, service: Consen
     },
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
-      return pin !== undefined && hasAllBlocks(deps, pin, options)
+      return pin !== undefined && hasAllBlocks(ipfs, pin, options)
     },
     holdings: (cids, options) => encodeHoldings((cid) => tracker.holding(cid, options), cids),
-    verifyLocal: (wanted, options) => verifyHere(deps, wanted, options),
-    repoGcLocal: (options) => collectLocalGarbage(deps, options),
+    verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
+    repoGcLocal: (options) => content.collectHere(options),
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),
     blockStream: (blocks, options) => intake.receive(blocks, options),
-    history: (request, options) => historyPage(deps, request, options),
-    purge: (operation, options) => purgeHere(deps, operation, options),
-    ...service,
+    history: (request, options) => undo.page(request, options),
+    purge: (operation, options) => undo.purgeHere(operation, options),
+    ...consensus.service,
   }
 }

@@ -11,13 +11,13 @@ import type {
 } from '@cluster/interface'
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
-import type { HostInfo } from '../cluster/deps.ts'
 import type { HistoryStores } from '../history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../monitor/informer/disk.ts'
 import type { MetricCodec } from '../monitor/monitor.ts'
 import type { PubSub } from '../monitor/pubsub.ts'
 import type { AdminStateStore } from '../peers/admin-states.ts'
+import type { HostInfo } from '../peers/deps.ts'
 import type { TrustedTimeStore } from '../pins/expiry/steady-clock.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -82,3 +82,6 @@ export interface PeerSettings extends ConsensusSettings {
   /** How often to check that the members' IPFS nodes are connected to each other. 0 disables the check. */
   connectSwarmsIntervalMs: number
 }
+
+/** The adapters that the use cases need. The consensus provider has its own. */
+export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters>

@@ -1,58 +1,69 @@
-import type { Startable } from '@cluster/interface'
+import type { Clock, Logger, Monitor, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { AUDIT_INTERVAL_MS, Auditor } from '../content/auditor.ts'
-import { HistoryMaintenance } from '../history/maintenance.ts'
-import { MetricsPush } from '../monitor/metrics-push.ts'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { MonitorService } from '../monitor/service.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
 import { decodePing } from '../peers/identity.ts'
-import { skippedTasksOf } from '../peers/liveness.ts'
-import { unpinExpired } from '../pins/expiry/expiry.ts'
-import { Reconciler } from '../placement/reconciler/reconciler.ts'
-import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../settings/cluster.ts'
-import { HealthMonitor } from '../status/health.ts'
+import type { Placement } from '../placement/service.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
+import { type ClusterSettings, type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../settings/cluster.ts'
+import type { StatusService } from '../status/service.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { Services } from './services.ts'
 
-/** The background work of a peer. */
+export interface TasksDeps {
+  readonly self: PeerId
+  readonly settings: ClusterSettings
+  readonly peerSet: Pick<PeerSet, 'isTrusted'>
+  readonly adminStates: AdminStates
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
+  readonly capacity: Capacity
+  readonly monitor: Pick<Monitor, 'onMetric'>
+  readonly tracker: Pick<ControlledTracker, 'recoverAll'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** The background work of a peer, and the events by which one task wakes another. */
 export class Tasks implements Startable {
-  readonly push: MetricsPush
-  readonly health: HealthMonitor
-  readonly reconciler: Reconciler
-  readonly #deps: ClusterDeps
+  readonly #deps: TasksDeps
+  readonly #push: MonitorService['push']
+  readonly #health: StatusService['health']
+  readonly #reconciler: Placement['reconciler']
   readonly #all: readonly Startable[]
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: ClusterDeps) {
-    this.#deps = deps
+  constructor(deps: TasksDeps, { monitoring, status, placement, pins, content, undo }: Services) {
     const { settings, clock, logger, tracker, replicas } = deps
-    this.push = new MetricsPush({
-      ...deps,
-      pingIntervalMs: settings.monitorPingIntervalMs,
-      leavesToOthers: () => skippedTasksOf(settings),
-      isInSync: () => replicas.reporter.isInSync,
-    })
-    this.reconciler = new Reconciler(deps)
-    this.health = new HealthMonitor(deps, () => this.reconciler.wake({ isUrgent: false }))
-    const loop = (name: string, intervalMs: number | (() => number), run: (signal: AbortSignal) => Promise<void>) =>
-      new Loop({ name, intervalMs, clock, logger, run: async (signal) => void (await run(signal)) })
+    this.#deps = deps
+    this.#push = monitoring.push
+    this.#health = status.health
+    this.#reconciler = placement.reconciler
     const timed = (name: string, key: IntervalKey, run: (signal: AbortSignal) => Promise<void>) => ({
       key,
-      task: loop(name, () => settings[key], run),
+      task: new Loop({
+        name,
+        intervalMs: () => settings[key],
+        clock,
+        logger,
+        run: async (signal) => void (await run(signal)),
+      }),
     })
-    const auditor = new Auditor(deps)
     this.#timed = [
       timed('recover', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
-      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(deps, signal, deps.steadyClock)),
+      timed('expiry', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
     ]
     this.#all = [
       replicas.reporter,
-      this.push,
+      this.#push,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
-      loop('verify', AUDIT_INTERVAL_MS, (signal) => auditor.run(signal)),
-      new HistoryMaintenance(deps),
-      this.reconciler,
-      this.health,
+      content.auditor,
+      undo.maintenance,
+      this.#reconciler,
+      this.#health,
     ]
     this.#listen()
   }
@@ -76,31 +87,31 @@ export class Tasks implements Startable {
     for (const { task } of due) task.trigger()
     // Publish metrics right away: other peers may need to know that this peer's `disable_repinning` setting or its tags
     // have changed.
-    this.push.now()
-    this.health.soon()
+    this.#push.now()
+    this.#health.soon()
   }
 
   #listen(): void {
-    const { self, monitor, consensus, adminStates, replicas, capacity } = this.#deps
+    const { self, monitor, peerSet, adminStates, replicas, capacity } = this.#deps
     monitor.onMetric((metric) => capacity.members.observe(metric))
     monitor.onMetric(({ name, peer, value }) => {
-      if (name !== 'ping' || peer === self || !consensus.peers().includes(peer)) return
+      if (name !== 'ping' || peer === self || !peerSet.isTrusted(peer)) return
       const ping = decodePing(value)
       adminStates.merge(ping.upkeep)
       const report = replicas.reports.get(peer)
       const hasChanged = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
-      if (report === undefined || hasChanged) this.health.soon()
+      if (report === undefined || hasChanged) this.#health.soon()
     })
     adminStates.onChange(() => {
       // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
       // other peers need its informer metrics again.
-      this.push.again()
-      if (this.#isRunning) this.reconciler.wake({ isUrgent: true })
-      this.health.soon()
+      this.#push.again()
+      if (this.#isRunning) this.#reconciler.wake({ isUrgent: true })
+      this.#health.soon()
     })
     replicas.reporter.onOutOfSync(() => {
-      this.push.retractInSync()
-      this.health.soon()
+      this.#push.retractInSync()
+      this.#health.soon()
     })
   }
 }

@@ -1,6 +1,6 @@
 import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { PeersDeps } from './deps.ts'
 import { allPeers } from './peers.ts'
 
 /**
@@ -15,9 +15,9 @@ interface Links {
 }
 
 /** The connections between the peers, as each member sees them (docs/go/cluster.md#connections). */
-export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}): Promise<ConnectGraph> {
-  const { self, consensus, clock } = deps
-  const members = consensus.peers()
+export async function connectGraph(deps: PeersDeps, options: AbortOptions = {}): Promise<ConnectGraph> {
+  const { self, peerSet, clock } = deps
+  const members = peerSet.storagePeers()
   const idToPeername = new Map<PeerId, string>()
   const ipfsLinks = new Map<PeerId, readonly PeerId[]>()
   const clusterLinks = new Map<PeerId, readonly PeerId[]>(members.map((peer) => [peer, []]))
@@ -37,11 +37,11 @@ export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}
     clusterToIpfs.set(peer, own.ipfs.id)
     ipfsLinks.set(own.ipfs.id, value.swarm)
   }
-  const clusterTrustLinks = new Map(members.map((peer) => [peer, true]))
+  const clusterTrustLinks = new Map(members.map((peer) => [peer, peerSet.isTrusted(peer)]))
   return { clusterId: self, idToPeername, ipfsLinks, clusterLinks, clusterTrustLinks, clusterToIpfs }
 }
 
-async function linksOf(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<Links> {
+async function linksOf(deps: PeersDeps, peer: PeerId, options: AbortOptions): Promise<Links> {
   const { self, remote, ipfs, clock } = deps
   const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) =>
     peer === self ? ipfs.swarmPeers(to) : remote.swarmPeers(peer, to),

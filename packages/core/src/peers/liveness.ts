@@ -1,12 +1,20 @@
-import type { PeerId } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { Monitor, PeerId, PeerSet } from '@cluster/interface'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { decodePing } from './identity.ts'
 
+export interface LivenessDeps {
+  readonly self: PeerId
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+}
+
+/** The TTL of a ping: two ping intervals. */
+export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
+
 /** Returns the live members: this peer and those with a valid ping. */
-export const livePeers = ({ consensus, monitor, self }: ClusterDeps): readonly PeerId[] => {
+export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly PeerId[] => {
   const pinged = new Set(monitor.latest('ping').map(({ peer }) => peer))
-  return consensus.peers().filter((peer) => peer === self || pinged.has(peer))
+  return peerSet.storagePeers().filter((peer) => peer === self || pinged.has(peer))
 }
 
 /** A task that one peer performs for the whole cluster. Only earlier releases still use `repinning`. */
@@ -22,5 +30,5 @@ export const skippedTasksOf = ({ followerMode, disableRepinning }: ClusterSettin
 ]
 
 /** Returns the peers that have not opted out of a task. */
-export const participantsOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterDeps): readonly PeerId[] =>
+export const participantsOf = (task: Task, peers: readonly PeerId[], { monitor }: LivenessDeps): readonly PeerId[] =>
   peers.filter((peer) => !decodePing(monitor.latestOf('ping', peer)?.value).leavesToOthers.includes(task))

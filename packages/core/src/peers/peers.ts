@@ -1,22 +1,24 @@
 import {
   type AbortOptions,
+  ClusterError,
   divergedError,
   errorText,
   isClusterError,
   type PeerId,
   type PeerInfo,
+  type PeerSet,
 } from '@cluster/interface'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import type { PeersDeps } from './deps.ts'
 
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
-export async function ownInfo(deps: ClusterDeps, options: AbortOptions = {}): Promise<PeerInfo> {
-  const { self, version, identity, consensus, addresses, host } = deps
-  const members = consensus.peers()
+export async function ownInfo(deps: PeersDeps, options: AbortOptions = {}): Promise<PeerInfo> {
+  const { self, version, identity, peerSet, addresses, host } = deps
+  const members = peerSet.storagePeers()
   const ipfs = await identity.ipfsIdentity()
   options.signal?.throwIfAborted()
-  const diverged = deps.divergence()
+  const diverged = deps.consensus.divergence()
   return {
     id: self,
     addresses: host.addresses(),
@@ -32,10 +34,10 @@ export async function ownInfo(deps: ClusterDeps, options: AbortOptions = {}): Pr
 }
 
 /** Yields all members in the order they reply. For an unreachable peer, only the ID and the error are set. */
-export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
-  const { self, consensus, remote, clock } = deps
+export async function* allPeers(deps: PeersDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
+  const { self, peerSet, remote, clock } = deps
   const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.id(peer, to))
-  for await (const reply of callAll(consensus.peers(), call, { clock, ...options })) {
+  for await (const reply of callAll(peerSet.storagePeers(), call, { clock, ...options })) {
     yield 'value' in reply ? reply.value : unreachablePeer(reply.peer, reply.error, hintFor(deps, reply))
   }
 }
@@ -44,7 +46,7 @@ export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): 
  * Returns a hint for a peer that is unreachable although its last ping is still valid. Probably the peer is behind a
  * NAT that changes its port. It may also have just exited, since a ping stays valid for 30 seconds.
  */
-function hintFor({ monitor }: ClusterDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
+function hintFor({ monitor }: PeersDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
   const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)
   if (!hasPing || !isClusterError(error, 'PEER_UNREACHABLE')) return ''
   return '. Pings from that peer still arrive: if it is running, set its cluster.announce_multiaddress to an address that other peers can reach'
@@ -67,9 +69,9 @@ const unreachablePeer = (peer: PeerId, err: unknown, hint = ''): PeerInfo => ({
  * Adds a peer to the peerset and requests its information. An unreachable peer is still added, so this does not throw
  * but sets `error` in the result.
  */
-export async function addPeer(deps: ClusterDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerInfo> {
-  const { consensus, remote, self, clock } = deps
-  await consensus.addPeer(peer, options)
+export async function addPeer(deps: PeersDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerInfo> {
+  const { peerSet, remote, self, clock } = deps
+  await peerSet.add(peer, options)
   if (peer === self) return ownInfo(deps, options)
   try {
     const info = await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.id(peer, to))
@@ -80,4 +82,8 @@ export async function addPeer(deps: ClusterDeps, peer: PeerId, options: AbortOpt
     options.signal?.throwIfAborted()
     return unreachablePeer(peer, err)
   }
+}
+
+export function assertMember({ peerSet }: { readonly peerSet: Pick<PeerSet, 'storagePeers'> }, peer: PeerId): void {
+  if (!peerSet.storagePeers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
 }

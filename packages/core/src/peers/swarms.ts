@@ -1,13 +1,21 @@
-import type { Clock, IpfsConnector, Logger, Metric, PeerAddresses, PeerId, Startable } from '@cluster/interface'
+import type {
+  Clock,
+  IpfsConnector,
+  Logger,
+  Metric,
+  Monitor,
+  PeerAddresses,
+  PeerId,
+  Startable,
+} from '@cluster/interface'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
 import { Loop } from '@cluster/runtime'
-import type { PubSubMonitor } from '../monitor/monitor.ts'
 import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {
   self: PeerId
   ipfs: Pick<IpfsConnector, 'connectSwarms' | 'swarmPeers' | 'askedPeers'>
-  monitor: Pick<PubSubMonitor, 'latest' | 'onMetric'>
+  monitor: Pick<Monitor, 'latest' | 'onMetric'>
   members: () => readonly PeerId[]
   /** The addresses of the cluster peers. */
   addresses: Pick<PeerAddresses, 'addressesOf'>

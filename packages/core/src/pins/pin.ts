@@ -1,6 +1,5 @@
 import {
   type AbortOptions,
-  assertNotDiverged,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -10,32 +9,24 @@ import {
   type PeerId,
   PIN_TYPE_NAMES,
   type Pin,
-  type PinOptions,
   PinType,
-  pinOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { assertWritable, catchUp } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation } from '../history/operation.ts'
-import { allocatePin } from '../placement/allocation.ts'
 import { replicationFault } from '../settings/cluster.ts'
+import type { WriteDeps } from './deps.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
-/** Guards every mutating request: throws in follower mode, or if this peer has diverged. */
-export const assertWritable = ({ settings, divergence }: ClusterDeps): void => {
-  assertNotDiverged(divergence())
-  if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
-}
-
 /** Pins a CID, or updates its options (docs/go/cluster.md#pinning). Returns the pin as submitted. */
-export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
-  const { consensus, inFlight, capacity } = deps
+export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
+  const { consensus, placement, capacity } = deps
   const { pin, gained, size } = await planPin(deps, request, options)
-  inFlight.add(gained, size)
+  placement.reserve(gained, size)
   await consensus.logPin(pin, asPinOperation(deps, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
   logPinned(deps, pin, options)
@@ -47,7 +38,7 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
  * that the undo history records the name. Otherwise no tag is needed, because the history can derive all other details
  * from the pin.
  */
-const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
+const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
 
 /**
@@ -56,7 +47,7 @@ const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions
  * commit makes every peer check the pin again.
  */
 export async function planPin(
-  deps: ClusterDeps,
+  deps: WriteDeps,
   request: Pin,
   options: AbortOptions = {},
 ): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
@@ -73,12 +64,12 @@ export async function planPin(
   if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
   // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
   // left the cluster since.
-  const members = new Set(deps.consensus.peers())
+  const members = new Set(deps.peerSet.storagePeers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
   const size = await deps.capacity.sizes.peek(pin, options)
-  const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
+  const allocations = await deps.placement.allocate(pin, before, { ...options, size }).catch((err: unknown) => {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
     // allocations rather than fail, because the content is already stored.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
@@ -89,7 +80,7 @@ export async function planPin(
 }
 
 /** Replaces a replication factor of 0 with the cluster default, not with the pin's previous factor. */
-export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
+export function withFactors({ settings }: WriteDeps, pin: Pin): Pin {
   const min = pin.replicationFactorMin === 0 ? settings.replicationFactorMin : pin.replicationFactorMin
   const max = pin.replicationFactorMax === 0 ? settings.replicationFactorMax : pin.replicationFactorMax
   const fault = replicationFault(min, max)
@@ -114,7 +105,7 @@ const isKey = (cid: CidText): boolean => {
   return version === 1 && codec === LIBP2P_KEY
 }
 
-function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | undefined): Pin {
+function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undefined): Pin {
   if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
   if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
   if (existing !== undefined && existing.type !== pin.type)
@@ -158,22 +149,10 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
 }
 
 /**
- * Resolves when the local state includes every write acknowledged before the call. If the leader is a Go peer, which
- * does not support read barriers, resolves immediately.
- */
-export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions): Promise<void> {
-  try {
-    await consensus.readBarrier(options)
-  } catch (err) {
-    if (!isClusterError(err, 'NO_CONSISTENT_READ')) throw err
-  }
-}
-
-/**
  * Returns the stored pin for a CID. If there is none, this peer catches up with the log and looks again. A client may
  * unpin right after pinning, before this follower has applied the pin. Throws PIN_NOT_FOUND.
  */
-export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
+export async function storedPin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
   const { state } = deps
   const known = await state.get(cid)
   if (known !== undefined) return known
@@ -188,7 +167,7 @@ export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortO
  * (docs/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
  * greater depth or more replicas, those values are kept.
  */
-async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
+async function updatedPin(deps: WriteDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
   const { state, clock } = deps
   const old = await state.get(from)
   if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
@@ -224,12 +203,3 @@ export function strongerOptionsOf(existing: Pin, updated: Pin): Partial<Pin> {
 }
 
 const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b)
-
-export async function pinPath(
-  deps: ClusterDeps,
-  path: string,
-  pinOptions: PinOptions,
-  options: ChangeOptions = {},
-): Promise<Pin> {
-  return pinCid(deps, pinOf(await deps.ipfs.resolve(path, options), pinOptions), options)
-}

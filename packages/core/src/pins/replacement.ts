@@ -4,28 +4,27 @@ import {
   type CidText,
   type Pin,
   PinType,
-  replicationStatusOf,
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { assertWritable, catchUp, readModifyWrite } from '../common/consensus.ts'
 import { logUnpinned } from '../common/log-lines.ts'
 import { asOperation } from '../history/operation.ts'
-import { statusOfCid } from '../status/status.ts'
-import { assertWritable, catchUp, pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
-import { unpinRoot } from './unpin.ts'
+import type { ExpiryDeps, WriteDeps } from './deps.ts'
+import { pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
+import { automaticUnpin, unpinRoot } from './unpin.ts'
 
 /**
  * Pins `request` as the replacement of the old pin `from`. The new CID is stored in the old pin's metadata, so the
  * replacement survives a restart. `unpinReplaced` removes the old pin once enough peers have the new content.
  */
 export async function replacePin(
-  deps: ClusterDeps,
+  deps: WriteDeps,
   from: CidText,
   request: Pin,
   options: ChangeOptions = {},
 ): Promise<Pin> {
-  const { state, consensus } = deps
+  const { state } = deps
   assertWritable(deps)
   // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
   await catchUp(deps, options)
@@ -42,7 +41,9 @@ export async function replacePin(
   // Prefer the old pin's peers, which already have most of the new version's blocks.
   const pin = await pinCid(deps, { ...least, allocations: [], userAllocations: old.allocations }, options)
   if (pin.cid === from) return pin
-  await consensus.logPin(
+  await readModifyWrite(
+    deps,
+    'logPin',
     async (to) => {
       await catchUp(deps, to)
       const stored = await state.get(from)
@@ -58,7 +59,7 @@ export async function replacePin(
  * to the peer closest to the CID, as pin expiry is, because that may be a Go peer, which would never remove the old
  * pin.
  */
-export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
+export async function unpinReplaced(deps: ExpiryDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
   const { logger } = deps
   const order = oldestFirst(replaced)
   const canUnpin = new Map<CidText, boolean>()
@@ -76,17 +77,17 @@ export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[],
   }
 }
 
-async function isHeld(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
+async function isHeld(deps: ExpiryDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
   const pin = await deps.state.get(cid)
-  return pin !== undefined && replicationStatusOf(pin, await statusOfCid(deps, cid, options)).isHeld
+  return pin !== undefined && deps.status.isHeld(pin, options)
 }
 
 /**
  * Unpins a replaced pin if `canUnpin`. If its replacement has been unpinned, the old pin is kept and no longer counts
  * as replaced.
  */
-async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: AbortOptions): Promise<void> {
-  const { state, consensus } = deps
+async function settle(deps: WriteDeps, pin: Pin, canUnpin: boolean, options: AbortOptions): Promise<void> {
+  const { state } = deps
   const { cid } = pin
   const by = successorOf(pin) ?? ''
   /**
@@ -100,13 +101,18 @@ async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: A
   }
   if (canUnpin) {
     const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
-    await unpinRoot(deps, pin, { ...asOperation(deps, 'replace', options), isWanted })
+    await unpinRoot(deps, pin, automaticUnpin(deps, 'replace', { ...options, isWanted }))
     logUnpinned(deps, pin, { why: `replaced by ${by}` })
   } else if ((await state.get(by)) === undefined) {
-    await consensus.logPin(async (to) => {
-      const stored = await marked(to)
-      return stored && (await state.get(by)) === undefined ? withSuccessor(stored, undefined) : undefined
-    }, options)
+    await readModifyWrite(
+      deps,
+      'logPin',
+      async (to) => {
+        const stored = await marked(to)
+        return stored && (await state.get(by)) === undefined ? withSuccessor(stored, undefined) : undefined
+      },
+      options,
+    )
   }
 }
 

@@ -10,19 +10,21 @@ import {
 } from '@cluster/interface'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf, pinAllNodes } from '../common/cluster-dag.ts'
+import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf } from '../common/cluster-dag.ts'
+import { assertWritable, catchUp, missingCapability, readModifyWrite } from '../common/consensus.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { logUnpinned } from '../common/log-lines.ts'
-import { asOperation } from '../history/operation.ts'
-import { assertWritable, catchUp, storedPin } from './pin.ts'
-import { changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
+import { asOperation, formatOperation, newOperation } from '../history/operation.ts'
+import type { WriteDeps } from './deps.ts'
+import { storedPin } from './pin.ts'
+import { pinAllNodes } from './shards/dag-nodes.ts'
+import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
 
 /** Timeout for reading a cluster DAG, after which it is considered lost. */
 const DAG_TIMEOUT_MS = 60_000
 
 /** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
-export async function unpinCid(deps: ClusterDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
+export async function unpinCid(deps: WriteDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   assertWritable(deps)
   const pin = await storedPin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
@@ -39,7 +41,7 @@ export interface UnpinOptions extends WriteOptions {
  * Unpins a pin. For sharded content, the shards and cluster DAG are unpinned first: they can only be found through the
  * root, so the root must still exist if the unpin is interrupted.
  */
-export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptions): Promise<void> {
+export async function unpinRoot(deps: WriteDeps, pin: Pin, options: UnpinOptions): Promise<void> {
   if (isPart(pin)) {
     const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
     throw new ClusterError('PIN_INVALID', {
@@ -49,20 +51,25 @@ export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptio
   if (pin.type === PinType.meta) await unpinParts(deps, pin, options)
   const { isWanted } = options
   // A user's unpin is unconditional: it applies even if the pin was rewritten in the meantime.
-  const write = isWanted === undefined ? pin : async (to: AbortOptions) => ((await isWanted(to)) ? pin : undefined)
-  await deps.consensus.logUnpin(write, options)
+  if (isWanted === undefined) return deps.consensus.logUnpin(pin, options)
+  await readModifyWrite(deps, 'logUnpin', async (to) => ((await isWanted(to)) ? pin : undefined), options)
+}
+
+/**
+ * Returns the options for an unpin that the cluster decides on by itself. If the consensus provider could miss that a
+ * user has just pinned the CID again, the content gets the undo grace period.
+ */
+export function automaticUnpin(deps: WriteDeps, command: string, options: UnpinOptions): UnpinOptions {
+  const hasGrace = missingCapability(deps.consensus) !== undefined
+  return { ...options, operation: formatOperation(newOperation(deps, command, { hasGrace })) }
 }
 
 const always = async (): Promise<boolean> => true
 
-export async function unpinPath(deps: ClusterDeps, path: string, options: ChangeOptions = {}): Promise<Pin> {
-  return unpinCid(deps, await deps.ipfs.resolve(path, options), options)
-}
-
 /**
  * Unpins the shards and cluster DAG nodes of a meta pin, except those that other meta pins or running adds still need.
  */
-export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOptions): Promise<void> {
+export async function unpinParts(deps: WriteDeps, meta: Pin, options: UnpinOptions): Promise<void> {
   const dag = meta.reference === undefined ? undefined : await deps.state.get(meta.reference)
   // Pin all nodes of the cluster DAG before unpinning any shard. If the unpin is interrupted, the DAG is needed to find
   // the remaining shards.
@@ -76,7 +83,7 @@ export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOpt
  * Cleans up after adds whose peer was killed. The shards and cluster DAG nodes of such an add are unpinned, unless a
  * meta pin needs them: the add may have pinned its root before it was killed.
  */
-export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], options: AbortOptions): Promise<void> {
+export async function endKilledAdds(deps: WriteDeps, pins: readonly Pin[], options: AbortOptions): Promise<void> {
   const cids = pins.filter((pin) => hasKilledAdd(deps, pin)).map(({ cid }) => cid)
   const rootsNeed = async () => {
     const rooted = await partsOfRoots(deps, options)
@@ -97,8 +104,9 @@ interface SettleOptions extends UnpinOptions {
  * Unpins those of the given shards and cluster DAG nodes that no meta pin or running add needs. If one of these pins
  * changes after the meta pins were read, it is checked again.
  */
-async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options: SettleOptions): Promise<void> {
+async function settleParts(deps: WriteDeps, cids: readonly CidText[], options: SettleOptions): Promise<void> {
   const { isWanted = always, rootsNeed } = options
+  if (cids.length > 0) assertCanShard(deps, 'unpin')
   let left = cids
   while (left.length > 0) {
     await catchUp(deps, options)
@@ -141,7 +149,7 @@ type OwnParts = { isLost: false; cids: readonly CidText[] } | { isLost: true; re
  * Finds the shards and cluster DAG nodes of a meta pin, or reports that its cluster DAG is lost. If the DAG is lost,
  * the meta pin can still be unpinned, but its shards cannot be found.
  */
-async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<OwnParts> {
+async function ownParts(deps: WriteDeps, meta: Pin, options: AbortOptions): Promise<OwnParts> {
   const { ipfs, clock, logger } = deps
   const { cid, reference } = meta
   try {
@@ -167,7 +175,7 @@ async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pr
  * include shards of that pin, if other pins share them. Throws if the cluster DAG of a meta pin cannot be read, because
  * that pin could need any shard.
  */
-async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
+async function partsOfRoots(deps: WriteDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()
   await catchUp(deps, options)
   for await (const chunk of deps.state.list(options)) {

@@ -1,7 +1,7 @@
 import { type AbortOptions, errorText, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import { allocate } from './allocator/allocate.ts'
+import type { AllocationDeps } from './deps.ts'
 
 /** How long to wait for metrics from reachable members before rejecting a pin for lack of peers. */
 const FRESH_METRICS_WAIT_MS = 5_000
@@ -18,7 +18,7 @@ type Excluded = ReadonlyMap<PeerId, string>
  * members whose metrics are missing to publish them. Metrics are typically missing right after a restart.
  */
 export async function allocatePin(
-  deps: ClusterDeps,
+  deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
   { size, ...options }: { size?: number | undefined } & AbortOptions = {},
@@ -38,7 +38,7 @@ export async function allocatePin(
  * has the pin or the user requested it.
  */
 function allocateBySize(
-  deps: ClusterDeps,
+  deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
   size: number | undefined,
@@ -57,29 +57,28 @@ function allocateBySize(
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     }
   }
-  const withRoom = deps.consensus.peers().filter((peer) => !tooSmall.has(peer))
+  const withRoom = deps.peerSet.storagePeers().filter((peer) => !tooSmall.has(peer))
   return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded)
 }
 
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
 export function allocateNow(
-  { allocator, monitor, consensus, inFlight, capacity, settings, adminStates }: ClusterDeps,
+  { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates }: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
 ): readonly PeerId[] {
-  const members = consensus.peers()
+  const members = peerSet.storagePeers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
   // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
   const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
-  // With raft every member is trusted, so `pin_only_on_untrusted_peers` rejects all members.
-  const rejected = settings.pinOnlyOnUntrustedPeers
-    ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
-    : new Map([
-        ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
-        ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
-        ...excluded,
-      ])
+  const trusted = settings.pinOnlyOnUntrustedPeers ? members.filter((peer) => peerSet.isTrusted(peer)) : []
+  const rejected = new Map([
+    ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
+    ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
+    ...excluded,
+    ...trusted.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set'] as const),
+  ])
   return allocate(
     {
       replicationFactorMin: pin.replicationFactorMin,
@@ -108,7 +107,7 @@ export interface CandidateRequest {
  * NOT_ENOUGH_PEERS, with a reason for each member, if there is no candidate.
  */
 export function candidatesFor(
-  deps: ClusterDeps,
+  deps: AllocationDeps,
   pin: Pin,
   { count, excluded, size }: CandidateRequest,
 ): readonly PeerId[] {
@@ -121,7 +120,7 @@ export function candidatesFor(
 
 /** The members that have no room for `size` bytes, with the reason. */
 function withoutRoom(
-  { capacity, inFlight }: ClusterDeps,
+  { capacity, inFlight }: AllocationDeps,
   size: number,
   { isPendingCounted }: { isPendingCounted: boolean },
 ): Excluded {
@@ -140,14 +139,14 @@ function withoutRoom(
  * on timeout. Returns the unreachable members, each with the reason.
  */
 export async function freshMetrics(
-  deps: ClusterDeps,
+  deps: AllocationDeps,
   { signal }: AbortOptions,
   excluded: Excluded = new Map(),
 ): Promise<Excluded> {
-  const { allocator, monitor, consensus, remote, self, metricsTimedOutAt, clock, logger, adminStates, capacity } = deps
+  const { allocator, monitor, peerSet, remote, self, metricsTimedOutAt, clock, logger, adminStates, capacity } = deps
   const drained = adminStates.peers('drain')
   const lacking = () =>
-    consensus.peers().filter((peer) => {
+    peerSet.storagePeers().filter((peer) => {
       if (excluded.has(peer) || drained.includes(peer) || capacity.isFull(peer)) return false
       const has = (metrics: readonly Metric[]) => metrics.some((metric) => metric.peer === peer)
       return !allocator.metricNames.every((name) => has(monitor.latest(name)))

@@ -1,8 +1,9 @@
 import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/admin-states.ts'
-import { catchUp } from '../pins/pin.ts'
+import { assertMember } from '../peers/peers.ts'
 import type { Survey } from '../replicas/survey.ts'
+import type { MoveDeps } from './deps.ts'
 import {
   assessDeparture,
   type Departure,
@@ -18,7 +19,7 @@ import { polls } from './watch.ts'
  * PEER_NEEDED, CANCELLED, DISK_FAILED.
  */
 export async function* drainPeer(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   peer: PeerId,
   { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
@@ -90,8 +91,4 @@ export function assertNotNeeded(peer: PeerId, { short }: Departure): void {
   const [first] = short.examples
   if (first !== undefined)
     throw new ClusterError('PEER_NEEDED', { peer, pins: short.count, cid: first.cid, why: first.why })
-}
-
-export function assertMember({ consensus }: ClusterDeps, peer: PeerId): void {
-  if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
 }

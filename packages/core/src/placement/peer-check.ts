@@ -1,20 +1,20 @@
 import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { catchUp } from '../pins/pin.ts'
-import { assertMember } from './drain.ts'
+import { catchUp } from '../common/consensus.ts'
+import { assertMember } from '../peers/peers.ts'
+import type { PlacementDeps } from './deps.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { quorumObstacle } from './reconciler/obstacles.ts'
 
 /** Checks whether it is safe to stop a peer and to wipe its disk. Has no side effects. Throws NOT_A_MEMBER. */
-export async function checkPeer(deps: ClusterDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
+export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
   assertMember(deps, peer)
   await catchUp(deps, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertMember(deps, peer)
-  if (deps.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(deps, peer, options)
-  const quorum = quorumObstacle(survey, peer)
+  if (deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join()) return checkPeer(deps, peer, options)
+  const quorum = quorumObstacle(deps.peerSet.voters(), survey, peer)
   const verdict = (pins: BlockedPins, what: string): Verdict => {
     const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`
     const reasons = [quorum, counted].filter((reason) => reason !== undefined)

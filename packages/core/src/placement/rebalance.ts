@@ -6,11 +6,11 @@ import {
   type Rebalance,
   type UnixNanos,
 } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { catchUp } from '../common/consensus.ts'
 import { now } from '../common/time.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/admin-states.ts'
-import { catchUp } from '../pins/pin.ts'
 import { confirmedOf } from '../replicas/observed.ts'
+import type { MoveDeps } from './deps.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { obstacleOf } from './reconciler/obstacles.ts'
 import { factorsOf } from './reconciler/plan.ts'
@@ -30,7 +30,7 @@ export interface RebalanceOptions extends AbortOptions {
  * progress until the new replicas exist. If this call is interrupted, the reconciler continues.
  */
 export async function* rebalance(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   { isDryRun = false, perSecond = REBALANCE_PER_SECOND, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
   const { adminStates, clock } = deps
@@ -66,7 +66,7 @@ export async function* rebalance(
   }
 }
 
-async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: boolean }) {
+async function plan(deps: MoveDeps, options: AbortOptions & { checksRoom?: boolean }) {
   using survey = await deps.replicas.survey(options)
   return await planRebalance(deps, survey, options)
 }
@@ -76,7 +76,7 @@ async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: bo
  * has not confirmed a replica yet.
  */
 async function transfersOf(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   { startedAt, sources }: { startedAt: UnixNanos; sources: readonly PeerId[] },
   stuck: PinTally,
   options: AbortOptions,

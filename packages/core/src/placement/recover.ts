@@ -1,7 +1,7 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/admin-states.ts'
-import { catchUp } from '../pins/pin.ts'
+import type { MoveDeps } from './deps.ts'
 import { Planner } from './reconciler/planner.ts'
 import { polls } from './watch.ts'
 
@@ -15,7 +15,7 @@ const WAIT_MS = 30_000
  * Marks the peers that are unreachable or no longer members as evicted. The reconciler then reallocates their pins
  * without a grace period, even if `disable_repinning` is set. Resolves when no more pins can be reallocated.
  */
-export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): Promise<void> {
+export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Promise<void> {
   const { replicas, adminStates } = deps
   const until = deps.clock.monotonic() + WAIT_MS
   for await (const _ of polls(deps, options)) {

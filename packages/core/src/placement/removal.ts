@@ -1,7 +1,7 @@
 import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
-import type { ClusterDeps } from '../cluster/deps.ts'
+import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/admin-states.ts'
-import { catchUp } from '../pins/pin.ts'
+import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
 import { expel } from './reconciler/leave.ts'
@@ -31,7 +31,7 @@ export interface RemovalOptions extends AbortOptions {
 
 /** Removes a peer for the Go-compatible API calls, which report no progress. */
 export async function removePeer(
-  deps: ClusterDeps,
+  deps: PlacementDeps,
   reconciler: Reconciler,
   peer: PeerId,
   options: AbortOptions = {},
@@ -49,16 +49,16 @@ export async function removePeer(
  * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
  */
 export async function* removalOf(
-  deps: ClusterDeps,
+  deps: PlacementDeps,
   reconciler: Reconciler,
   peer: PeerId,
   { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
-  const { consensus, adminStates, logger } = deps
-  if (consensus.peers().length === 1 && consensus.peers()[0] === peer) throw new ClusterError('LAST_PEER', {})
+  const { peerSet, adminStates, logger } = deps
+  if (peerSet.storagePeers().length === 1 && peerSet.storagePeers()[0] === peer) throw new ClusterError('LAST_PEER', {})
   const how = { ...options, isLenient }
   await catchUp(deps, options)
-  if (!consensus.peers().includes(peer)) {
+  if (!peerSet.storagePeers().includes(peer)) {
     // Clean up any admin records and addresses left from a former member.
     await expel(deps, peer, options)
     logger.warn('the peer to remove is not a member', { peer })
@@ -83,12 +83,16 @@ export async function* removalOf(
   }
 }
 
-async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, states: readonly (typeof LEAVE_STATES)[number][]) {
+async function withdraw(
+  { adminStates }: PlacementDeps,
+  peer: PeerId,
+  states: readonly (typeof LEAVE_STATES)[number][],
+) {
   for (const what of states.toReversed()) if (adminStates.has(what, peer)) await adminStates.set(what, peer, 0)
 }
 
 async function* depart(
-  deps: ClusterDeps,
+  deps: PlacementDeps,
   { left }: Reconciler,
   peer: PeerId,
   {
@@ -131,7 +135,7 @@ async function* depart(
  * Implements `leave_on_shutdown`. If this peer cannot leave in time, it stays a member, and returns to the admin state
  * (such as drained or active) that it had before.
  */
-export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
+export async function leaveOrStay(deps: PlacementDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
   const { self, adminStates } = deps
   const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, self))
   let last: PeerRemoval | undefined
@@ -157,12 +161,12 @@ interface Assessment {
   readonly waitingFor: string | undefined
 }
 
-async function assess(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): Promise<Assessment> {
+async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptions): Promise<Assessment> {
   using survey = await deps.replicas.survey(options)
   const departure = await assessDeparture(deps, survey, peer, options)
   const report = survey.reports.get(peer)
   const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
-  const refusal = removalRefusal(deps.consensus, survey, peer)
+  const refusal = removalRefusal(deps.peerSet, survey, peer)
   return {
     departure,
     isReachable: report?.isReachable === true,
@@ -171,11 +175,11 @@ async function assess(deps: ClusterDeps, peer: PeerId, options: DepartureOptions
   }
 }
 
-async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
-  const { consensus, adminStates, clock } = deps
+async function* gracefully(deps: PlacementDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
+  const { peerSet, adminStates, clock } = deps
   let busyAt = clock.monotonic()
   for await (const _ of polls(deps, options)) {
-    if (consensus.peers().includes(peer)) {
+    if (peerSet.storagePeers().includes(peer)) {
       const seen = await assess(deps, peer, options)
       if (seen.departure.uncovered.count + seen.departure.movable > 0) busyAt = clock.monotonic()
       const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
@@ -183,16 +187,16 @@ async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOp
     }
     // If this peer is removing itself, it can no longer catch up with the log once it has left. Skip that step and keep
     // polling until the reconciler's `left` promise ends this loop.
-    if (peer === deps.self && !consensus.peers().includes(peer)) continue
+    if (peer === deps.self && !peerSet.storagePeers().includes(peer)) continue
     // Catch up first, because the local peerset may reflect a log entry that is not committed yet.
     await catchUp(deps, options)
-    if (!consensus.peers().includes(peer)) return await expel(deps, peer, options)
+    if (!peerSet.storagePeers().includes(peer)) return await expel(deps, peer, options)
     if (!adminStates.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
   }
 }
 
 /** Removes a peer as soon as its pins have been reallocated where possible, without waiting for the new replicas. */
-async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
+async function* abruptly(deps: PlacementDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
   let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
   for await (const _ of polls(deps, options)) {
     const seen = await assess(deps, peer, options)

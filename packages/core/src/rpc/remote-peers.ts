@@ -30,3 +30,6 @@ export interface LocalPeer extends Answers<PeerMethods> {
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
 }
+
+/** With `local`, a request is answered by this peer alone. */
+export type LocalOption = { local?: boolean } & AbortOptions

@@ -1,8 +1,10 @@
 import {
   type AbortOptions,
+  type Allocator,
   type CidText,
   ERRORS,
   errorText,
+  type IpfsConnector,
   IpfsPinStatus,
   isEverywhere,
   type OperationExplanation,
@@ -16,9 +18,17 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
-import { statusOnAll } from './status.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { type StatusQueryDeps, statusOnAll } from './status.ts'
+
+export interface ExplainDeps extends StatusQueryDeps {
+  readonly tracker: StatusQueryDeps['tracker'] & Pick<ControlledTracker, 'explain'>
+  readonly remote: StatusQueryDeps['remote'] & Pick<RemotePeers, 'explain'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'pinLsCid'>
+  readonly allocator: Pick<Allocator, 'metricNames'>
+}
 
 /**
  * Timeout for querying IPFS. When it expires, the explanation is sent without the IPFS state, so that the reply arrives
@@ -40,13 +50,13 @@ const PEER_LEFT: Cause = {
 }
 
 /** Explains a pin's status on each peer, naming the most likely cause if something is wrong. */
-export async function explainPin(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinExplanation> {
+export async function explainPin(deps: ExplainDeps, cid: CidText, options: AbortOptions = {}): Promise<PinExplanation> {
   const [pin, { peerMap }, explanations] = await Promise.all([
     deps.state.get(cid),
     statusOnAll(deps, cid, options),
     explanationsOf(deps, cid, options),
   ])
-  const members = new Set(deps.consensus.peers())
+  const members = new Set(deps.peerSet.storagePeers())
   const peers = [...peerMap].map(([peer, status]) => {
     const local = explanations.get(peer)
     const differs = local !== undefined && local.cause === '' && local.inPinset !== (pin !== undefined)
@@ -72,7 +82,7 @@ export async function explainPin(deps: ClusterDeps, cid: CidText, options: Abort
 
 /** Explains the status of a pin on this peer. */
 export async function explainHere(
-  deps: ClusterDeps,
+  deps: ExplainDeps,
   cid: CidText,
   options: AbortOptions = {},
 ): Promise<LocalExplanation> {
@@ -92,7 +102,7 @@ export async function explainHere(
 
 /** Returns how IPFS has pinned the CID. IPFS can only be queried for one pin type at a time. */
 async function heldAs(
-  { ipfs }: ClusterDeps,
+  { ipfs }: ExplainDeps,
   cid: CidText,
   pin: Pin | undefined,
   options: AbortOptions,
@@ -107,12 +117,12 @@ async function heldAs(
 
 /** Requests each peer's explanation of the pin's status. Peers that do not reply are omitted. */
 async function explanationsOf(
-  deps: ClusterDeps,
+  deps: ExplainDeps,
   cid: CidText,
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, LocalExplanation>> {
-  const { self, remote, clock, settings, consensus } = deps
-  const peers = settings.followerMode ? [self] : consensus.peers()
+  const { self, remote, clock, settings, peerSet } = deps
+  const peers = settings.followerMode ? [self] : peerSet.storagePeers()
   const call = (peer: PeerId, to: AbortOptions) =>
     peer === self ? explainHere(deps, cid, to) : remote.explain(peer, cid, to)
   const explanations = new Map<PeerId, LocalExplanation>()
@@ -122,11 +132,11 @@ async function explanationsOf(
   return explanations
 }
 
-function allocationOf({ allocator, monitor, consensus }: ClusterDeps, pin: Pin, peer: PeerId): string {
+function allocationOf({ allocator, monitor, peerSet }: ExplainDeps, pin: Pin, peer: PeerId): string {
   if (pin.type === PinType.meta) return 'a meta pin exists only in the pinset: its shards are pinned instead'
   if (isEverywhere(pin)) return 'its replication factor is -1: every peer pins it'
   if (pin.allocations.includes(peer))
-    return consensus.peers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no longer a member'
+    return peerSet.storagePeers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no longer a member'
   const missing = allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
   const chosen = `${pin.allocations.length === 1 ? 'another peer was' : 'other peers were'} chosen (min ${pin.replicationFactorMin}, max ${pin.replicationFactorMax})`
   return missing.length === 0
@@ -134,7 +144,7 @@ function allocationOf({ allocator, monitor, consensus }: ClusterDeps, pin: Pin, 
     : `${chosen}; this peer cannot be chosen because it publishes no valid ${missing.join(', ')} metric`
 }
 
-function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerExplanation | undefined): Cause {
+function causeOf(deps: ExplainDeps, { status, error }: Status, tracked: TrackerExplanation | undefined): Cause {
   if (tracked !== undefined) {
     const waiting = waitingFor(deps, tracked, status)
     if (waiting !== undefined) return waiting
@@ -165,7 +175,7 @@ function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerE
  * gives the reason.
  */
 function waitingFor(
-  { clock, monitor, self }: ClusterDeps,
+  { clock, monitor, self }: ExplainDeps,
   { ipfsAway, paused, operation }: TrackerExplanation,
   status: TrackerStatus,
 ): Cause | undefined {

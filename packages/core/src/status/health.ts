@@ -2,9 +2,13 @@ import {
   type AbortOptions,
   type Alert,
   type CidText,
+  type Clock,
   type GlobalPinInfo,
   isUnderReplicated,
+  type Logger,
+  type Monitor,
   type PeerId,
+  type PeerSet,
   type Pin,
   type PinListOptions,
   type ReplicaCount,
@@ -14,14 +18,25 @@ import {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
-import { pingLifetimeMs } from '../monitor/metrics-push.ts'
-import { WHOLE_CLUSTER } from '../peers/admin-states.ts'
+import { type AdminStates, WHOLE_CLUSTER } from '../peers/admin-states.ts'
 import { decodePing } from '../peers/identity.ts'
+import { pingLifetimeMs } from '../peers/liveness.ts'
 import { countOf } from '../replicas/observed.ts'
-import type { SurveyOptions } from '../replicas/observer.ts'
+import type { ReplicaObserver, SurveyOptions } from '../replicas/observer.ts'
 import type { Report } from '../replicas/report.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import { type Tally, tallyOf } from './tally.ts'
+
+export interface HealthDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'monitorPingIntervalMs'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly adminStates: AdminStates
+  readonly replicas: ReplicaObserver
+  readonly monitor: Pick<Monitor, 'latest'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
 
 /** Maximum fraction of time spent counting under-replicated pins. */
 const DUTY_CYCLE = 1 / 20
@@ -39,7 +54,7 @@ const WARN_AFTER_MS = 60_000
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
 export class HealthMonitor implements Startable {
-  readonly #deps: ClusterDeps
+  readonly #deps: HealthDeps
   readonly #loop: Loop
   readonly #onExceptions: () => void
   #latest: Tally | undefined
@@ -55,7 +70,7 @@ export class HealthMonitor implements Startable {
    * `onExceptions` is called after each count that found work for the reconciler, such as pins that may be
    * under-replicated or on the wrong peers.
    */
-  constructor(deps: ClusterDeps, onExceptions: () => void) {
+  constructor(deps: HealthDeps, onExceptions: () => void) {
     const { clock, logger, settings, replicas } = deps
     this.#deps = deps
     this.#onExceptions = onExceptions
@@ -130,7 +145,7 @@ export class HealthMonitor implements Startable {
   }
 
   get #shortestMs(): number {
-    return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#deps.consensus.peers().length)
+    return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#deps.peerSet.storagePeers().length)
   }
 
   /**

@@ -1,18 +1,43 @@
 import {
   type AbortOptions,
+  type Clock,
   type ClusterOverview,
   errorText,
+  type IpfsConnector,
   isClusterError,
+  type Monitor,
   type PeerId,
   type PeerOverview,
+  type PeerSet,
   type PeerWork,
+  type StateReader,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
+import type { Capacity } from '../capacity/capacity.ts'
 import { measureSpace, type Space } from '../capacity/space.ts'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import { Cached } from '../common/cached.ts'
-import { decodePing } from '../peers/identity.ts'
-import { peerStateOf } from '../placement/reconciler/planner.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
+import type { HostInfo } from '../peers/deps.ts'
+import { decodePing, type OwnIdentity } from '../peers/identity.ts'
+import { peerStateOf } from '../peers/peer-state.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+
+export interface OverviewDeps {
+  readonly self: PeerId
+  readonly version: string
+  readonly identity: OwnIdentity
+  readonly state: Pick<StateReader, 'count'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly adminStates: Pick<AdminStates, 'has'>
+  readonly tracker: Pick<ControlledTracker, 'work'>
+  readonly remote: Pick<RemotePeers, 'overview' | 'id'>
+  readonly ipfs: IpfsConnector
+  readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly capacity: Pick<Capacity, 'own' | 'isFull'>
+  readonly host: Pick<HostInfo, 'dashboards'>
+  readonly clock: Clock
+}
 
 /** Per-peer timeout. An overview must be fast even if a peer hangs. */
 const OVERVIEW_TIMEOUT_MS = 1_500
@@ -24,11 +49,11 @@ const WORK_TTL_MS = 1_000
 
 /** Summarizes the state of the cluster without reading individual pins. */
 export class Overview {
-  readonly #deps: ClusterDeps
+  readonly #deps: OverviewDeps
   readonly #work: Cached<PeerWork>
   readonly #space: Cached<Space>
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: OverviewDeps) {
     const { tracker, ipfs, clock } = deps
     this.#deps = deps
     this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
@@ -64,7 +89,7 @@ export class Overview {
   }
 
   async all(status: PeerOverview['status'], options: AbortOptions = {}): Promise<ClusterOverview> {
-    const { self, consensus, remote, clock, state } = this.#deps
+    const { self, peerSet, remote, clock, state } = this.#deps
     const callOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
       try {
         return { ...(await remote.overview(peer, to)), peer, error: '' }
@@ -74,7 +99,7 @@ export class Overview {
     }
     const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : callOther(peer, to))
     const found = new Map<PeerId, PeerOverview>()
-    const members = [...consensus.peers()].sort()
+    const members = [...peerSet.storagePeers()].sort()
     for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
       found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
     const peers = members.map((peer) => ({

@@ -1,21 +1,39 @@
 import {
   type AbortOptions,
+  type Clock,
   type GlobalPinInfo,
+  type IpfsConnector,
   isAllocatedTo,
+  type Logger,
+  type PeerSet,
   type Pin,
   PinType,
   type ReplicaCount,
+  type StateReader,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../common/cluster-dag.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
 import { countOf, type ReplicaState } from '../replicas/observed.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
 import { stateOfStatus } from '../replicas/report.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import type { HealthMonitor } from './health.ts'
+
+export interface PinCountDeps {
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly state: StateReader
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly adminStates: AdminStates
+  readonly replicas: ReplicaObserver
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
 
 /** Adds the replica count to a pin's status. Sharded content gets the count of its least replicated shard. */
 export async function withReplicas(
-  deps: ClusterDeps,
+  deps: PinCountDeps,
   health: HealthMonitor,
   info: GlobalPinInfo,
   options: AbortOptions,
@@ -30,7 +48,7 @@ export async function withReplicas(
 
 /** Adds the replica count to the under-replicated pins in a status stream. Healthy pins need no extra work. */
 export async function* withReplicasIfUnder(
-  deps: ClusterDeps,
+  deps: PinCountDeps,
   health: HealthMonitor,
   lists: AsyncIterable<readonly GlobalPinInfo[]>,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -48,7 +66,7 @@ export async function* withReplicasIfUnder(
  * status filter has excluded. For those, this uses what the members last reported.
  */
 function countByStatus(
-  { consensus, replicas, adminStates }: ClusterDeps,
+  { peerSet, replicas, adminStates }: PinCountDeps,
   pin: Pin,
   { peerMap }: GlobalPinInfo,
 ): ReplicaCount {
@@ -61,7 +79,7 @@ function countByStatus(
     // whose IPFS node is down still shows the status of its last pin attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
-  const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))
+  const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
   return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 
@@ -70,7 +88,7 @@ function countByStatus(
  * DAG. If no peer has a replica of that DAG, returns the DAG's own count (zero replicas). Returns undefined if this
  * peer fails to read the DAG from IPFS.
  */
-async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
+async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
   const { state, replicas, adminStates, clock } = deps
   using survey = await replicas.survey(options)
   const weakest = async (cids: readonly string[]) => {

@@ -1,24 +1,45 @@
 import {
   type AbortOptions,
   type CidText,
+  type Clock,
   ClusterError,
   errorText,
   type GlobalPinInfo,
+  type IpfsConnector,
   isEverywhere,
+  type Monitor,
   type PeerId,
   type PeerPinStatus,
+  type PeerSet,
   type Pin,
   type PinInfo,
   PinType,
+  type StateReader,
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import type { ClusterDeps } from '../cluster/deps.ts'
 import { partsOf } from '../common/cluster-dag.ts'
 import { now } from '../common/time.ts'
 import { decodePing } from '../peers/identity.ts'
+import type { FailureLog } from '../rpc/failure-log.ts'
+import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
+
+export interface StatusQueryDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly state: StateReader
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
+  readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly failureLog: FailureLog
+  readonly clock: Clock
+}
 
 /**
  * Idle timeout for a peer's stream of pin statuses. The peer may have to scan much of a large pinset before it finds a
@@ -30,8 +51,6 @@ const STATUS_IDLE_MS = 30_000
  * be silent for a long time while a large pinset is scanned.
  */
 const RECOVER_IDLE_MS = 600_000
-
-export type LocalOption = { local?: boolean } & AbortOptions
 
 /** Selects the peers to query about a CID. The status on all other peers is derived from the pinset. */
 type SelectPeers = (pin: Pin | undefined, members: readonly PeerId[]) => readonly PeerId[]
@@ -47,7 +66,11 @@ const allocatedTo: SelectPeers = (pin, members) => {
 }
 
 /** Returns the status of a CID on all peers (docs/go/cluster.md#status). Only its allocated peers are queried. */
-export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+export async function statusOfCid(
+  deps: StatusQueryDeps,
+  cid: CidText,
+  options: LocalOption = {},
+): Promise<GlobalPinInfo> {
   if (options.local) return globalOf([await deps.tracker.status(cid, options)])
   return gather(deps, cid, { ...options, select: allocatedTo, call: requestStatus(deps, cid) })
 }
@@ -55,18 +78,22 @@ export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: Loca
 /**
  * Like `statusOfCid`, but queries all peers, because a peer that has lost its allocation may still hold the content.
  */
-export function statusOnAll(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
+export function statusOnAll(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
   return gather(deps, cid, { ...options, select, call: requestStatus(deps, cid) })
 }
 
 const requestStatus =
-  ({ tracker, remote, self }: ClusterDeps, cid: CidText): Query['call'] =>
+  ({ tracker, remote, self }: StatusQueryDeps, cid: CidText): Query['call'] =>
   (peer, to) =>
     peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
 
 /** Makes peers retry a failed or missing pin, and returns the resulting statuses. */
-export async function recoverCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+export async function recoverCid(
+  deps: StatusQueryDeps,
+  cid: CidText,
+  options: LocalOption = {},
+): Promise<GlobalPinInfo> {
   const { tracker, remote, self } = deps
   if (options.local) return globalOf([await recoverLocal(deps, cid, options)])
   // If the CID is not in the pinset, an unpin may have failed on any peer, so query all of them.
@@ -80,7 +107,7 @@ export async function recoverCid(deps: ClusterDeps, cid: CidText, options: Local
  * Recovers a CID on this peer only, including the shards and cluster DAG of a meta pin. As in Go, a CID that is not in
  * the pinset is an error, unless this peer still has to unpin it.
  */
-export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
+export async function recoverLocal(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
   const { state, tracker } = deps
   const pin = await state.get(cid)
   if (pin?.type === PinType.meta)
@@ -90,10 +117,14 @@ export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: Abo
   return info
 }
 
-async function gather(deps: ClusterDeps, cid: CidText, { select, call, ...options }: Query): Promise<GlobalPinInfo> {
-  const { state, consensus, self, settings, clock } = deps
+async function gather(
+  deps: StatusQueryDeps,
+  cid: CidText,
+  { select, call, ...options }: Query,
+): Promise<GlobalPinInfo> {
+  const { state, peerSet, self, settings, clock } = deps
   const pin = await state.get(cid)
-  const members = settings.followerMode ? [self] : consensus.peers()
+  const members = settings.followerMode ? [self] : peerSet.storagePeers()
   const peers = settings.followerMode ? members : select(pin, members)
   const infos = members
     .filter((peer) => !peers.includes(peer))
@@ -114,7 +145,7 @@ const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
 
 /** Streams the statuses of all pins on all peers. An unreachable peer shows `cluster_error` for its allocated pins. */
 export function statusAll(
-  deps: ClusterDeps,
+  deps: StatusQueryDeps,
   filter: StatusFilter,
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -126,7 +157,7 @@ export function statusAll(
 
 /** Makes all peers retry their failed or missing pins. Yields only the pins that were requeued. */
 export async function* recoverAll(
-  deps: ClusterDeps,
+  deps: StatusQueryDeps,
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { remote, tracker, self } = deps
@@ -136,17 +167,17 @@ export async function* recoverAll(
 }
 
 async function* gatherAll(
-  deps: ClusterDeps,
+  deps: StatusQueryDeps,
   options: LocalOption & { filter: StatusFilter; idleMs: number },
   call: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { self, consensus, settings, state, clock, failureLog } = deps
+  const { self, peerSet, settings, state, clock, failureLog } = deps
   const { filter } = options
   if (options.local || settings.followerMode) {
     for await (const infos of call(self, options)) yield infos.map((info) => globalOf([info]))
     return
   }
-  yield* mergeStatuses(consensus.peers(), call, {
+  yield* mergeStatuses(peerSet.storagePeers(), call, {
     ...options,
     clock,
     globalOf,
@@ -162,7 +193,7 @@ async function* gatherAll(
   })
 }
 
-const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
+const unreachable = (deps: StatusQueryDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
   statusFor(deps, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
 
 /**
@@ -170,7 +201,7 @@ const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | u
  * ping.
  */
 function statusFor(
-  { monitor, clock }: ClusterDeps,
+  { monitor, clock }: StatusQueryDeps,
   peer: PeerId,
   cid: CidText,
   pin: Pin | undefined,

@@ -1,4 +1,4 @@
-import { type AbortOptions, type CidText, type IpfsConnector, isClusterError } from '@cluster/interface'
+import { type AbortOptions, type CidText, type IpfsConnector, isClusterError, type Pin } from '@cluster/interface'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
@@ -17,6 +17,17 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
+}
+
+/** Whether IPFS stores all blocks of a pin, pinned or not. */
+export async function hasAllBlocks(
+  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>,
+  pin: Pin,
+  options: AbortOptions,
+) {
+  if (!(await hasRoot(ipfs, pin.cid, options))) return false
+  const read = await ipfs.readBack?.(pin, { ...options, isWhole: true })
+  return read === undefined || read.bad === 0
 }
 
 export interface RootChecksDeps {

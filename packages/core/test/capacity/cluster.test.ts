@@ -1,6 +1,5 @@
 import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { collectUnattended } from '../../src/content/gc.ts'
 import { candidatesFor } from '../../src/placement/allocation.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -213,17 +212,19 @@ it('a pin that does not fit raises one lasting alert on every peer', async () =>
 })
 
 it('garbage collection waits while this peer has the only copy of content that other peers have to fetch', async () => {
-  const { deps, ipfs, cluster } = world.first
+  const { ipfs, cluster } = world.first
   const pin = on(cidOf('a'), B)
   world.peer(1).ipfs.stuck.add(pin.cid)
   ipfs.blocks.set(pin.cid, Uint8Array.of(1))
   await cluster.pin(pin)
-  await expect(world.run(collectUnattended(deps, {}))).rejects.toThrow(`the only copy of ${pin.cid}`)
+  await expect(world.run(world.first.services.content.collectUnattended({}))).rejects.toThrow(
+    `the only copy of ${pin.cid}`,
+  )
   expect((await world.run(cluster.repoGc({ local: true })))[0]?.error).toContain(`the only copy of ${pin.cid}`)
   expect(ipfs.journal).not.toContain('gc')
   world.peer(1).ipfs.release(pin.cid)
   await world.clock.advance(1_000)
-  await world.run(collectUnattended(deps, {}))
+  await world.run(world.first.services.content.collectUnattended({}))
   expect(ipfs.journal).toContain('gc')
 })
 
@@ -237,7 +238,7 @@ it('partial content blocks only a manual garbage collection, and only while the 
   await cluster.pin(pin)
   expect(await collect()).toContain(`the only copy of ${pin.cid}`)
   expect((await world.run(cluster.peerCheck(deps.self))).wipe.isSafe).toBe(false)
-  await world.run(collectUnattended(deps, {}))
+  await world.run(world.first.services.content.collectUnattended({}))
   vi.spyOn(world.peer(1).ipfs, 'pin').mockImplementation(async ({ cid }, options) => {
     if (options?.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
     throw new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: 120_000 })

@@ -1,7 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { BlockIntake } from '../../src/content/adder/block-intake.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -153,9 +152,8 @@ describe('garbage collection with pins still in flight', () => {
   })
 
   it('waits after a restart while blocks received before it may still get pinned', async () => {
-    world = await World.start(2)
-    const { cluster, deps, ipfs } = world.peer(1)
-    deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
+    world = await World.start(2, {}, [], { isRestart: true })
+    const { cluster, ipfs } = world.peer(1)
     const collecting = cluster.repoGc({ local: true })
     await world.clock.advance(59_000)
     expect(ipfs.journal).toEqual([])
@@ -164,9 +162,8 @@ describe('garbage collection with pins still in flight', () => {
   })
 
   it('does not wait after a restart in a single-peer cluster', async () => {
-    world = await World.start(1)
-    const { cluster, deps, ipfs } = world.first
-    deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
+    world = await World.start(1, {}, [], { isRestart: true })
+    const { cluster } = world.first
     expect(await cluster.repoGc({ local: true })).toMatchObject([{ error: '' }])
   })
 

@@ -1,6 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -88,12 +88,12 @@ it('logs who requested adding or removing another peer, through the API or RPC',
   ])
 })
 
-it('logs one warning for an unreachable peer, however many metrics it had, and one line when it returns', async () => {
+it('logs one warning for a connected peer that stops publishing, however many metrics it had, and one line when it returns', async () => {
   world = await World.start(2)
   await world.clock.advance(60_000)
-  world.crash(1)
+  const silence = vi.spyOn(world.peer(1).monitor, 'publish').mockResolvedValue()
   await world.clock.advance(300_000)
-  world.revive(1)
+  silence.mockRestore()
   await world.clock.advance(60_000)
   expect([...logged(0, 'the metrics of a peer'), ...logged(0, 'a peer')]).toEqual([
     expect.objectContaining({ text: expect.stringContaining('the metrics of a peer have expired'), peer: PEERS[1] }),

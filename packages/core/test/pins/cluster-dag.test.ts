@@ -3,7 +3,6 @@ import { settle } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { linkNodes } from '../../src/content/adder/sharding.ts'
-import { unpinExpired } from '../../src/pins/expiry/expiry.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -47,12 +46,12 @@ async function pinAsGo(): Promise<void> {
 describe('a cluster DAG with only its top node pinned', () => {
   it('is pinned completely by every peer', async () => {
     await pinAsGo()
-    await unpinExpired(world.first.deps, signal)
+    await world.first.services.pins.expire(signal)
     await settle()
     for (const { ipfs } of world.peers.values())
       expect([dag, ...nodes].map((cid) => ipfs.pinned.get(cid))).toEqual(Array(3).fill(IpfsPinStatus.direct))
     const before = world.log.length
-    await unpinExpired(world.first.deps, signal)
+    await world.first.services.pins.expire(signal)
     await settle()
     expect(world.log.slice(before).filter((line) => line !== 'read')).toEqual([])
     await world.first.cluster.unpin(root)

@@ -43,10 +43,10 @@ describe('removing a peer', () => {
     for (let i = 0; i < 200; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     const { clock } = world
     const { consensus } = world.first.deps
-    consensus.readBarrier = async () => {
+    vi.spyOn(consensus, 'readBarrier').mockImplementation(async () => {
       await new Promise<void>((resolve) => clock.schedule(15_000, resolve))
       throw new ClusterError('NO_LEADER', { waitedMs: 15_000, missing: [] })
-    }
+    })
     const failure = world.first.cluster.peerRemove(PEERS[2]).then(
       () => 'removed',
       (err: unknown) => err,

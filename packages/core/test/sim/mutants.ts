@@ -48,7 +48,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         right: "adminStates.peers('drain').includes(self)",
         wrong: "adminStates.has('drain', self) && !adminStates.has('leave', self)",
       },
-      { file: 'node/assemble.ts', right: "adminStates.has('leave', self) || ", wrong: '' },
+      { file: 'node/components.ts', right: "adminStates.has('leave', self) || ", wrong: '' },
       {
         file: 'placement/reconciler/departure.ts',
         right: 'export async function assessDeparture(',

@@ -1,5 +1,6 @@
-import type { CidText, ListOptions, Pin, StateChange, StateReader } from '@cluster/interface'
+import type { CidText, ListOptions, Pin, Pinset, PinsetView, StateChange } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { encodePinRecord } from '@cluster/pinset'
 
 /** Compares CIDs in byte order, as the real pinset does. */
 export const compareCids = (a: CidText, b: CidText): number => Buffer.compare(cidToBytes(a), cidToBytes(b))
@@ -8,7 +9,7 @@ export const compareCids = (a: CidText, b: CidText): number => Buffer.compare(ci
 export type Change = StateChange extends infer C ? (C extends StateChange ? Omit<C, 'index'> : never) : never
 
 /** An in-memory pinset that notifies listeners like the real one. */
-export class MemoryState implements StateReader {
+export class MemoryState implements Pinset {
   readonly pins = new Map<CidText, Pin>()
   readonly #listeners = new Set<(changes: readonly StateChange[]) => void>()
   readonly chunk: number
@@ -20,6 +21,21 @@ export class MemoryState implements StateReader {
 
   appliedIndex(): number {
     return this.#index
+  }
+
+  digestAt(): undefined {
+    return undefined
+  }
+
+  async view(): Promise<PinsetView> {
+    const records = (await Array.fromAsync(this.list())).map((pins) => pins.map(encodePinRecord))
+    return {
+      index: this.#index,
+      async *records() {
+        yield* records
+      },
+      close: async () => {},
+    }
   }
 
   get count(): number {

@@ -8,13 +8,13 @@ import {
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
-import { assertWritable, pinCid } from '../../pins/pin.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { importCar } from './car.ts'
 import { Channel } from './channel.ts'
 import { parseChunker } from './chunkers.ts'
+import type { AddDeps } from './deps.ts'
 import { hasherNamed } from './hashers.ts'
 import { importSources } from './import.ts'
 import { NodeMaker } from './nodes.ts'
@@ -36,7 +36,7 @@ const refuse = (why: string): never => {
 
 /** Adds files. Blocks are streamed to all allocated peers during the upload, and the root is pinned at the end. */
 export async function* add(
-  deps: ClusterDeps,
+  deps: AddDeps,
   sources: AsyncIterable<AddSource>,
   addOptions: AddOptions,
   options: ChangeOptions = {},
@@ -57,7 +57,7 @@ export async function* add(
 
 /** Adds the blocks of a CAR file unchanged, and pins its root. The caller has to fill in the `name` of the output. */
 export async function* addCar(
-  deps: ClusterDeps,
+  deps: AddDeps,
   car: AsyncIterable<Uint8Array>,
   addOptions: AddOptions,
   options: ChangeOptions = {},
@@ -79,7 +79,7 @@ function refuseUnsupported({ noCopy }: AddOptions): void {
 }
 
 async function* run(
-  deps: ClusterDeps,
+  deps: AddDeps,
   addOptions: AddOptions,
   { signal, by }: ChangeOptions,
   importAll: Import,
@@ -102,7 +102,7 @@ async function* run(
 }
 
 interface Job {
-  deps: ClusterDeps
+  deps: AddDeps
   addOptions: AddOptions
   signal: AbortSignal
   by: Requester | undefined
@@ -134,7 +134,7 @@ async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
-      const pin = await pinCid(deps, pinFor(cid), { signal, ...(by && { by }) })
+      const pin = await deps.pins.pin(pinFor(cid), { signal, ...(by && { by }) })
       if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
     }
     spread.checkMembers()
@@ -170,7 +170,7 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
 }
 
 const sender =
-  ({ self, intake, remote }: ClusterDeps): SendBlocks =>
+  ({ self, intake, remote }: AddDeps): SendBlocks =>
   (peer, blocks, signal) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 

@@ -2,9 +2,9 @@ import {
   type Block,
   type Clock,
   ClusterError,
-  type Consensus,
   errorText,
   type PeerId,
+  type PeerSet,
   type Timer,
 } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
@@ -50,7 +50,7 @@ export interface SpreadDeps {
   signal: AbortSignal
   clock: Clock
   failureLog: FailureLog
-  consensus: Pick<Consensus, 'peers'>
+  peerSet: Pick<PeerSet, 'storagePeers'>
 }
 
 /**
@@ -62,15 +62,15 @@ export class BlockSpread {
   readonly #destinations: readonly Destination[]
   readonly #recent: string[] = []
   readonly #clock: Clock
-  readonly #consensus: SpreadDeps['consensus']
+  readonly #peerSet: SpreadDeps['peerSet']
   /** The destinations that the upload is currently waiting for. */
   readonly #awaited = new Set<Destination>()
   #timer: Timer
   #count = 0
   #yieldedAt: number
 
-  constructor(peers: readonly PeerId[], { send, signal, clock, failureLog, consensus }: SpreadDeps) {
-    this.#consensus = consensus
+  constructor(peers: readonly PeerId[], { send, signal, clock, failureLog, peerSet }: SpreadDeps) {
+    this.#peerSet = peerSet
     this.#clock = clock
     this.#yieldedAt = clock.monotonic()
     this.#timer = this.#watch()
@@ -120,7 +120,7 @@ export class BlockSpread {
    * the pin is committed, because a peer can be forcibly removed while the pin is being written.
    */
   checkMembers(): void {
-    const members = this.#consensus.peers()
+    const members = this.#peerSet.storagePeers()
     for (const destination of this.#destinations)
       if (!members.includes(destination.peer))
         destination.failure ??= new Error(`${destination.peer} has left the cluster`)

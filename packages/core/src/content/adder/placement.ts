@@ -1,11 +1,10 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { assertWritable } from '../../common/consensus.ts'
 import { livePeers } from '../../peers/liveness.ts'
-import { assertWritable, withFactors } from '../../pins/pin.ts'
-import { allocatePin } from '../../placement/allocation.ts'
+import type { AddDeps } from './deps.ts'
 
 /** Where an add is stored: the peers that receive its blocks, and how its root is pinned. */
-export interface Placement {
+export interface Destinations {
   /** Peers that the blocks are sent to. */
   destinations: readonly PeerId[]
   /**
@@ -20,23 +19,19 @@ export interface Placement {
  * Chooses the peers for an add. Call this before reading the upload, so that no blocks are stored for content that
  * cannot be allocated.
  */
-export async function placementOf(
-  deps: ClusterDeps,
-  addOptions: AddOptions,
-  options: AbortOptions,
-): Promise<Placement> {
+export async function placementOf(deps: AddDeps, addOptions: AddOptions, options: AbortOptions): Promise<Destinations> {
   assertWritable(deps)
-  const { self, inFlight } = deps
-  const pin = withFactors(deps, pinOf('', pinOptionsOf(addOptions)))
+  const { self, placement } = deps
+  const pin = deps.pins.withFactors(pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
-  const chosen = everywhere ? eligiblePeers(deps) : await allocatePin(deps, pin, [], { ...options, size })
+  const chosen = everywhere ? eligiblePeers(deps) : await placement.allocate(pin, [], { ...options, size })
   // With the `local` option, the blocks are stored only on this peer, so the pin must be allocated to this peer. If the
   // user has requested other peers, this peer is allocated in addition to them. It loses its allocation once the
   // requested peers have pinned the content.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
   const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
-  if (!everywhere) inFlight.add(allocations, size)
+  if (!everywhere) placement.reserve(allocations, size)
   return {
     destinations: addOptions.local ? [self] : allocations,
     allocations,
@@ -45,7 +40,7 @@ export async function placementOf(
 }
 
 /** The live peers that may store an upload, which excludes those that are leaving the cluster. */
-const eligiblePeers = (deps: ClusterDeps): readonly PeerId[] =>
+const eligiblePeers = (deps: AddDeps): readonly PeerId[] =>
   livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
 
 /** The pin options for an add. The pin is always recursive, and never an update. */

@@ -1,5 +1,4 @@
 import {
-  type AbortOptions,
   type AddedOutput,
   type AddOptions,
   type Block,
@@ -15,13 +14,11 @@ import { CidSet } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { catchUp, planPin } from '../../pins/pin.ts'
-import { PartPins } from '../../pins/shards/part-pins.ts'
-import { unpinParts } from '../../pins/unpin.ts'
+import type { PartPins } from '../../pins/shards/part-pins.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
+import type { AddDeps } from './deps.ts'
 import { hasherNamed } from './hashers.ts'
-import { type Placement, pinOptionsOf, placementOf } from './placement.ts'
+import { type Destinations, pinOptionsOf, placementOf } from './placement.ts'
 
 const DAG_CBOR = 0x71
 /** Maximum links per node, which keeps a node below 256 KiB. */
@@ -32,14 +29,14 @@ const UNDO_LIMIT_MS = 60_000
 type Emit = (output: AddedOutput) => Promise<void>
 
 interface Shard {
-  placement: Placement
+  placement: Destinations
   spread: BlockSpread
   links: CID[]
   size: bigint
 }
 
 interface ShardDeps {
-  deps: ClusterDeps
+  deps: AddDeps
   addOptions: AddOptions
   send: SendBlocks
   emit: Emit
@@ -62,7 +59,7 @@ export class Sharder {
 
   constructor(deps: ShardDeps) {
     this.#deps = deps
-    this.#pins = new PartPins(deps.deps)
+    this.#pins = deps.deps.pins.beginSharded()
     this.#limit = deps.addOptions.shardSize > 0n ? deps.addOptions.shardSize : DEFAULT_SHARD_SIZE
   }
 
@@ -106,41 +103,9 @@ export class Sharder {
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
     }
     this.#root = { ...pinOf(root, options), type: PinType.meta, maxDepth: 0, reference: dag.toString() }
-    const former = await this.#pinRoot(this.#root)
-    await this.#pins.release(this.#root, { signal })
-    this.#pins.end()
-    if (former?.type === PinType.meta) await this.#unpinFormer(former)
+    await this.#pins.finish(this.#root, { signal })
     await emit({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
     return this.#root
-  }
-
-  /**
-   * Pins the root. If that overwrites an earlier pin of the same CID with a different cluster DAG, returns the earlier
-   * pin.
-   */
-  async #pinRoot(root: Pin): Promise<Pin | undefined> {
-    const { deps, signal } = this.#deps
-    let former: Pin | undefined
-    const write = async (to: AbortOptions): Promise<Pin> => {
-      await catchUp(deps, to)
-      const stored = await deps.state.get(root.cid)
-      // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
-      // the current add may have written that pin itself, in an attempt whose response was lost.
-      if (stored?.reference !== root.reference) former = stored
-      return (await planPin(deps, root, to)).pin
-    }
-    await deps.consensus.logPin(write, { signal })
-    return former
-  }
-
-  /** Unpins the old shards when the same content has been added again. `meta` is the root pin of the earlier add. */
-  async #unpinFormer(meta: Pin): Promise<void> {
-    const { deps, signal } = this.#deps
-    try {
-      await unpinParts(deps, meta, { signal })
-    } catch (err) {
-      deps.logger.error('failed to unpin the old shards of re-added content; they stay pinned', { cid: meta.cid, err })
-    }
   }
 
   /**

@@ -11,11 +11,11 @@ import {
   type RestoredPin,
   type WriteOptions,
 } from '@cluster/interface'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
-import { peersWithoutHistory } from '../../history/sync.ts'
-import { assertWritable, catchUp, planPin, storedPin } from '../pin.ts'
+import type { BulkDeps } from '../deps.ts'
+import { planPin, storedPin } from '../pin.ts'
 import { unpinRoot } from '../unpin.ts'
 import { Plan, type Step } from './plan.ts'
 import { restorePin } from './restore-pin.ts'
@@ -37,21 +37,21 @@ type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
  * pins are removed. Nothing is removed if an addition has failed. An interrupted change can safely be repeated.
  */
 export async function* applyBulkChange(
-  deps: ClusterDeps,
+  deps: BulkDeps,
   request: BulkRequest,
   { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   const { history } = deps
   assertWritable(deps)
   await catchUp(deps, options)
-  const shards = new ShardCheck(deps, request.mayLackShards ? undefined : deps.stateAge().appliedIndex)
+  const shards = new ShardCheck(deps, request.mayLackShards ? undefined : deps.consensus.stateAge().appliedIndex)
   await using plan = await Plan.create(history.stores)
   await request.plan(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
   if (maxRemovals !== undefined && removals > maxRemovals)
     throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
 
-  const withoutHistory = removals === 0 ? [] : await peersWithoutHistory(deps, options)
+  const withoutHistory = removals === 0 ? [] : await deps.undo.peersWithoutHistory(options)
   const operation = newOperation(deps, request.command, { ...options, hasGrace: !purges })
   const writes = { ...options, isDryRun, operation: formatOperation(operation) }
   const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
@@ -89,9 +89,10 @@ export async function* applyBulkChange(
  * unpin cannot be undone. If no peer that the pin is allocated to keeps a history, the content is freed without a grace
  * period.
  */
-function removalNote({ consensus }: ClusterDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
-  if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'
-  if (withoutHistory.length === 0 || isEverywhere(pin)) return ''
+function removalNote({ consensus }: BulkDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
+  if (withoutHistory.length === 0) return ''
+  if (withoutHistory.includes(consensus.status().leader ?? '')) return 'no undo'
+  if (isEverywhere(pin)) return ''
   return pin.allocations.every((peer) => withoutHistory.includes(peer)) ? 'no grace period' : ''
 }
 
@@ -106,12 +107,7 @@ async function outcomeOf(run: () => Promise<Partial<Outcome>>, { signal }: Chang
 
 type StepOptions = WriteOptions & { readonly isDryRun: boolean }
 
-async function addPin(
-  deps: ClusterDeps,
-  step: Step,
-  shards: ShardCheck,
-  options: StepOptions,
-): Promise<Partial<Outcome>> {
+async function addPin(deps: BulkDeps, step: Step, shards: ShardCheck, options: StepOptions): Promise<Partial<Outcome>> {
   if (!('isRequest' in step && step.isRequest)) {
     const isUnderReplicated = await restorePin(deps, step.pin, options)
     if (step.pin.type === PinType.meta && !options.isDryRun) await shards.complete(step.pin, options)
@@ -119,12 +115,12 @@ async function addPin(
   }
   const { pin, gained, size } = await planPin(deps, step.pin, options)
   if (options.isDryRun) return {}
-  deps.inFlight.add(gained, size)
+  deps.placement.reserve(gained, size)
   await deps.consensus.logPin(pin, options)
   return {}
 }
 
-async function removePin(deps: ClusterDeps, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
+async function removePin(deps: BulkDeps, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
   // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
   const { signal: _, ...uninterrupted } = options
   try {

@@ -6,8 +6,8 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
 import { isCommand, SINGLE_COMMANDS } from '../../history/operation.ts'
+import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import type { Plan, Step } from './plan.ts'
 
@@ -17,7 +17,7 @@ const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** Applies a client's list of pins and unpins as one operation. */
 export function applyChanges(
-  deps: ClusterDeps,
+  deps: BulkDeps,
   changes: AsyncIterable<BulkChange>,
   { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
@@ -42,7 +42,7 @@ export function applyChanges(
   return applyBulkChange(deps, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
 }
 
-async function stepsOf({ state }: ClusterDeps, change: BulkChange): Promise<readonly Step[]> {
+async function stepsOf({ state }: BulkDeps, change: BulkChange): Promise<readonly Step[]> {
   const stored = await state.get(change.type === 'pin' ? change.pin.cid : change.cid)
   if (change.type === 'unpin') return stored === undefined ? [] : [{ change: 'remove', pin: stored, what: '' }]
   const { pin } = change

@@ -1,6 +1,6 @@
 import { isClusterError, type Pin, PinType, type WriteOptions } from '@cluster/interface'
 import { isPart, needsOf, withNeeds } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import type { WriteDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
 import { changePart } from '../shards/part-changes.ts'
 
@@ -10,13 +10,13 @@ import { changePart } from '../shards/part-changes.ts'
  * under-replicated.
  */
 export async function restorePin(
-  deps: ClusterDeps,
+  deps: WriteDeps,
   former: Pin,
   { isDryRun = false, ...options }: WriteOptions & { readonly isDryRun?: boolean },
 ): Promise<boolean> {
-  const { state, consensus, inFlight } = deps
+  const { state, consensus, peerSet, placement } = deps
   const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
-  const members = consensus.peers()
+  const members = peerSet.storagePeers()
   const stored = await state.get(cid)
   // If the CID is already pinned, keep its current allocations. Clear `pinUpdate`, which would otherwise cause the
   // options of another pin to be copied.
@@ -35,7 +35,7 @@ export async function restorePin(
   const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
   const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin
   if (isDryRun) return isUnderReplicated
-  inFlight.add(gained)
+  placement.reserve(gained)
   if (!isPart(pin)) await consensus.logPin(restored, options)
   else {
     const rooted = (now: Pin | undefined) => withNeeds(now ?? restored, now, { ...needsOf(now), isRooted: true })

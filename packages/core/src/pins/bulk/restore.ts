@@ -19,22 +19,22 @@ import {
   pinsOfBackup,
   withNeeds,
 } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { catchUp } from '../pin.ts'
+import { catchUp } from '../../common/consensus.ts'
+import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
-export async function* backupOf(deps: ClusterDeps, options: AbortOptions = {}): AsyncGenerator<string> {
+export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
   await catchUp(deps, options)
   const time = new Date(deps.clock.now()).toISOString()
-  yield* backupText(await deps.view(options), { cluster: deps.peerStatus().cluster ?? null, time }, options)
+  yield* backupText(await deps.view(options), { cluster: deps.consensus.status().cluster ?? null, time }, options)
 }
 
 /** Restores the pinset from a backup, and reports each difference. */
 export function restorePins(
-  deps: ClusterDeps,
+  deps: BulkDeps,
   backup: AsyncIterable<Uint8Array>,
   options: RestoreOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
@@ -46,7 +46,7 @@ export function restorePins(
 }
 
 async function planRestore(
-  deps: ClusterDeps,
+  deps: BulkDeps,
   backup: AsyncIterable<Uint8Array>,
   plan: Plan,
   options: RestoreOptions & AbortOptions,
@@ -90,7 +90,7 @@ async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerat
   for await (const records of view.records(options)) yield records.map((record) => decodePinRecord(record))
 }
 
-function stepsOf({ clock }: ClusterDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
+function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
   // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored)) return []

@@ -1,10 +1,10 @@
 import { type CidText, ClusterError, errorText, type Pin, type WriteOptions } from '@cluster/interface'
 import { isPart, needsOf } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../../common/cluster-dag.ts'
+import { catchUp } from '../../common/consensus.ts'
 import { formerPin } from '../../history/entry.ts'
-import { catchUp } from '../pin.ts'
+import type { WriteDeps } from '../deps.ts'
 import { restorePin } from './restore-pin.ts'
 
 /**
@@ -13,7 +13,7 @@ import { restorePin } from './restore-pin.ts'
  * restore only the first root, the shard has to be looked up in the undo history.
  */
 export class ShardCheck {
-  readonly #deps: ClusterDeps
+  readonly #deps: WriteDeps
   readonly #plannedAt: number | undefined
   /** The shards and cluster DAG nodes found in the history, up to log index `#through`. */
   readonly #former = new Map<CidText, Pin>()
@@ -23,7 +23,7 @@ export class ShardCheck {
    * `plannedAt` is the log index at which the bulk change was planned. Pass undefined if the input of the bulk change
    * may itself lack shards.
    */
-  constructor(deps: ClusterDeps, plannedAt: number | undefined) {
+  constructor(deps: WriteDeps, plannedAt: number | undefined) {
     this.#deps = deps
     this.#plannedAt = plannedAt
     this.#through = plannedAt ?? 0

@@ -1,14 +1,13 @@
 import { type ChangeOptions, ClusterError, type RestoredPin } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { listHistory } from '../../history/queries.ts'
+import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan } from './plan.ts'
 
 /** Restores the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
 export async function* undoOperation(
-  deps: ClusterDeps,
+  deps: BulkDeps,
   operation: string,
   options: { readonly isDryRun?: boolean } & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
@@ -17,7 +16,7 @@ export async function* undoOperation(
     let isFound = false
     // Entries arrive newest first and later steps overwrite earlier ones, so the plan ends up with each pin's oldest
     // version.
-    for await (const entries of listHistory(deps, { ...options, operation })) {
+    for await (const entries of deps.undo.list({ ...options, operation })) {
       isFound = true
       const planned = entries.map(async ({ pin }) => {
         const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin

@@ -1,7 +1,6 @@
 import {
   type AbortOptions,
   type CidText,
-  type Clock,
   nanosOf,
   type PeerId,
   type Pin,
@@ -9,32 +8,27 @@ import {
   successorOf,
   type UnixNanos,
 } from '@cluster/interface'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { mayBeTopOnly, pinAllNodes } from '../../common/cluster-dag.ts'
+import { mayBeTopOnly } from '../../common/cluster-dag.ts'
+import { catchUp } from '../../common/consensus.ts'
 import { logUnpinned } from '../../common/log-lines.ts'
 import { isPast } from '../../common/time.ts'
-import { asOperation } from '../../history/operation.ts'
-import { pingLifetimeMs } from '../../monitor/metrics-push.ts'
-import { participantsOf } from '../../peers/liveness.ts'
-import { catchUp } from '../pin.ts'
+import { participantsOf, pingLifetimeMs } from '../../peers/liveness.ts'
+import type { ExpiryDeps } from '../deps.ts'
 import { unpinReplaced } from '../replacement.ts'
+import { pinAllNodes } from '../shards/dag-nodes.ts'
 import { hasKilledAdd } from '../shards/part-changes.ts'
-import { endKilledAdds, unpinRoot } from '../unpin.ts'
+import { automaticUnpin, endKilledAdds, unpinRoot } from '../unpin.ts'
 import { Closest } from './closest.ts'
 
 /**
- * Unpins expired pins. A pin counts as expired only if a majority of the members' clocks agree, so that one wrong clock
+ * Unpins expired pins. A pin counts as expired only if a majority of the voters' clocks agree, so that one wrong clock
  * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
  *
  * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
  * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
  */
-export async function unpinExpired(
-  deps: ClusterDeps,
-  signal: AbortSignal,
-  clock: Pick<Clock, 'now'> = deps.clock,
-): Promise<void> {
-  const { state, consensus, settings, self, logger } = deps
+export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promise<void> {
+  const { state, peerSet, settings, self, steadyClock, logger } = deps
   if (settings.followerMode) return
   const closest = new Closest()
   const killed: Pin[] = []
@@ -43,9 +37,10 @@ export async function unpinExpired(
   let disputed = 0
   const isOurs = ({ cid, expireAt, type }: Pin): boolean => {
     const root = type === PinType.data || type === PinType.meta
-    if (!root || expireAt === undefined || !isPast(expireAt, clock)) return false
+    if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
-    if (2 * agreeing.length <= consensus.peers().length) {
+    const voters = peerSet.voters()
+    if (2 * voters.filter((peer) => agreeing.includes(peer)).length <= voters.length) {
       disputed++
       return false
     }
@@ -76,7 +71,7 @@ export async function unpinExpired(
         return isExpired
       }
       try {
-        await unpinRoot(deps, root, asOperation(deps, 'expire', { signal, isWanted }))
+        await unpinRoot(deps, root, automaticUnpin(deps, 'expire', { signal, isWanted }))
         if (isExpired) logUnpinned(deps, root, { why: 'expired' })
       } catch (err) {
         signal.throwIfAborted()
@@ -101,10 +96,10 @@ export async function unpinExpired(
 }
 
 /** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */
-function peersPast(time: UnixNanos, { consensus, monitor, self, settings }: ClusterDeps): readonly PeerId[] {
+function peersPast(time: UnixNanos, { peerSet, monitor, self, settings }: ExpiryDeps): readonly PeerId[] {
   // A ping carries its expiry time. Subtracting the ping's TTL gives the time on the sender's clock when the ping was
   // sent.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))
-  return consensus.peers().filter((peer) => peer === self || past.has(peer))
+  return peerSet.storagePeers().filter((peer) => peer === self || past.has(peer))
 }

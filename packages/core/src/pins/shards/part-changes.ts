@@ -1,14 +1,25 @@
 import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
+import { ClusterError } from '@cluster/interface'
 import { needsOf } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { catchUp } from '../pin.ts'
+import { catchUp, missingCapability, readModifyWrite } from '../../common/consensus.ts'
+import type { WriteDeps } from '../deps.ts'
 
 /** The names of the add operations (uploads) that are running in this process. */
 const running = new Set<string>()
 let count = 0
 
+/**
+ * Roots share shards, so a shard may only be unpinned by a peer that sees every concurrent change. Adding is refused
+ * too, since the content could never be removed. Throws CONSENSUS_UNSUPPORTED.
+ */
+export function assertCanShard({ consensus }: WriteDeps, verb: 'add' | 'unpin'): void {
+  const capability = missingCapability(consensus)
+  if (capability !== undefined)
+    throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: `${verb} sharded content`, capability })
+}
+
 /** Registers a new add. Returns its name and a function to call when it finishes. */
-export function beginAdd({ self, clock }: ClusterDeps): { name: string; end: () => void } {
+export function beginAdd({ self, clock }: WriteDeps): { name: string; end: () => void } {
   const name = `${self}/${clock.now()}-${++count}`
   running.add(name)
   return { name, end: () => void running.delete(name) }
@@ -24,10 +35,10 @@ const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean 
 }
 
 /** Returns the adds (uploads) that need `part`, a shard or cluster DAG node, and that may still be running. */
-export const liveAddsOf = ({ self, consensus }: ClusterDeps, part: Pin): readonly string[] =>
-  needsOf(part).adds.filter((add) => mayRun(add, self, consensus.peers()))
+export const liveAddsOf = ({ self, peerSet }: WriteDeps, part: Pin): readonly string[] =>
+  needsOf(part).adds.filter((add) => mayRun(add, self, peerSet.storagePeers()))
 
-export const hasKilledAdd = (deps: ClusterDeps, part: Pin): boolean =>
+export const hasKilledAdd = (deps: WriteDeps, part: Pin): boolean =>
   liveAddsOf(deps, part).length < needsOf(part).adds.length
 
 /** A change to the pin of a shard or cluster DAG node; undefined leaves it unchanged. */
@@ -38,13 +49,8 @@ type Decide = (stored: Pin | undefined, options: AbortOptions) => PartChange | P
  * Read-modify-write of the pin of a shard or cluster DAG node. Before each attempt, `decide` gets the current pin and
  * returns the change.
  */
-export async function changePart(
-  deps: ClusterDeps,
-  cid: CidText,
-  decide: Decide,
-  options: WriteOptions,
-): Promise<void> {
-  const { consensus, state } = deps
+export async function changePart(deps: WriteDeps, cid: CidText, decide: Decide, options: WriteOptions): Promise<void> {
+  const { state } = deps
   let next: 'pin' | 'unpin' | undefined = 'pin'
   while (next !== undefined) {
     const type: 'pin' | 'unpin' = next
@@ -54,6 +60,6 @@ export async function changePart(
       next = change?.type === type ? undefined : change?.type
       return change?.type === type ? change.pin : undefined
     }
-    await (type === 'pin' ? consensus.logPin(write, options) : consensus.logUnpin(write, options))
+    await readModifyWrite(deps, type === 'pin' ? 'logPin' : 'logUnpin', write, options)
   }
 }

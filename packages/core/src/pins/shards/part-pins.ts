@@ -1,19 +1,23 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import { PinType } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { catchUp, readModifyWrite } from '../../common/consensus.ts'
+import type { WriteDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
-import { beginAdd, changePart, type PartChange } from './part-changes.ts'
+import { unpinParts } from '../unpin.ts'
+import { assertCanShard, beginAdd, changePart, type PartChange } from './part-changes.ts'
 
 /**
  * Manages the pins that one sharded add creates for its shards and its cluster DAG. While the add runs, its name is
  * stored in the metadata of each of these pins. That stops other operations from removing them.
  */
 export class PartPins {
-  readonly #deps: ClusterDeps
+  readonly #deps: WriteDeps
   readonly #add: ReturnType<typeof beginAdd>
   readonly #pins = new Map<CidText, Pin>()
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: WriteDeps) {
+    assertCanShard(deps, 'add')
     this.#deps = deps
     this.#add = beginAdd(deps)
   }
@@ -32,6 +36,39 @@ export class PartPins {
       return { type: 'pin', pin: withNeeds(this.#withReplicationOf(stored, pin), stored, needs) }
     }
     await changePart(this.#deps, request.cid, join, options)
+  }
+
+  /** Pins the root and ends the add. If the same content was added before, its old shards are unpinned. */
+  async finish(root: Pin, options: AbortOptions): Promise<void> {
+    const deps = this.#deps
+    const former = await this.#pinRoot(root, options)
+    await this.release(root, options)
+    this.end()
+    if (former?.type !== PinType.meta) return
+    try {
+      await unpinParts(deps, former, options)
+    } catch (err) {
+      deps.logger.error('failed to unpin the old shards of re-added content; they stay pinned', {
+        cid: former.cid,
+        err,
+      })
+    }
+  }
+
+  /** Pins the root. If that overwrites a pin of the same CID with a different cluster DAG, returns that pin. */
+  async #pinRoot(root: Pin, options: AbortOptions): Promise<Pin | undefined> {
+    const deps = this.#deps
+    let former: Pin | undefined
+    const write = async (to: AbortOptions): Promise<Pin> => {
+      await catchUp(deps, to)
+      const stored = await deps.state.get(root.cid)
+      // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
+      // the current add may have written that pin itself, in an attempt whose response was lost.
+      if (stored?.reference !== root.reference) former = stored
+      return (await planPin(deps, root, to)).pin
+    }
+    await readModifyWrite(deps, 'logPin', write, options)
+    return former
   }
 
   /**
@@ -67,7 +104,7 @@ export class PartPins {
     const { replicationFactorMin, replicationFactorMax } = stored
     if (replicationFactorMax < 0) return { ...pin, replicationFactorMin, replicationFactorMax, allocations: [] }
     const max = Math.max(pin.replicationFactorMax, replicationFactorMax)
-    const members = new Set(this.#deps.consensus.peers())
+    const members = new Set(this.#deps.peerSet.storagePeers())
     const before = stored.allocations.filter((peer) => members.has(peer))
     return {
       ...pin,

@@ -8,11 +8,11 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { catchUp } from '../../pins/pin.ts'
+import { catchUp } from '../../common/consensus.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
+import type { MoveDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
 import type { Plan } from './plan.ts'
@@ -65,7 +65,7 @@ export interface Departure {
 }
 
 export async function assessDeparture(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   survey: Survey,
   peer: PeerId,
   { readsAll = false, skipsShort = false, isLenient = false, ...options }: DepartureOptions,
@@ -123,17 +123,18 @@ export async function assessDeparture(
 }
 
 /** If the departing peer's replica may be the last one, returns the reason. */
-function whyLastReplica(deps: ClusterDeps, observed: ObservedPin, peer: PeerId): string | undefined {
+function whyLastReplica(deps: MoveDeps, observed: ObservedPin, peer: PeerId): string | undefined {
   const holders = otherHolders(observed, peer).filter((other) => !deps.replicas.guard.sharesNode(other, peer))
   // Also count non-members as leaving: a peer may have left since it reported its replicas.
-  const isLeaving = (other: PeerId) => deps.adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
+  const isLeaving = (other: PeerId) =>
+    deps.adminStates.has('leave', other) || !deps.peerSet.storagePeers().includes(other)
   if (!holders.every(isLeaving)) return undefined
   return `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`
 }
 
 /** Returns why a pin cannot get `needed` replicas on other peers without an operator's intervention. */
 function obstaclesOf(
-  { replicas: { guard } }: ClusterDeps,
+  { replicas: { guard } }: MoveDeps,
   survey: Survey,
   observed: ObservedPin,
   { peer, plan: { move, shortage }, needed }: { peer: PeerId; plan: Plan; needed: number },
@@ -159,7 +160,7 @@ const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[
  * Catches up with the raft log, and then asks every member to report its replicas. Before replying, each member
  * compares the pinset with the pins in its IPFS node.
  */
-export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
+export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Promise<Survey> {
   await catchUp(deps, options)
   return deps.replicas.survey({ ...options, isVerified: true })
 }
@@ -169,7 +170,7 @@ export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): 
  * replicas now, or within a few seconds.
  */
 export async function settles(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   peer: PeerId,
   { uncovered, waiting, stuck }: Departure,
   options: DepartureOptions,

@@ -1,13 +1,13 @@
-import { type AbortOptions, type CidText, errorText, isClusterError, type PeerId } from '@cluster/interface'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import type { Survey } from '../../replicas/survey.ts'
+import type { PlacementDeps } from '../deps.ts'
 import { assessDeparture, settles, verifiedSurvey } from './departure.ts'
 import { removalRefusal } from './obstacles.ts'
 
 /** Removes a peer from the peerset, regardless of the replicas it holds. Throws QUORUM_NEEDED. */
-export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<void> {
-  const { consensus, addresses, adminStates, logger } = deps
-  await consensus.rmPeer(peer, options)
+export async function expel(deps: PlacementDeps, peer: PeerId, options: AbortOptions): Promise<void> {
+  const { peerSet, addresses, adminStates, logger } = deps
+  await peerSet.remove(peer, options)
   adminStates.revokeRecordsOf((other) => other === peer)
   // The peer is removed even if the peerstore cannot be written.
   await addresses.forget(peer).catch((err: unknown) => logger.error(errorText(err)))
@@ -17,11 +17,11 @@ export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptio
  * Removes a leaving peer if that is safe, and returns whether it did. A TypeScript peer calls this to remove itself.
  * Only the leaving peer can stop new content from arriving between the last check and the removal.
  */
-export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
+export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
   const { self, replicas, tracker, adminStates } = deps
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
-    if (!survey.reports.has(peer) || removalRefusal(deps.consensus, survey, peer) !== undefined) return false
+    if (!survey.reports.has(peer) || removalRefusal(deps.peerSet, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
     const departure = await assessDeparture(deps, survey, peer, how)
     // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the
@@ -31,7 +31,7 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
   }
   if (!(await isReady(replicas.survey(options), false))) return false
 
-  if (peer === self && !(await uploadsFinished(deps, options))) return false
+  if (peer === self && !(await deps.uploadsFinished(options))) return false
   // When this peer is the one leaving, pause its tracker: a pin that completed here during the final check could be the
   // only replica.
   const resume = peer === self ? await tracker.pause({ untilIdle: false, ...options }) : undefined
@@ -45,31 +45,6 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
   } catch (err) {
     if (!isClusterError(err, 'QUORUM_NEEDED')) throw err
     deps.failureLog.failed(peer, 'leave the cluster yet', err)
-    return false
-  }
-}
-
-/**
- * Waits until the uploads that this leaving peer has already accepted are in the pinset. Returns false if some still
- * are not.
- */
-async function uploadsFinished(
-  { intake, state, changes, stateAge }: ClusterDeps,
-  options: AbortOptions,
-): Promise<boolean> {
-  const untilPinned = async (cid: CidText, { signal }: { signal: AbortSignal }) => {
-    const since = stateAge().appliedIndex
-    if ((await state.get(cid)) !== undefined) return
-    for await (const _ of changes.read({ since, signal })) if ((await state.get(cid)) !== undefined) return
-  }
-  try {
-    // With `isAlone`, this peer does not wait for uploads that sent it blocks before its last restart. That is safe,
-    // because such an upload fails if its allocated peers have left by the time its content is pinned.
-    const reopen = await intake.close(untilPinned, { isAlone: true, ...options })
-    reopen()
-    return true
-  } catch (err) {
-    if (!isClusterError(err, 'GC_MUST_WAIT')) throw err
     return false
   }
 }

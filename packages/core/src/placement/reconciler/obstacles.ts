@@ -1,5 +1,4 @@
-import type { ClusterError, Consensus, PeerId } from '@cluster/interface'
-import { quorumRefusal } from '@cluster/raft'
+import type { ClusterError, PeerId, PeerSet } from '@cluster/interface'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 
@@ -31,26 +30,28 @@ export function obstacleOf(
 }
 
 /**
- * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The leader makes
- * the final decision (`RaftNode.removeMember`). This earlier check avoids moving pins for a removal that will fail, and
+ * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The consensus provider
+ * makes the final decision. This earlier check avoids moving pins for a removal that will fail, and
  * also protects clusters whose leader does not check, such as a Go leader.
  */
-export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
-  const voters = consensus.voters?.() ?? consensus.peers()
+export function removalRefusal(
+  peerSet: Pick<PeerSet, 'removalRefusal'>,
+  { reports }: Survey,
+  peer: PeerId,
+): ClusterError | undefined {
   // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
-  return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
+  return peerSet.removalRefusal(peer, (id) => reports.get(id)?.isReachable !== false)
 }
 
 /**
  * Checks whether the cluster would keep its quorum if `peer` went down. Returns undefined if so, and otherwise the
  * reason why not.
  */
-export function quorumObstacle(survey: Survey, peer: PeerId): string | undefined {
-  const others = [...survey.reports.values()].filter((report) => report.peer !== peer)
-  const unreachable = others.filter(({ isReachable }) => !isReachable).map((report) => report.peer)
+export function quorumObstacle(voters: readonly PeerId[], { reports }: Survey, peer: PeerId): string | undefined {
+  const others = voters.filter((voter) => voter !== peer)
+  const unreachable = others.filter((voter) => !reports.get(voter)?.isReachable)
   const left = others.length - unreachable.length
-  const voters = survey.reports.size
-  if (2 * left > voters) return undefined
+  if (2 * left > voters.length) return undefined
   const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
-  return `the cluster would have no quorum: ${left} of ${voters} peers would be up${who}`
+  return `the cluster would have no quorum: ${left} of ${voters.length} peers would be up${who}`
 }

@@ -1,24 +1,18 @@
-import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerState } from '@cluster/interface'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
+import { peerStateOf } from '../../peers/peer-state.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
+import type { MoveDeps } from '../deps.ts'
 import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
-
-export function peerStateOf({ adminStates, capacity }: ClusterDeps, peer: PeerId): PeerState {
-  if (adminStates.has('leave', peer)) return 'leaving'
-  if (adminStates.has('drain', peer)) return 'draining'
-  if (adminStates.has('maintenance', peer)) return 'maintenance'
-  return capacity.isFull(peer) ? 'full' : 'active'
-}
 
 /**
  * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
  * members).
  */
 export class Planner {
-  readonly #deps: ClusterDeps
+  readonly #deps: MoveDeps
   readonly #survey: Survey
   readonly #evictsAll: boolean
   readonly #dispositions = new Map<PeerId, Disposition>()
@@ -29,7 +23,7 @@ export class Planner {
    * With `evictsAll`, every unreachable or removed peer is replaced, regardless of `repin_grace_period` and
    * `disable_repinning`.
    */
-  constructor(deps: ClusterDeps, survey: Survey, { evictsAll = false } = {}) {
+  constructor(deps: MoveDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
     this.#evictsAll = evictsAll
@@ -113,12 +107,12 @@ export class Planner {
   }
 
   #decide(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas, consensus } = this.#deps
+    const { settings, adminStates, replicas, peerSet } = this.#deps
     const isEvicted = adminStates.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
       // A member that has no replica report must have joined after the reports were collected.
-      if (consensus.peers().includes(peer)) return 'active'
+      if (peerSet.storagePeers().includes(peer)) return 'active'
       if (isEvicted || this.#evictsAll) return 'removed'
       if (settings.disableRepinning) return 'active'
       if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'

@@ -1,9 +1,9 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { catchUp } from '../../common/consensus.ts'
 import { WHOLE_CLUSTER } from '../../peers/admin-states.ts'
-import { catchUp } from '../../pins/pin.ts'
 import type { Survey } from '../../replicas/survey.ts'
+import type { MoveDeps } from '../deps.ts'
 import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
@@ -30,7 +30,7 @@ interface Round {
 
 /** Executes a rebalance that an operator has requested. It works in rounds, each planned from the current pinset. */
 export class Rebalancer {
-  readonly #deps: ClusterDeps
+  readonly #deps: MoveDeps
   /** The timestamp of the rebalance request that the current round belongs to. */
   #saidAt: number | undefined
   #round: Round | undefined
@@ -40,7 +40,7 @@ export class Rebalancer {
    */
   readonly #given = new Map<PeerId, CidSet>()
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: MoveDeps) {
     this.#deps = deps
   }
 

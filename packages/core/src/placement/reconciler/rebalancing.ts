@@ -8,10 +8,10 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor, freshMetrics } from '../allocation.ts'
 import { Balance, type BalanceFacts, withPeerReplaced } from '../allocator/balance.ts'
+import type { MoveDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
 import { writeAllocations } from './runner.ts'
@@ -41,7 +41,7 @@ export interface RebalancePlan {
  * `checksRoom`, planning is slower, but a pin that is too large for its target peer is replaced by another pin.
  */
 export async function planRebalance(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   survey: Survey,
   { checksRoom = false, ...options }: AbortOptions & { readonly checksRoom?: boolean },
 ): Promise<RebalancePlan> {
@@ -72,14 +72,14 @@ export async function planRebalance(
  * Whether a member has been unable to confirm its replicas (for example because it is down) for less than
  * `repin_grace_period`. False if the member does confirm them.
  */
-export const isExpectedBack = ({ replicas, settings }: ClusterDeps, peer: PeerId): boolean =>
+export const isExpectedBack = ({ replicas, settings }: MoveDeps, peer: PeerId): boolean =>
   (replicas.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
 
 /**
  * Whether a move must wait because its source or target peer is temporarily down, or because the target has just come
  * back and has not published metrics yet.
  */
-export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
+export function mustWait(deps: MoveDeps, { from, to }: Transfer): boolean {
   const { replicas, allocator, monitor, capacity } = deps
   if (isExpectedBack(deps, from)) return true
   if (!replicas.guard.staying().includes(to)) return false
@@ -93,7 +93,7 @@ export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
  * has failed. The pin keeps its timestamp, so that the target peer still fetches newly created pins first.
  */
 export async function transfer(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   { pin, from, to }: Transfer,
   size: number | undefined,
   options: AbortOptions,
@@ -110,10 +110,10 @@ export async function transfer(
 }
 
 /** Returns why the target cannot accept the pin, or undefined if it can. */
-export function lackOfRoom(deps: ClusterDeps, { pin, to }: Transfer, size: number | undefined): string | undefined {
+export function lackOfRoom(deps: MoveDeps, { pin, to }: Transfer, size: number | undefined): string | undefined {
   const report = deps.replicas.reports.get(to)
   if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is not a member'}`
-  const others = deps.consensus.peers().filter((other) => other !== to)
+  const others = deps.peerSet.storagePeers().filter((other) => other !== to)
   try {
     candidatesFor(deps, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
     return undefined
@@ -128,7 +128,7 @@ export function lackOfRoom(deps: ClusterDeps, { pin, to }: Transfer, size: numbe
  * leaving.
  */
 export async function pinsPerPeer(
-  { state }: ClusterDeps,
+  { state }: MoveDeps,
   peers: readonly PeerId[],
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, number>> {
@@ -142,7 +142,7 @@ export async function pinsPerPeer(
 }
 
 /** Returns the eligible peers with their pin counts and capacities. If any capacity is unknown, all count as equal. */
-async function factsOf(deps: ClusterDeps, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
+async function factsOf(deps: MoveDeps, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
   const { self, monitor, allocator, replicas, adminStates, remote, ipfs, clock } = deps
   await freshMetrics(deps, options)
   const levels = allocator.metricNames.map(

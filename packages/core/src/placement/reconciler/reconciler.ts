@@ -1,12 +1,12 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
 import { WHOLE_CLUSTER } from '../../peers/admin-states.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { RECONCILER_ROLES, type ReconcilerRole } from '../../rpc/replica-report.ts'
 import type { ClusterSettings } from '../../settings/cluster.ts'
 import { freshMetrics } from '../allocation.ts'
+import type { PlacementDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
@@ -42,7 +42,7 @@ export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | un
  * over.
  */
 export class Reconciler implements Startable {
-  readonly #deps: ClusterDeps
+  readonly #deps: PlacementDeps
   readonly #moves: Loop
   readonly #leaves: Loop
   readonly #rebalancer: Rebalancer
@@ -62,7 +62,7 @@ export class Reconciler implements Startable {
    */
   #settled: string | undefined
 
-  constructor(deps: ClusterDeps) {
+  constructor(deps: PlacementDeps) {
     this.#deps = deps
     this.#rebalancer = new Rebalancer(deps)
     const { clock, logger, settings } = deps
@@ -187,8 +187,8 @@ export class Reconciler implements Startable {
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
-    const { self, adminStates, replicas, consensus, clock } = this.#deps
-    adminStates.revokeRecordsOf((peer) => !consensus.peers().includes(peer))
+    const { self, adminStates, replicas, peerSet, clock } = this.#deps
+    adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
     const startedAt = clock.monotonic()
     const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>

@@ -1,11 +1,11 @@
 import { type AbortOptions, isClusterError, type Pin } from '@cluster/interface'
 import { inPlaceOf } from '@cluster/pinset'
 import { pause } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
+import { catchUp, readModifyWrite } from '../../common/consensus.ts'
 import { now } from '../../common/time.ts'
-import { catchUp } from '../../pins/pin.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import type { MoveDeps } from '../deps.ts'
 import type { Move } from './plan.ts'
 import type { Planner } from './planner.ts'
 
@@ -17,7 +17,7 @@ export const DUTY_CYCLE = 1 / 20
 
 /** Executes moves at a limited rate, and returns how many were written. */
 export async function runMoves<T>(
-  { clock }: ClusterDeps,
+  { clock }: MoveDeps,
   moves: readonly T[],
   perSecond: number,
   execute: (move: T) => Promise<boolean>,
@@ -35,7 +35,7 @@ export async function runMoves<T>(
  * Plans the next step for a pin, taking its size into account, and executes it. Returns whether the pin was written.
  */
 export async function reconcilePin(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   planner: Planner,
   observed: ObservedPin,
   options: AbortOptions,
@@ -63,7 +63,7 @@ export async function reconcilePin(
  * Returns whether it wrote.
  */
 export async function writeAllocations(
-  deps: ClusterDeps,
+  deps: MoveDeps,
   seen: Pin,
   changes: Pick<Move, 'allocations'> & Partial<Pick<Pin, 'timestamp'>>,
   options: AbortOptions,
@@ -78,7 +78,7 @@ export async function writeAllocations(
     return pin && isWritten ? inPlaceOf(pin, { ...pin, ...changes }) : undefined
   }
   try {
-    await deps.consensus.logPin(decide, options)
+    await readModifyWrite(deps, 'logPin', decide, options)
     return isWritten
   } catch (err) {
     // On PIN_INVALID, skip this pin and continue. Any other error, such as the loss of the leader, aborts the whole

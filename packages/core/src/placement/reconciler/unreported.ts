@@ -1,10 +1,9 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { ClusterDeps } from '../../cluster/deps.ts'
-import { hasAllBlocks } from '../../content/gc.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
-import { hasRoot } from '../../tracker/root-checks.ts'
+import { hasAllBlocks, hasRoot } from '../../tracker/root-checks.ts'
+import type { MoveDeps } from '../deps.ts'
 
 const CONCURRENCY = 8
 /**
@@ -29,12 +28,12 @@ export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
  * cannot be asked.
  */
 export class UnreportedContent {
-  readonly #deps: ClusterDeps
+  readonly #deps: MoveDeps
   readonly #report: Report | undefined
   #budget: number
 
   /** `max` limits the number of pins whose blocks the departing peer is asked to read. */
-  constructor(deps: ClusterDeps, report: Report | undefined, max: number) {
+  constructor(deps: MoveDeps, report: Report | undefined, max: number) {
     this.#deps = deps
     this.#report = report
     this.#budget = max
@@ -75,7 +74,7 @@ export class UnreportedContent {
     const needsAll = kind === 'current' && !isAwaited(observed, peer)
     const deps = this.#deps
     const call = async (to: AbortOptions) => {
-      if (peer === deps.self) return needsAll ? hasAllBlocks(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+      if (peer === deps.self) return needsAll ? hasAllBlocks(deps.ipfs, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
       return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
     }

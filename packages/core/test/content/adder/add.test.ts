@@ -232,7 +232,7 @@ describe('failures of an add', () => {
     const { consensus } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
     vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
-      await consensus.rmPeer(PEERS[2], {})
+      await consensus.peers.remove(PEERS[2], {})
       return logPin(...args)
     })
     await expect(add({ ...factors(1), userAllocations: [PEERS[2]] }, hello())).rejects.toThrow('has left the cluster')
@@ -459,8 +459,9 @@ describe('sharding', () => {
 
   it('keeps the content pinned if only the response to the last write is lost', async () => {
     const { consensus, state } = world.first.deps
-    const logPin = consensus.logPin.bind(consensus)
-    consensus.logPin = async (pin, options) => {
+    const writes = consensus.conditionalWrites ?? expect.unreachable()
+    const { logPin } = writes
+    writes.logPin = async (pin, options) => {
       const before = state.count
       await logPin(pin, options)
       const [last] = (await Array.fromAsync(state.list())).flat().filter(({ type }) => type === PinType.meta)

@@ -237,7 +237,7 @@ describe('a removal', () => {
     world = await World.start(3)
     const refuse = () => Promise.reject(new ClusterError('QUORUM_NEEDED', { peer: third, voters: 2, unreachable: [] }))
     const refusals = [0, 2].map((index) =>
-      vi.spyOn(world.peer(index).deps.consensus, 'rmPeer').mockImplementation(refuse),
+      vi.spyOn(world.peer(index).deps.peerSet, 'remove').mockImplementation(refuse),
     )
     const removal = Array.fromAsync(world.first.cluster.peerRemoval(third, { isForced: true }))
     await expect(world.run(removal)).rejects.toMatchObject({ code: 'QUORUM_NEEDED' })
@@ -360,6 +360,6 @@ it.each([
 ])('%s fails if the peer is removed just before its replicas are verified', async (_, command) => {
   world = await World.start(3)
   const { consensus } = world.first.deps
-  consensus.readBarrier = () => consensus.rmPeer(PEERS[2], {})
+  vi.spyOn(consensus, 'readBarrier').mockImplementation(() => consensus.peers.remove(PEERS[2], {}))
   await expect(world.run<unknown>(command())).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
 })

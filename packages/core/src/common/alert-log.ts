@@ -7,14 +7,10 @@ export class AlertLog {
   readonly #alerts: Alert[] = []
 
   add(alert: Alert): void {
-    this.#alerts.unshift(alert)
-    this.#alerts.length = Math.min(this.#alerts.length, ALERTS_MAX)
+    if (this.#alerts.unshift(alert) > ALERTS_MAX) this.#alerts.pop()
   }
 
   get latest(): readonly Alert[] {
     return [...this.#alerts]
   }
 }
-
-export const newestFirst = (alerts: readonly Alert[]): readonly Alert[] =>
-  alerts.toSorted((a, b) => Number(b.triggeredAt - a.triggeredAt))

@@ -1,0 +1,26 @@
+import type { Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet } from '@cluster/interface'
+import type { Capacity } from '../../capacity/capacity.ts'
+import type { AdminStates } from '../../peers/admin-states.ts'
+import type { PinService } from '../../pins/service.ts'
+import type { Placement } from '../../placement/service.ts'
+import type { FailureLog } from '../../rpc/failure-log.ts'
+import type { RemotePeers } from '../../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../../settings/cluster.ts'
+import type { BlockIntake } from './block-intake.ts'
+
+export interface AddDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly consensus: Pick<ConsensusSession, 'divergence'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly adminStates: Pick<AdminStates, 'has'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
+  readonly placement: Pick<Placement, 'allocate' | 'reserve'>
+  readonly capacity: Pick<Capacity, 'sizes'>
+  readonly intake: BlockIntake
+  readonly remote: Pick<RemotePeers, 'blockStream'>
+  readonly failureLog: FailureLog
+  readonly clock: Clock
+  readonly logger: Logger
+}

@@ -1,0 +1,23 @@
+import type { Clock, ConsensusSession, IpfsConnector, Logger, PeerId, PeerSet } from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { Reads } from '../common/consensus.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { History } from './history.ts'
+
+export interface UndoDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly history: History
+  readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
+  readonly remote: Pick<RemotePeers, 'history' | 'purge'>
+  readonly tracker: Pick<ControlledTracker, 'released'>
+  readonly capacity: Pick<Capacity, 'sizes' | 'own'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly clock: Clock
+  /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
+  readonly steadyClock: Pick<Clock, 'now'>
+  readonly logger: Logger
+}

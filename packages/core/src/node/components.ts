@@ -1,0 +1,228 @@
+import type {
+  AbortOptions,
+  Allocator,
+  Clock,
+  ConsensusSession,
+  Informer,
+  IpfsConnector,
+  Logger,
+  PeerAddresses,
+  PeerId,
+  PeerSet,
+  PinsetView,
+  Random,
+  StateReader,
+} from '@cluster/interface'
+import { ChangeFeed } from '@cluster/pinset'
+import { Capacity } from '../capacity/capacity.ts'
+import { AddHolds } from '../content/adder/add-holds.ts'
+import { BlockIntake } from '../content/adder/block-intake.ts'
+import type { History } from '../history/history.ts'
+import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
+import { PubSubMonitor } from '../monitor/monitor.ts'
+import { AdminStates } from '../peers/admin-states.ts'
+import type { HostInfo } from '../peers/deps.ts'
+import { OwnIdentity } from '../peers/identity.ts'
+import { pingLifetimeMs } from '../peers/liveness.ts'
+import { replicaSourceOf } from '../peers/replica-source.ts'
+import { sourcesOf } from '../peers/sources.ts'
+import { SwarmLinks } from '../peers/swarms.ts'
+import { SteadyClock } from '../pins/expiry/steady-clock.ts'
+import { BalancedAllocator } from '../placement/allocator/balanced.ts'
+import { InFlight } from '../placement/allocator/in-flight.ts'
+import { roleOf } from '../placement/reconciler/reconciler.ts'
+import { ReplicaObserver } from '../replicas/observer.ts'
+import { FailureLog } from '../rpc/failure-log.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { StatePinTracker } from '../tracker/pin-tracker.ts'
+import type { TracedPins } from '../tracker/traced-pins.ts'
+import { GatedState } from './gated-state.ts'
+import { gatedTracker } from './gated-tracker.ts'
+import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
+import { ReadGate } from './read-gate.ts'
+
+/** How long a read request waits for a freshly started peer to catch up. After this time, the request is rejected. */
+const READ_WAIT_MS = 5_000
+
+/** What `assemblePeer` has opened. */
+export interface Opened {
+  readonly session: ConsensusSession
+  readonly history: History
+  readonly traced: TracedPins | undefined
+  /** Whether the pinset had been written before this start. */
+  readonly isRestart: boolean
+  /** Collects garbage because the disk is full. */
+  readonly collect: (options: AbortOptions) => Promise<void>
+}
+
+/**
+ * The stateful parts of a peer, under the names by which the services ask for them. Only this folder sees all of them:
+ * each service declares the ones that it uses. The constructor starts nothing.
+ */
+export class Components {
+  readonly self: PeerId
+  readonly version: string
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly failureLog: FailureLog
+  readonly remote: RemotePeers
+  readonly addresses: PeerAddresses
+  readonly host: HostInfo
+  readonly settings: ClusterSettings
+  readonly steadyClock: SteadyClock
+  readonly consensus: ConsensusSession
+  readonly peerSet: PeerSet
+  readonly state: StateReader
+  readonly view: (options: AbortOptions) => Promise<PinsetView>
+  readonly changes: ChangeFeed
+  readonly history: History
+  readonly adminStates: AdminStates
+  readonly capacity: Capacity
+  readonly ipfs: IpfsConnector
+  readonly identity: OwnIdentity
+  readonly ungatedTracker: StatePinTracker
+  readonly tracker: ControlledTracker
+  readonly holds: AddHolds
+  readonly intake: BlockIntake
+  readonly informers: readonly Informer[]
+  readonly monitor: PubSubMonitor
+  readonly links: SwarmLinks
+  readonly replicas: ReplicaObserver
+  readonly allocator: Allocator
+  readonly inFlight: InFlight
+  readonly metricsTimedOutAt = new Map<PeerId, number>()
+  readonly #members = () => this.peerSet.storagePeers()
+
+  constructor(adapters: PeerPorts, settings: PeerSettings, opened: Opened) {
+    const { self, clock, random } = adapters
+    const { session, traced, isRestart } = opened
+    const logger = adapters.logger.child('cluster')
+    const members = this.#members
+    this.self = self
+    this.version = adapters.version
+    this.clock = clock
+    this.random = random
+    this.logger = logger
+    this.failureLog = new FailureLog(logger)
+    this.remote = adapters.remote
+    this.addresses = adapters.addresses
+    this.host = adapters.host
+    // Copy the settings, since `configure` mutates this object.
+    this.settings = { ...settings.cluster }
+    this.steadyClock = new SteadyClock(clock, logger, adapters.trustedTime)
+
+    const divergence = () => session.divergence()
+    const gate = new ReadGate({ membership: session.readiness, clock, waitMs: READ_WAIT_MS, divergence })
+    this.consensus = session
+    this.peerSet = session.peers
+    this.state = new GatedState(session.pinset, gate)
+    this.view = async (options) => {
+      await gate.pass(options)
+      return session.pinset.view()
+    }
+    this.changes = new ChangeFeed({
+      state: session.pinset,
+      catchUp: (options) => session.readBarrier?.(options) ?? session.readiness.whenCaughtUp(options),
+    })
+    this.history = opened.history
+    const adminStates = new AdminStates({ store: adapters.upkeep ?? adapters.adminStates, members, clock, logger })
+    this.adminStates = adminStates
+
+    this.capacity = this.#capacity(adapters, settings, opened)
+    this.ipfs = traced?.ipfs(this.capacity.ipfs) ?? this.capacity.ipfs
+    this.identity = new OwnIdentity(settings.cluster.peername, this.ipfs, clock, logger)
+    const tracker = this.#tracker(adapters, settings)
+    this.ungatedTracker = tracker
+    this.tracker = gatedTracker(tracker, gate)
+    this.holds = new AddHolds({
+      ...adapters,
+      ipfs: this.ipfs,
+      state: session.pinset,
+      isBusy: (cid) => tracker.isBusy(cid),
+      logger: adapters.logger.child('pintracker'),
+    })
+    const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
+    this.intake = new BlockIntake(this.ipfs, clock, { isRestart, onHold: this.holds.begin, isLeaving })
+
+    this.informers = informersOf(settings, { ...adapters, tracker, onSpace: (space) => this.capacity.measured(space) })
+    this.monitor = this.#monitor(adapters, settings)
+    this.links = this.#links(adapters, settings)
+    this.replicas = new ReplicaObserver({
+      ...adapters,
+      members,
+      state: this.state,
+      log: session.pinset,
+      tracker,
+      adminStates,
+      ipfsId: () => this.identity.current.ipfsId,
+      role: () => roleOf(this.settings),
+    })
+    this.allocator = new BalancedAllocator(settings.allocateBy, random)
+    this.inFlight = new InFlight(clock)
+  }
+
+  #capacity(adapters: PeerPorts, settings: PeerSettings, { collect }: Opened): Capacity {
+    return new Capacity({
+      ...adapters,
+      state: this.consensus.pinset,
+      config: settings.disk,
+      isHeld: (cid) => this.history.isHeld(cid),
+      metrics: (name) => this.monitor.latest(name),
+      isBusy: (cid) => this.ungatedTracker.isBusy(cid),
+      collect,
+      logger: adapters.logger.child('diskinfo'),
+    })
+  }
+
+  #tracker({ self, remote, ledger, clock, logger }: PeerPorts, settings: PeerSettings): StatePinTracker {
+    const others = { self, members: this.#members, remote, clock }
+    return new StatePinTracker({
+      self,
+      identity: () => this.identity.current,
+      state: this.consensus.pinset,
+      ipfs: this.ipfs,
+      ledger,
+      clock,
+      logger: logger.child('pintracker'),
+      config: settings.tracker,
+      isHeld: (cid) => this.history.isHeld(cid),
+      heldPin: (cid) => this.history.heldPin(cid),
+      handover: (pin, options) => this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
+      sources: sourcesOf(others),
+      copiesOf: replicaSourceOf(others),
+      onHold: (...hold) => this.holds.begin(...hold),
+      onDone: (cid) => {
+        this.holds.done(cid)
+        this.capacity.sizes.completed(cid)
+      },
+      onIpfsBack: () => this.links.connectNow(),
+    })
+  }
+
+  #monitor(adapters: PeerPorts, settings: PeerSettings): PubSubMonitor {
+    return new PubSubMonitor({
+      ...adapters,
+      members: this.#members,
+      codec: adapters.metricCodec,
+      checkIntervalMs: settings.monitorCheckIntervalMs,
+      ttlMs: ttlsOf(this.informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),
+      isExcused: (peer) => this.adminStates.isExcused(peer),
+      logger: adapters.logger.child('monitor'),
+    })
+  }
+
+  #links(adapters: PeerPorts, settings: PeerSettings): SwarmLinks {
+    return new SwarmLinks({
+      ...adapters,
+      ipfs: this.ipfs,
+      monitor: this.monitor,
+      members: this.#members,
+      intervalMs: settings.connectSwarmsIntervalMs,
+      onConnected: () => this.ungatedTracker.restartSearches(),
+      logger: adapters.logger.child('ipfshttp'),
+    })
+  }
+}

@@ -1,0 +1,37 @@
+import { ContentService } from '../content/service.ts'
+import { HistoryService } from '../history/service.ts'
+import { MonitorService } from '../monitor/service.ts'
+import { skippedTasksOf } from '../peers/liveness.ts'
+import { PeerService } from '../peers/service.ts'
+import { PinService } from '../pins/service.ts'
+import { Placement } from '../placement/service.ts'
+import { StatusService } from '../status/service.ts'
+import type { Components } from './components.ts'
+
+/** One service per capability. Their folders import each other in this order only. */
+export interface Services {
+  readonly peers: PeerService
+  readonly monitoring: MonitorService
+  readonly undo: HistoryService
+  readonly placement: Placement
+  readonly status: StatusService
+  readonly pins: PinService
+  readonly content: ContentService
+}
+
+export function servicesOf(components: Components): Services {
+  const { settings, replicas } = components
+  const peers = new PeerService(components)
+  const monitoring = new MonitorService({
+    ...components,
+    pingIntervalMs: settings.monitorPingIntervalMs,
+    leavesToOthers: () => skippedTasksOf(settings),
+    isInSync: () => replicas.reporter.isInSync,
+  })
+  const undo = new HistoryService(components)
+  const placement = new Placement({ ...components, uploadsFinished: (options) => content.uploadsFinished(options) })
+  const status = new StatusService({ ...components, monitoring, placement })
+  const pins = new PinService({ ...components, undo, placement, status })
+  const content: ContentService = new ContentService({ ...components, placement, pins })
+  return { peers, monitoring, undo, placement, status, pins, content }
+}

@@ -1,0 +1,47 @@
+import type {
+  Bandwidth,
+  Clock,
+  ConfigValue,
+  ConsensusSession,
+  IpfsConnector,
+  Logger,
+  Monitor,
+  MultiaddrText,
+  PeerAddresses,
+  PeerId,
+  PeerSet,
+} from '@cluster/interface'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { AdminStates } from './admin-states.ts'
+import type { OwnIdentity } from './identity.ts'
+
+/** What the cluster logic needs from the libp2p host. */
+export interface HostInfo {
+  /** This peer's addresses, each ending in `/p2p/ID`. */
+  addresses(): readonly MultiaddrText[]
+  bandwidth(): ReadonlyMap<string, Bandwidth>
+  /** The URLs of this peer's dashboard. Absent if the program has no dashboard. */
+  dashboards?(): readonly string[]
+  /** This peer's most recent log lines, limited to those that may be shared with other peers. */
+  log?(): readonly string[]
+  /** The settings of this peer, without secrets. */
+  config?(): readonly ConfigValue[]
+}
+
+export interface PeersDeps {
+  readonly self: PeerId
+  readonly version: string
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly identity: OwnIdentity
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
+  readonly consensus: Pick<ConsensusSession, 'divergence'>
+  readonly adminStates: AdminStates
+  readonly monitor: Pick<Monitor, 'latest'>
+  readonly addresses: Pick<PeerAddresses, 'addressesOf'>
+  readonly host: HostInfo
+  readonly ipfs: Pick<IpfsConnector, 'swarmPeers'>
+  readonly remote: Pick<RemotePeers, 'id' | 'peers' | 'swarmPeers' | 'log' | 'config'>
+  readonly clock: Clock
+  readonly logger: Logger
+}

@@ -1,0 +1,51 @@
+import type {
+  AbortOptions,
+  Clock,
+  ConsensusSession,
+  IpfsConnector,
+  Logger,
+  Monitor,
+  PeerId,
+  PeerSet,
+  PinsetView,
+  StateReader,
+} from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { Reads, Writes } from '../common/consensus.ts'
+import type { History } from '../history/history.ts'
+import type { HistoryService } from '../history/service.ts'
+import type { Placement } from '../placement/service.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { StatusService } from '../status/service.ts'
+
+/** For pinning and unpinning. */
+export interface WriteDeps {
+  readonly self: PeerId
+  readonly settings: ClusterSettings
+  readonly state: StateReader
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly placement: Pick<Placement, 'allocate' | 'reserve'>
+  readonly history: History
+  readonly capacity: Pick<Capacity, 'sizes'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** For removing pins that have expired or were replaced. */
+export interface ExpiryDeps extends WriteDeps {
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly status: Pick<StatusService, 'isHeld'>
+  /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
+  readonly steadyClock: Pick<Clock, 'now'>
+}
+
+/** For backups, restores and undo. */
+export interface BulkDeps extends WriteDeps {
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status'>
+  readonly undo: Pick<HistoryService, 'list' | 'peersWithoutHistory'>
+  /** Opens a point-in-time view of the whole pinset. The caller must close it. */
+  readonly view: (options: AbortOptions) => Promise<PinsetView>
+}

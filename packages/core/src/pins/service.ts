@@ -1,0 +1,116 @@
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type ChangeOptions,
+  type CidText,
+  type ClusterApi,
+  ClusterError,
+  type Pin,
+  type PinListOptions,
+  type SizedPin,
+  type StateChange,
+} from '@cluster/interface'
+import type { ChangeFeed } from '@cluster/pinset'
+import { mayBeTopOnly } from '../common/cluster-dag.ts'
+import type { StatusService } from '../status/service.ts'
+import { applyChanges } from './bulk/changes.ts'
+import { backupOf, restorePins } from './bulk/restore.ts'
+import { undoOperation } from './bulk/undo.ts'
+import type { BulkDeps, ExpiryDeps } from './deps.ts'
+import { unpinExpired } from './expiry/expiry.ts'
+import { pinCid, planPin, withFactors } from './pin.ts'
+import { replacePin } from './replacement.ts'
+import { pinAllNodes } from './shards/dag-nodes.ts'
+import { PartPins } from './shards/part-pins.ts'
+import { unpinCid } from './unpin.ts'
+
+export type PinsDeps = ExpiryDeps &
+  BulkDeps & {
+    readonly changes: Pick<ChangeFeed, 'read'>
+    readonly status: Pick<StatusService, 'health'>
+  }
+
+type Api = Required<ClusterApi>
+
+/** Reads and changes the pinset. Only reallocations, which `Placement` makes, bypass it. */
+export class PinService {
+  readonly #deps: PinsDeps
+
+  constructor(deps: PinsDeps) {
+    this.#deps = deps
+  }
+
+  async get(cid: CidText): Promise<SizedPin> {
+    const pin = await this.#deps.state.get(cid)
+    if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+    return this.#deps.capacity.sizes.ofPin(pin)
+  }
+
+  async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
+    const { status, state, capacity } = this.#deps
+    const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
+    for await (const chunk of isUnhealthyOnly ? status.health.list(options) : state.list(options)) {
+      const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
+      if (matching.length > 0) yield await capacity.sizes.ofPins(matching)
+    }
+  }
+
+  changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
+    assertNotDiverged(this.#deps.consensus.divergence())
+    return this.#deps.changes.read(options)
+  }
+
+  async readBarrier(options?: AbortOptions): Promise<void> {
+    const { consensus } = this.#deps
+    if (consensus.readBarrier === undefined)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'read consistently', capability: 'read barriers' })
+    await consensus.readBarrier(options)
+  }
+
+  pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
+    return pinCid(this.#deps, pin, options)
+  }
+
+  /** Returns the pin that `pin` would write. */
+  async plan(pin: Pin, options?: AbortOptions): Promise<Pin> {
+    return (await planPin(this.#deps, pin, options)).pin
+  }
+
+  /** Fills in the cluster's replication factors. Throws PIN_INVALID. */
+  withFactors(pin: Pin): Pin {
+    return withFactors(this.#deps, pin)
+  }
+
+  replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
+    return replacePin(this.#deps, from, pin, options)
+  }
+
+  unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
+    return unpinCid(this.#deps, cid, options)
+  }
+
+  /** Removes the pins that have expired, were replaced, or belong to a killed upload. */
+  expire(signal: AbortSignal): Promise<void> {
+    return unpinExpired(this.#deps, signal)
+  }
+
+  /** Starts the pins of one sharded upload. Throws CONSENSUS_UNSUPPORTED. */
+  beginSharded(): PartPins {
+    return new PartPins(this.#deps)
+  }
+
+  /** Pins the cluster DAG nodes that Go peers and earlier releases leave unpinned. */
+  async pinClusterDags(options: AbortOptions): Promise<void> {
+    const deps = this.#deps
+    if (deps.settings.followerMode) return
+    for await (const chunk of deps.state.list(options)) await pinAllNodes(deps, chunk.filter(mayBeTopOnly), options)
+  }
+
+  backup(options?: AbortOptions): AsyncIterable<string> {
+    return backupOf(this.#deps, options)
+  }
+
+  readonly restore: Api['restore'] = (backup, options) => restorePins(this.#deps, backup, options)
+  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#deps, changes, options)
+  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#deps, operation, options)
+}

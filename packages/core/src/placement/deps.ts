@@ -1,0 +1,59 @@
+import type {
+  AbortOptions,
+  Allocator,
+  Clock,
+  ConsensusSession,
+  IpfsConnector,
+  Logger,
+  Monitor,
+  PeerAddresses,
+  PeerId,
+  PeerSet,
+  StateReader,
+} from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { Reads, Writes } from '../common/consensus.ts'
+import type { AdminStates } from '../peers/admin-states.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
+import type { FailureLog } from '../rpc/failure-log.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { InFlight } from './allocator/in-flight.ts'
+
+/** For choosing the peers of a pin. */
+export interface AllocationDeps {
+  readonly self: PeerId
+  readonly settings: ClusterSettings
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
+  readonly adminStates: AdminStates
+  readonly allocator: Allocator
+  readonly inFlight: InFlight
+  readonly monitor: Pick<Monitor, 'latest' | 'onMetric'>
+  readonly capacity: Capacity
+  readonly remote: Pick<RemotePeers, 'id'>
+  readonly clock: Clock
+  readonly logger: Logger
+  /** For each peer, the last time that it was asked to publish its metrics and did not, in monotonic milliseconds. */
+  readonly metricsTimedOutAt: Map<PeerId, number>
+}
+
+/** For planning and writing new allocations of stored pins. */
+export interface MoveDeps extends AllocationDeps {
+  readonly state: StateReader
+  readonly consensus: Reads & Writes
+  readonly replicas: ReplicaObserver
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'repoStat'>
+  readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
+}
+
+/** For removing peers, too. */
+export interface PlacementDeps extends MoveDeps {
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
+  readonly addresses: Pick<PeerAddresses, 'forget'>
+  readonly tracker: Pick<ControlledTracker, 'pause'>
+  readonly failureLog: FailureLog
+  /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */
+  readonly uploadsFinished: (options: AbortOptions) => Promise<boolean>
+}

@@ -1,0 +1,105 @@
+import type {
+  AbortOptions,
+  ChangeOptions,
+  CidText,
+  DrainOptions,
+  PeerCheck,
+  PeerDrain,
+  PeerId,
+  PeerRemoval,
+  Pin,
+  Rebalance,
+} from '@cluster/interface'
+import { assertWritable } from '../common/consensus.ts'
+import { logPeerRequest } from '../common/log-lines.ts'
+import { WHOLE_CLUSTER } from '../peers/admin-states.ts'
+import { allocatePin } from './allocation.ts'
+import type { PlacementDeps } from './deps.ts'
+import { drainPeer } from './drain.ts'
+import { checkPeer } from './peer-check.ts'
+import { type RebalanceOptions, rebalance } from './rebalance.ts'
+import { Reconciler } from './reconciler/reconciler.ts'
+import { evictLostPeers } from './recover.ts'
+import { leaveOrStay, removalOf, removePeer } from './removal.ts'
+
+/** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
+export class Placement {
+  /** The background task that makes all moves. */
+  readonly reconciler: Reconciler
+  readonly #deps: PlacementDeps
+
+  constructor(deps: PlacementDeps) {
+    this.#deps = deps
+    this.reconciler = new Reconciler(deps)
+  }
+
+  /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */
+  allocate(
+    pin: Pin,
+    current: readonly PeerId[],
+    options: { size?: number | undefined } & AbortOptions,
+  ): Promise<readonly PeerId[]> {
+    return allocatePin(this.#deps, pin, current, options)
+  }
+
+  /** Counts a pin against these peers until their metrics reflect it. */
+  reserve(peers: readonly PeerId[], size?: number): void {
+    this.#deps.inFlight.add(peers, size)
+  }
+
+  /** Replaces the unreachable peers of one pin, without a grace period. */
+  repair(cid: CidText, options: AbortOptions): Promise<void> {
+    return this.reconciler.repair(cid, options)
+  }
+
+  /** Replaces the unreachable peers of all pins, without a grace period. */
+  repairAll(options: AbortOptions): Promise<void> {
+    return evictLostPeers(this.#deps, options)
+  }
+
+  check(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
+    return checkPeer(this.#deps, peer, options)
+  }
+
+  async *drain(peer: PeerId, options: DrainOptions & ChangeOptions = {}): AsyncIterable<readonly PeerDrain[]> {
+    assertWritable(this.#deps)
+    if (!options.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options)
+    yield* drainPeer(this.#deps, peer, options)
+  }
+
+  /** Removes a peer, and yields progress updates. */
+  async *removal(
+    peer: PeerId,
+    options: { isForced?: boolean } & ChangeOptions = {},
+  ): AsyncIterable<readonly PeerRemoval[]> {
+    assertWritable(this.#deps)
+    logPeerRequest(this.#deps, 'remove', peer, options)
+    yield* removalOf(this.#deps, this.reconciler, peer, options)
+  }
+
+  /** Removes a peer as Go does, without progress updates. */
+  async remove(peer: PeerId, options: ChangeOptions = {}): Promise<void> {
+    assertWritable(this.#deps)
+    return this.removeFor(peer, options)
+  }
+
+  /** Removes a peer on behalf of another member. Unlike `remove`, this is allowed in follower mode. */
+  removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
+    logPeerRequest(this.#deps, 'remove', peer, options)
+    return removePeer(this.#deps, this.reconciler, peer, options)
+  }
+
+  leave(options: AbortOptions): Promise<void> {
+    return leaveOrStay(this.#deps, this.reconciler, options)
+  }
+
+  async *rebalance(options?: RebalanceOptions): AsyncIterable<readonly Rebalance[]> {
+    assertWritable(this.#deps)
+    yield* rebalance(this.#deps, options)
+  }
+
+  async stopRebalance(): Promise<void> {
+    assertWritable(this.#deps)
+    await this.#deps.adminStates.set('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
+  }
+}

@@ -1,0 +1,108 @@
+import {
+  type AbortOptions,
+  type Alert,
+  type CidText,
+  type ClusterOverview,
+  type ConsensusSession,
+  type GlobalPinInfo,
+  type PeerOverview,
+  type PeerStatus,
+  type Pin,
+  type PinExplanation,
+  replicationStatusOf,
+  type StateAge,
+  type StatusFilter,
+} from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { MonitorService } from '../monitor/service.ts'
+import type { Placement } from '../placement/service.ts'
+import type { LocalExplanation } from '../rpc/pin-explanation.ts'
+import type { LocalOption } from '../rpc/remote-peers.ts'
+import { type ExplainDeps, explainHere, explainPin } from './explain.ts'
+import { type HealthDeps, HealthMonitor } from './health.ts'
+import { Overview, type OverviewDeps } from './overview.ts'
+import { type PinCountDeps, withReplicas, withReplicasIfUnder } from './pin-count.ts'
+import { recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
+
+export type StatusDeps = ExplainDeps &
+  OverviewDeps &
+  HealthDeps &
+  PinCountDeps & {
+    readonly consensus: Pick<ConsensusSession, 'status' | 'stateAge' | 'alerts'>
+    readonly capacity: Pick<Capacity, 'sizes' | 'members'>
+    readonly monitoring: Pick<MonitorService, 'alerts'>
+    readonly placement: Pick<Placement, 'repair' | 'repairAll' | 'reconciler'>
+  }
+
+/** Reports on pins, peers and the whole cluster, and retries what has failed. */
+export class StatusService {
+  /** The background task that counts under-replicated pins. */
+  readonly health: HealthMonitor
+  readonly #deps: StatusDeps
+  readonly #overview: Overview
+
+  constructor(deps: StatusDeps) {
+    this.#deps = deps
+    this.#overview = new Overview(deps)
+    this.health = new HealthMonitor(deps, () => deps.placement.reconciler.wake({ isUrgent: false }))
+  }
+
+  ofPeer(): PeerStatus {
+    const replicas = this.health.counts
+    const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
+    return { ...this.#deps.consensus.status(), ...(replicas && { replicas }), ...deprecated }
+  }
+
+  stateAge(): StateAge {
+    return this.#deps.consensus.stateAge()
+  }
+
+  async ofPin(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+    const info = await this.#deps.capacity.sizes.ofStatus(await statusOfCid(this.#deps, cid, options))
+    return options.local ? info : withReplicas(this.#deps, this.health, info, options)
+  }
+
+  ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+    const lists = this.#deps.capacity.sizes.ofStatuses(statusAll(this.#deps, filter, options))
+    return options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
+  }
+
+  /** Whether enough peers have pinned the content. */
+  async isHeld(pin: Pin, options: AbortOptions): Promise<boolean> {
+    return replicationStatusOf(pin, await statusOfCid(this.#deps, pin.cid, options)).isHeld
+  }
+
+  async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+    if (!options.local && !this.#deps.settings.followerMode) await this.#deps.placement.repair(cid, options)
+    return recoverCid(this.#deps, cid, options)
+  }
+
+  async *recoverAll(options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+    if (!options.local && !this.#deps.settings.followerMode) await this.#deps.placement.repairAll(options)
+    yield* recoverAll(this.#deps, options)
+  }
+
+  explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
+    return explainPin(this.#deps, cid, options)
+  }
+
+  explainHere(cid: CidText, options?: AbortOptions): Promise<LocalExplanation> {
+    return explainHere(this.#deps, cid, options)
+  }
+
+  overview(options?: AbortOptions): Promise<ClusterOverview> {
+    return this.#overview.all(this.ofPeer(), options)
+  }
+
+  overviewHere(options?: AbortOptions): Promise<PeerOverview> {
+    return this.#overview.here(this.ofPeer(), options)
+  }
+
+  /** All current alerts, newest first. */
+  alerts(): readonly Alert[] {
+    const { consensus, capacity, monitoring } = this.#deps
+    const own = [...consensus.alerts(), ...this.health.alerts, ...capacity.members.alerts]
+    if (own.length === 0) return monitoring.alerts()
+    return [...own, ...monitoring.alerts()].sort((a, b) => Number(b.triggeredAt - a.triggeredAt))
+  }
+}

@@ -1,0 +1,14 @@
+import type { AbortOptions, PeerWork, PinTracker, TrackerExplanation } from '@cluster/interface'
+import type { Holding } from './holders.ts'
+import type { ReleasedPins } from './released-pins.ts'
+
+/** The tracker as the use cases see it. */
+export interface ControlledTracker extends PinTracker {
+  work(): Promise<PeerWork>
+  explain(cid: string): Promise<TrackerExplanation>
+  repair(cid: string): Promise<void>
+  holding(cid: string, options: AbortOptions): Promise<Holding>
+  pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
+  pinLocalContent(options: AbortOptions): Promise<void>
+  released: ReleasedPins
+}

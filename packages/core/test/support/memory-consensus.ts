@@ -1,0 +1,135 @@
+import {
+  ClusterError,
+  type ConsensusSession,
+  type DecidePin,
+  type PeerId,
+  type PeerSet,
+  type Pin,
+  type SessionHooks,
+  type WriteOptions,
+} from '@cluster/interface'
+import { encodePinRecord, pinWrite } from '@cluster/pinset'
+import { quorumRefusal } from '@cluster/raft'
+import { MemoryState } from './memory-state.ts'
+
+export type Capability = 'conditionalWrites' | 'readBarrier'
+export type MemorySession = ConsensusSession & { readonly pinset: MemoryState }
+type Write = (peer: PeerId) => void
+
+/** A consensus provider for peers in one process. It commits each write immediately on every member. */
+export class MemoryConsensus {
+  readonly members: PeerId[] = []
+  /** Members that store pins, but do not count towards the quorum. */
+  readonly nonVoters = new Set<PeerId>()
+  readonly untrusted = new Set<PeerId>()
+  /** Peers that are cut off from all others. */
+  readonly down = new Set<PeerId>()
+  /** The peers that lag behind, each with the committed writes that it applies at its next read barrier. */
+  readonly lagging = new Map<PeerId, Write[]>()
+  readonly log: string[] = []
+  hasLeader = true
+  /** If set, the next write fails as if the leader had changed, and this callback runs before the write is retried. */
+  beforeRetry: (() => Promise<unknown>) | undefined
+  readonly #replicas = new Map<PeerId, SessionHooks & { pinset: MemoryState }>()
+
+  /** Opens a peer's session. `without` lists the optional capabilities to leave out. */
+  openSession(self: PeerId, hooks: SessionHooks, without: readonly Capability[] = [], applied = 0): MemorySession {
+    const pinset = new MemoryState()
+    this.#replicas.set(self, { ...hooks, pinset })
+    hooks.journal.opened(applied)
+    const peers = this.#peerSet(self)
+    const logPin = (pin: Pin | DecidePin, options?: WriteOptions) => this.#write(self, 'pin', pin, options)
+    const logUnpin = (pin: Pin | DecidePin, options?: WriteOptions) => this.#write(self, 'unpin', pin, options)
+    const readBarrier = async () => {
+      this.#commit(self, 'read')
+      for (const write of this.lagging.get(self)?.splice(0) ?? []) write(self)
+    }
+    const nothing = async () => {}
+    return {
+      pinset,
+      peers,
+      logPin,
+      logUnpin,
+      ...(!without.includes('conditionalWrites') && { conditionalWrites: { logPin, logUnpin } }),
+      ...(!without.includes('readBarrier') && { readBarrier }),
+      readiness: { isCaughtUp: true, whenCaughtUp: nothing, assertCaughtUp: () => {} },
+      service: {
+        logPin,
+        logUnpin,
+        addPeer: peers.add,
+        rmPeer: peers.remove,
+        readIndex: () => readBarrier().then(() => pinset.appliedIndex()),
+        comparePinset: async (theirs) => theirs,
+      },
+      status: () => ({
+        ready: true,
+        role: 'leader',
+        leader: self,
+        appliedIndex: pinset.appliedIndex(),
+        commitIndex: pinset.appliedIndex(),
+        leaderContactMs: 0,
+        cluster: 'c1',
+      }),
+      stateAge: () => ({ appliedIndex: pinset.appliedIndex(), ageMs: 0 }),
+      divergence: () => undefined,
+      alerts: () => [],
+      start: nothing,
+      whenReady: nothing,
+      onFatal: () => {},
+      onRemoved: () => {},
+      stop: nothing,
+      close: nothing,
+    }
+  }
+
+  #peerSet(self: PeerId): PeerSet {
+    const voters = () => this.members.filter((peer) => !this.nonVoters.has(peer)).sort()
+    return {
+      storagePeers: () => this.members.toSorted(),
+      voters,
+      isTrusted: (peer) => this.members.includes(peer) && !this.untrusted.has(peer),
+      add: async (peer) => {
+        this.#commit(self, `add ${peer}`)
+        if (!this.members.includes(peer)) this.members.push(peer)
+      },
+      remove: async (peer) => {
+        this.#commit(self, `rm ${peer}`)
+        if (this.members.includes(peer)) this.members.splice(this.members.indexOf(peer), 1)
+      },
+      removalRefusal: (peer, isReachable) => quorumRefusal(voters(), peer, isReachable),
+    }
+  }
+
+  async #write(self: PeerId, type: 'pin' | 'unpin', written: Pin | DecidePin, options: WriteOptions = {}) {
+    const decide = async () => (typeof written === 'function' ? written({}) : written)
+    let decided = await decide()
+    const { beforeRetry } = this
+    if (decided !== undefined && beforeRetry !== undefined) {
+      this.beforeRetry = undefined
+      await beforeRetry()
+      decided = await decide()
+    }
+    if (decided === undefined) return
+    const pin = { ...decided, userAllocations: [] }
+    this.#commit(self, `${type} ${pin.cid}`, (peer) => {
+      const replica = this.#replicas.get(peer)
+      if (replica === undefined) return
+      const { pinset, journal } = replica
+      const before = pinset.pins.get(pin.cid)
+      const write = pinWrite({ type, pin, operation: options.operation }, pinset.appliedIndex() + 1)
+      journal.record(write, before && encodePinRecord(before))
+      if (type === 'pin') pinset.pin(pin)
+      else pinset.unpin(pin.cid)
+    })
+  }
+
+  #commit(self: PeerId, line: string, write: Write = () => {}): void {
+    if (!this.hasLeader || this.down.has(self)) throw new ClusterError('NO_LEADER', { waitedMs: 0, missing: [] })
+    this.log.push(line)
+    for (const peer of this.members) {
+      const later = this.lagging.get(peer)
+      if (later === undefined) write(peer)
+      else later.push(write)
+    }
+  }
+}
