@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { brokenReferences } from './references.ts'
 
@@ -86,7 +86,77 @@ function allowedImports(): ReadonlyMap<string, readonly string[]> {
   )
 }
 
+/** The files that a file imports by relative path, including type-only and dynamic imports. */
+const localImportsOf = (file: string): string[] =>
+  importsOf(file)
+    .filter((name) => name.startsWith('.'))
+    .map((name) => posix.join(posix.dirname(file), name))
+
+/** Directories that still have import cycles. */
+const HAS_CYCLES =
+  /^(apps\/service\/src\/peer|packages\/(cli\/src|pinset\/src|(core|raft)\/test\/sim)|tests\/e2e\/(rounds|soak))\//
+
+/** Returns one cycle for each edge that closes one, as 'a -> b -> a'. */
+function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {
+  const cycles: string[] = []
+  const done = new Set<string>()
+  const visit = (node: string, path: readonly string[]): void => {
+    if (path.includes(node)) cycles.push([...path.slice(path.indexOf(node)), node].join(' -> '))
+    else if (!done.has(node)) {
+      for (const next of graph.get(node) ?? []) visit(next, [...path, node])
+      done.add(node)
+    }
+  }
+  for (const node of graph.keys()) visit(node, [])
+  return cycles
+}
+
+describe('the directories of core', () => {
+  const SRC = 'packages/core/src/'
+  const directoryOf = (file: string): string => file.slice(SRC.length).split('/')[0] ?? ''
+  const files = sources.filter((file) => file.startsWith(SRC) && !/\.ts$|^testing$/.test(directoryOf(file)))
+  const crossings = files
+    .flatMap((file) => localImportsOf(file).map((target) => ({ file, target })))
+    .filter(({ file, target }) => directoryOf(file) !== directoryOf(target))
+  const order = [...read('packages/core/README.md').matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name]) => name)
+
+  it('are those in the table in its README', () => {
+    expect(new Set(files.map(directoryOf))).toEqual(new Set(order))
+  })
+
+  it('import only those below them in that table', () => {
+    const rank = (file: string) => order.indexOf(directoryOf(file))
+    expect(crossings.filter(({ file, target }) => rank(target) < rank(file))).toEqual([])
+  })
+
+  it('use a capability only through its index.ts, except for the wiring in node', () => {
+    const wrong = crossings.filter(({ file, target }) => {
+      const index = `${SRC}${directoryOf(target)}/index.ts`
+      return directoryOf(file) !== 'node' && sources.includes(index) && target !== index
+    })
+    expect(wrong).toEqual([])
+  })
+
+  it('do not import raft, except for node', () => {
+    const importsRaft = (file: string) => importsOf(file).some((name) => /^@cluster\/(consensus-)?raft\b/.test(name))
+    expect(files.filter((file) => directoryOf(file) !== 'node' && importsRaft(file))).toEqual([])
+  })
+})
+
 describe('imports', () => {
+  it('form no cycle, not even of types', () => {
+    const files = tracked.filter((file) => /\.tsx?$/.test(file) && !HAS_CYCLES.test(file))
+    expect(cyclesIn(new Map(files.map((file) => [file, localImportsOf(file)])))).toEqual([])
+    const packages = [...allowedImports()].map(([from, to]) => [from, to.map((name) => `packages/${name}`)] as const)
+    expect(cyclesIn(new Map(packages))).toEqual([])
+  })
+
+  it('would be reported if they formed a cycle', () => {
+    expect(cyclesIn(new Map(Object.entries({ a: ['b', 'c'], b: ['c'], c: ['d'], d: ['b'] })))).toEqual([
+      'b -> c -> d -> b',
+    ])
+  })
+
   it('follow the dependency table in docs/architecture.md', () => {
     const mayImport = allowedImports()
     const wrong = sources.flatMap((file) =>

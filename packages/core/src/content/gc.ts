@@ -12,8 +12,8 @@ import {
   type RepoGc,
 } from '@cluster/interface'
 import { catchUp, type Reads } from '../common/consensus.ts'
-import { decodePing, type OwnIdentity } from '../peers/identity.ts'
-import type { PinService } from '../pins/service.ts'
+import { decodePing, type OwnIdentity } from '../peers/index.ts'
+import type { PinService } from '../pins/index.ts'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'

@@ -22,7 +22,7 @@ import {
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
-import { decodePing, type OwnIdentity } from '../peers/identity.ts'
+import { decodePing, type OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 

@@ -10,9 +10,8 @@ import {
 } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import type { AdminStates } from '../peers/admin-states.ts'
-import { encodePing, type OwnIdentity } from '../peers/identity.ts'
-import { pingLifetimeMs } from '../peers/liveness.ts'
+import type { AdminStates } from '../peers/index.ts'
+import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
 
 export interface MetricsPushDeps {
   self: PeerId

@@ -1,11 +1,11 @@
-import { ContentService } from '../content/service.ts'
+import { ContentService } from '../content/index.ts'
 import { HistoryService } from '../history/service.ts'
-import { MonitorService } from '../monitor/service.ts'
+import { MonitorService } from '../monitor/index.ts'
+import { PeerService } from '../peers/index.ts'
 import { skippedTasksOf } from '../peers/liveness.ts'
-import { PeerService } from '../peers/service.ts'
-import { PinService } from '../pins/service.ts'
-import { Placement } from '../placement/service.ts'
-import { StatusService } from '../status/service.ts'
+import { PinService } from '../pins/index.ts'
+import { Placement } from '../placement/index.ts'
+import { StatusService } from '../status/index.ts'
 import type { Components } from './components.ts'
 
 /** One service per capability. Their folders import each other in this order only. */

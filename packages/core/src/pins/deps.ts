@@ -14,9 +14,9 @@ import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
 import type { History } from '../history/history.ts'
 import type { HistoryService } from '../history/service.ts'
-import type { Placement } from '../placement/service.ts'
+import type { Placement } from '../placement/index.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
-import type { StatusService } from '../status/service.ts'
+import type { StatusService } from '../status/index.ts'
 
 /** For pinning and unpinning. */
 export interface WriteDeps {

@@ -12,7 +12,7 @@ import {
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
-import type { StatusService } from '../status/service.ts'
+import type { StatusService } from '../status/index.ts'
 import { applyChanges } from './bulk/changes.ts'
 import { backupOf, restorePins } from './bulk/restore.ts'
 import { undoOperation } from './bulk/undo.ts'

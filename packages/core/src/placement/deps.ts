@@ -13,7 +13,7 @@ import type {
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
-import type { AdminStates } from '../peers/admin-states.ts'
+import type { AdminStates } from '../peers/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'

@@ -1,7 +1,6 @@
 import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
-import { NEVER_EXPIRES } from '../peers/admin-states.ts'
-import { assertMember } from '../peers/peers.ts'
+import { assertMember, NEVER_EXPIRES } from '../peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { MoveDeps } from './deps.ts'
 import {

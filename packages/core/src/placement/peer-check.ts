@@ -1,6 +1,6 @@
 import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
-import { assertMember } from '../peers/peers.ts'
+import { assertMember } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { quorumObstacle } from './reconciler/obstacles.ts'

@@ -8,7 +8,7 @@ import {
 } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
 import { now } from '../common/time.ts'
-import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/admin-states.ts'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
 import { confirmedOf } from '../replicas/observed.ts'
 import type { MoveDeps } from './deps.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'

@@ -1,6 +1,6 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
-import { NEVER_EXPIRES } from '../peers/admin-states.ts'
+import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { MoveDeps } from './deps.ts'
 import { Planner } from './reconciler/planner.ts'
 import { polls } from './watch.ts'

@@ -1,6 +1,6 @@
 import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
-import { NEVER_EXPIRES } from '../peers/admin-states.ts'
+import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'

@@ -12,7 +12,7 @@ import type {
 } from '@cluster/interface'
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
-import { WHOLE_CLUSTER } from '../peers/admin-states.ts'
+import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'

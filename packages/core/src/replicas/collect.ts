@@ -1,7 +1,7 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
-import type { AdminStates } from '../peers/admin-states.ts'
+import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReportRequest } from '../rpc/replica-report.ts'
 import { type Report, stateOfStatus } from './report.ts'

@@ -1,6 +1,6 @@
 import type { AbortOptions, Clock, PeerId, PinTracker, StateChange, StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { AdminStates } from '../peers/admin-states.ts'
+import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { type CollectDeps, collect } from './collect.ts'

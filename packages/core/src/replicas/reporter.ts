@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
 import { Cached } from '../common/cached.ts'
-import type { AdminStates } from '../peers/admin-states.ts'
+import type { AdminStates } from '../peers/index.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 

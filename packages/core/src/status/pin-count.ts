@@ -13,7 +13,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../common/cluster-dag.ts'
-import type { AdminStates } from '../peers/admin-states.ts'
+import type { AdminStates } from '../peers/index.ts'
 import { countOf, type ReplicaState } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import { stateOfStatus } from '../replicas/report.ts'

@@ -14,8 +14,8 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
-import type { MonitorService } from '../monitor/service.ts'
-import type { Placement } from '../placement/service.ts'
+import type { MonitorService } from '../monitor/index.ts'
+import type { Placement } from '../placement/index.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { type ExplainDeps, explainHere, explainPin } from './explain.ts'

@@ -21,7 +21,7 @@ import {
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import { now } from '../common/time.ts'
-import { decodePing } from '../peers/identity.ts'
+import { decodePing } from '../peers/index.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'

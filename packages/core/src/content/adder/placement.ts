@@ -1,6 +1,6 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
 import { assertWritable } from '../../common/consensus.ts'
-import { livePeers } from '../../peers/liveness.ts'
+import { livePeers } from '../../peers/index.ts'
 import type { AddDeps } from './deps.ts'
 
 /** Where an add is stored: the peers that receive its blocks, and how its root is pinned. */

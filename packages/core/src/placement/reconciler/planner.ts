@@ -1,5 +1,5 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
-import { peerStateOf } from '../../peers/peer-state.ts'
+import { peerStateOf } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'

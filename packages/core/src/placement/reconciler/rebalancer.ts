@@ -1,7 +1,7 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { catchUp } from '../../common/consensus.ts'
-import { WHOLE_CLUSTER } from '../../peers/admin-states.ts'
+import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'

@@ -1,6 +1,6 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import { WHOLE_CLUSTER } from '../../peers/admin-states.ts'
+import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { RECONCILER_ROLES, type ReconcilerRole } from '../../rpc/replica-report.ts'

@@ -1,0 +1,3 @@
+/** The blocks in IPFS. */
+
+export { ContentService } from './service.ts'

@@ -1,0 +1,3 @@
+/** The measurement and exchange of metrics. */
+
+export { MonitorService } from './service.ts'

@@ -1,0 +1,9 @@
+/** Who the members are, and which of them are live, drained or in maintenance. */
+
+export { AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
+export type { HostInfo } from './deps.ts'
+export { decodePing, encodePing, OwnIdentity } from './identity.ts'
+export { livePeers, participantsOf, pingLifetimeMs } from './liveness.ts'
+export { peerStateOf } from './peer-state.ts'
+export { assertMember } from './peers.ts'
+export { PeerService } from './service.ts'

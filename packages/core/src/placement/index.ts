@@ -1,0 +1,3 @@
+/** Which peers store which pin. */
+
+export { Placement } from './service.ts'

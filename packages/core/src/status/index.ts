@@ -1,0 +1,3 @@
+/** Reports on pins, peers and the cluster. */
+
+export { StatusService } from './service.ts'
