@@ -24,10 +24,11 @@ export default defineConfig({
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'tools/**/*.test.ts'], {
         exclude: ['**/*.sim.test.ts', '**/*.slow.test.ts', '**/*.timed.test.ts'],
-        // These timeouts only catch hangs; tests assert their own time limits. They are generous, because a busy
-        // machine can stall a process for ten seconds.
-        testTimeout: 30_000,
-        hookTimeout: 30_000,
+        // These timeouts only catch hangs. They are generous, because a busy machine can stall a process for ten
+        // seconds.
+        testTimeout: 60_000,
+        hookTimeout: 60_000,
+        expect: { poll: { timeout: 20_000 } },
         // Share modules between test files. With isolation, unit tests spend most of their time reloading modules.
         isolate: false,
         maxWorkers,

@@ -19,7 +19,7 @@ export async function openCounted(
     })
   })
   await a.book.learn(addresses)
-  const stream = await a.connections.openStream(b.id, PROTOCOL, { signal: AbortSignal.timeout(5_000) })
+  const stream = await a.connections.openStream(b.id, PROTOCOL, { signal: AbortSignal.timeout(20_000) })
   const answered = new Promise((resolve) => stream.addEventListener('message', resolve, { once: true }))
   stream.send(Uint8Array.of(0))
   await answered

@@ -117,7 +117,7 @@ describe('connections to members', () => {
     await c.book.learn(b.addresses())
     await a.connections.connect(b.id)
     await c.connections.connect(b.id)
-    await eventually(() => a.connections.connect(c.id), { timeoutMs: 8_000 })
+    await eventually(() => a.connections.connect(c.id))
     expect(a.connections.isConnected(c.id)).toBe(true)
   })
 

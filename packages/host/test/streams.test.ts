@@ -11,7 +11,9 @@ it('a burst of streams on a new connection arrives intact', async () => {
   await a.book.learn(b.addresses())
   await a.connections.connect(b.id)
   await Promise.all(
-    Array.from({ length: 200 }, () => a.connections.openStream(b.id, PROTOCOL, { signal: AbortSignal.timeout(5_000) })),
+    Array.from({ length: 200 }, () =>
+      a.connections.openStream(b.id, PROTOCOL, { signal: AbortSignal.timeout(20_000) }),
+    ),
   )
   await eventually(() => expect(arrived).toBe(200))
   expect(a.host.getConnections()).toHaveLength(1)

@@ -247,7 +247,7 @@ describe('garbage collection', () => {
     for (const [i, { status }] of pinned.entries()) {
       if (status === 'rejected') continue
       for (const { cid } of trees[i]?.blocks ?? []) {
-        await connector.blockGet(cid, { signal: AbortSignal.timeout(1_000) })
+        await connector.blockGet(cid, { signal: AbortSignal.timeout(20_000) })
       }
     }
   })

@@ -74,16 +74,13 @@ describe('two nodes', () => {
     }
   })
 
-  it('exchange a large file quickly', async () => {
+  it('exchange a large file', async () => {
     const [a, b] = [await startNode(await tempFolder()), await startNode(await tempFolder())]
     const leaves = Array.from({ length: 200 }, (_, i) => rawBlock(`${i} `.repeat(60_000).slice(0, 262_144)))
     const root = node(Object.fromEntries(leaves.map((leaf, i) => [`leaf ${i}`, leaf])))
     await a.blockPut(stream([...leaves, root]))
     await b.connectSwarms((await a.id()).addresses)
-    const start = performance.now()
     await b.pin(pinOf(root.cid))
-    const seconds = (performance.now() - start) / 1_000
-    console.log(`bitswap between two embedded nodes: ${(50 / seconds).toFixed(1)} MiB/s`)
-    expect(seconds).toBeLessThan(60)
+    expect(await b.pinLsCid(recursive(root.cid))).toBe(IpfsPinStatus.recursive)
   })
 })

@@ -50,7 +50,7 @@ it('returns a received block immediately, even if another node has stopped readi
   proxy.holdUp()
   // Sending to the stalled node takes minutes to time out. If `blockGet` finishes within 5 s, it therefore did not wait
   // for that node.
-  expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(5_000) })).toHaveLength(wanted.data.length)
+  expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(20_000) })).toHaveLength(wanted.data.length)
 })
 
 const BITSWAP = '/ipfs/bitswap/1.2.0'

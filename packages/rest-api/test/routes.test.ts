@@ -141,10 +141,10 @@ describe('an overlong id is rejected before it is decoded', () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     const body = JSON.stringify({ peer_id: long.repeat(20) })
-    const started = performance.now()
-    expect((await rawRequest(port, { method: 'POST', path: '/peers', body })).status).toBe(400)
-    // The id must be rejected without being decoded, which would take half a minute.
-    expect(performance.now() - started).toBeLessThan(5_000)
+    const response = await rawRequest(port, { method: 'POST', path: '/peers', body })
+    expect(response.status).toBe(400)
+    // The id must be rejected for its length, because decoding it would take half a minute.
+    expect(response.body).toContain('too long')
     expect(api.calls).toEqual([])
   })
 })

@@ -8,7 +8,7 @@ export interface EventuallyOptions {
  * error, so that the test shows which condition was not met.
  */
 export async function eventually<T>(check: () => T | Promise<T>, options: EventuallyOptions = {}): Promise<T> {
-  const { timeoutMs = 5_000, intervalMs = 20 } = options
+  const { timeoutMs = 20_000, intervalMs = 20 } = options
   const end = performance.now() + timeoutMs
   for (;;) {
     let failure: unknown

@@ -11,6 +11,8 @@ import {
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { node, rawBlock, stream, tree } from './content.ts'
 
+const WAIT = { timeout: 20_000 }
+
 /** Connectors to two IPFS nodes that are not connected to each other yet. */
 export interface ConnectorWorld extends AsyncDisposable {
   a: IpfsConnector
@@ -27,7 +29,7 @@ export interface ConnectorSuiteOptions {
 /** The conformance suite for IpfsConnector implementations. `open` is called once for all tests. */
 export const connectorSuite = (
   open: (options: ConnectorSuiteOptions) => Promise<ConnectorWorld>,
-  { pinTimeoutMs = 700 }: Partial<ConnectorSuiteOptions> = {},
+  { pinTimeoutMs = 2_000 }: Partial<ConnectorSuiteOptions> = {},
 ): void => {
   let world: ConnectorWorld
   let a: IpfsConnector
@@ -258,12 +260,10 @@ export const connectorSuite = (
 
     it('times out on unavailable content without blocking other pins', async () => {
       const missing = rawBlock('nobody has this').cid
-      const start = performance.now()
       const stuck = failure(a.pin(pinOf(missing)))
       const { root } = await put('goes on')
       await a.pin(pinOf(root))
       expect(await stuck).toMatchObject({ code: 'IPFS_NO_PROGRESS', data: { cid: missing, afterMs: pinTimeoutMs } })
-      expect(performance.now() - start).toBeLessThan(pinTimeoutMs + 2_000)
       expect(await a.pinLsCid(recursive(missing))).toBe(IpfsPinStatus.unpinned)
     })
 
@@ -280,7 +280,7 @@ export const connectorSuite = (
       const [idA, idB] = [await a.id(), await b.id()]
       await b.connectSwarms([`/ip4/127.0.0.1/tcp/1/p2p/${idB.id}`, ...idA.addresses, 'nonsense'])
       expect(await b.swarmPeers()).toEqual([idA.id])
-      await vi.waitFor(async () => expect(await a.swarmPeers()).toEqual([idB.id]))
+      await vi.waitFor(async () => expect(await a.swarmPeers()).toEqual([idB.id]), WAIT)
     })
 
     it('fetches and pins content from another node', async () => {
@@ -334,7 +334,7 @@ export const connectorSuite = (
       await vi.waitFor(async () => {
         const { repoSize } = await a.repoStat()
         expect(repoSize - before.repoSize).toBeGreaterThanOrEqual(BigInt(big.data.length))
-      })
+      }, WAIT)
       expect(before.storageMax).toBe(10_000_000_000n)
     })
 

@@ -57,7 +57,7 @@ export function answerTo(request: Request): Response {
 
 export const withoutId = (request: Request): Request => ({ ...request, id: 0 })
 
-export const until = (check: () => void): Promise<void> => vi.waitFor(check, { interval: 2, timeout: 5_000 })
+export const until = (check: () => void): Promise<void> => vi.waitFor(check, { interval: 2, timeout: 20_000 })
 
 /** Creates a snapshot source that yields `chunks`. `pause` is awaited before each chunk. */
 export function sourceOf(chunks: readonly Uint8Array[], pause: () => Promise<void> = async () => undefined) {

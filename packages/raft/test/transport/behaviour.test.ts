@@ -69,7 +69,7 @@ const limits: LaneLimits = {
 
 /** Opens a raw Raft stream from node 0 to node 1. */
 const rawStream = (): Promise<Stream> =>
-  host(0).openStream(host(1).id, RAFT_PROTOCOL, { signal: AbortSignal.timeout(5_000) })
+  host(0).openStream(host(1).id, RAFT_PROTOCOL, { signal: AbortSignal.timeout(20_000) })
 
 describe('a transport registered before its node exists', () => {
   test('responds to early requests once it starts', async () => {
@@ -165,7 +165,7 @@ describe('a misbehaving sender', () => {
 
 describe('memory for inbound requests', () => {
   const MESSAGE_BYTES = 512 * 1024
-  const limits = { maxMessageBytes: MESSAGE_BYTES, timeoutMs: 5_000 }
+  const limits = { maxMessageBytes: MESSAGE_BYTES, timeoutMs: 60_000 }
 
   test('is limited per peer across streams, without blocking its heartbeats or other peers', async () => {
     await transport(1, limits)
