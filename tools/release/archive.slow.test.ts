@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { needs } from '../../packages/testkit/src/index.ts'
 import { layOut } from './archive.ts'
 import { installNodes } from './platforms.ts'
 
@@ -21,9 +22,9 @@ const missing = [
   ...(process.getuid?.() === 0 ? [] : ['root']),
   ...['/usr/bin/unshare', '/usr/sbin/chroot', '/usr/sbin/ip', ...LIBC].filter((file) => !existsSync(file)),
 ]
-if (missing.length > 0) console.log(`skipping the archive tests, which need ${missing.join(', ')}`)
+const REQUIREMENTS = needs(missing.join(', '), missing.length === 0)
 
-describe.skipIf(missing.length > 0)('the archive, in a root file system with only libc', async () => {
+describe('the archive, in a root file system with only libc', REQUIREMENTS, async () => {
   const root = await mkdtemp(join(tmpdir(), 'bare-'))
   afterAll(() => rm(root, { recursive: true, force: true }))
   const add = async (file: string, from = file) => {

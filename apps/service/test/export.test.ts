@@ -5,7 +5,7 @@ import { pinOf } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import { writeStream } from '@cluster/runtime/files'
-import { MemoryLogger } from '@cluster/testkit'
+import { MemoryLogger, NEEDS_LINUX } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { exportedLines } from '../src/state/export.ts'
@@ -104,15 +104,12 @@ it('an export to a symlink replaces its target', async () => {
   expect(readdirSync(folder)).toEqual(['file', 'link'])
 })
 
-it.runIf(process.platform === 'linux')(
-  'an export to a device does not replace it, and reports that it is full',
-  async () => {
-    const link = join(temporaryFolder(), 'link')
-    symlinkSync('/dev/full', link)
-    await expect(writeStream(twoLines(), link)).rejects.toMatchObject({ code: 'DISK_FAILED', data: { file: link } })
-    expect(lstatSync(link).isSymbolicLink()).toBe(true)
-  },
-)
+it('an export to a device does not replace it, and reports that it is full', NEEDS_LINUX, async () => {
+  const link = join(temporaryFolder(), 'link')
+  symlinkSync('/dev/full', link)
+  await expect(writeStream(twoLines(), link)).rejects.toMatchObject({ code: 'DISK_FAILED', data: { file: link } })
+  expect(lstatSync(link).isSymbolicLink()).toBe(true)
+})
 
 it('exporting or recovering an empty peer creates no state', async () => {
   const folder = temporaryFolder()

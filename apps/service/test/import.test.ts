@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { lastApplied } from '@cluster/core'
-import { MemoryLogger } from '@cluster/testkit'
+import { MemoryLogger, needs } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { cleanRaftFolder } from '../src/state/clean.ts'
@@ -38,14 +38,18 @@ const importFrom = (session: ReturnType<typeof stoppedPeer>, file: string, allow
     output: { write: () => true },
   })
 
-it.skipIf(process.platform === 'win32')('an import reads a named pipe, which can be opened only once', async () => {
-  const session = stoppedPeer()
-  const pipe = join(session.folder, 'pipe')
-  execFileSync('mkfifo', [pipe])
-  await Promise.all([importFrom(session, pipe), writeFile(pipe, `{"cid":"${CID}"}`)])
-  const lines = await Array.fromAsync(exportedLines(await loadPeer(session, say), logger))
-  expect(lines.join('')).toContain(CID)
-})
+it(
+  'an import reads a named pipe, which can be opened only once',
+  needs('named pipes', process.platform !== 'win32'),
+  async () => {
+    const session = stoppedPeer()
+    const pipe = join(session.folder, 'pipe')
+    execFileSync('mkfifo', [pipe])
+    await Promise.all([importFrom(session, pipe), writeFile(pipe, `{"cid":"${CID}"}`)])
+    const lines = await Array.fromAsync(exportedLines(await loadPeer(session, say), logger))
+    expect(lines.join('')).toContain(CID)
+  },
+)
 
 it('an import reports the number of pins, and rejects empty input unless allowed', async () => {
   const session = stoppedPeer()

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { chownSync, existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { NEEDS_ROOT } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { holderOfFolder, lockFolder } from '../src/lock.ts'
 import { temporaryFolder } from './folder.ts'
@@ -87,8 +88,13 @@ describe('the directory lock', () => {
     expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
       /cluster\.lock: it is not writable by this user: remove the lock file/,
     )
-    const lock = process.getuid?.() === 0 ? await lockFolder(folder) : undefined
-    if (lock === undefined) return
+  })
+
+  it('names the holder of a lock file that this user cannot write', NEEDS_ROOT, async () => {
+    const folder = temporaryFolder()
+    writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
+    chownSync(folder, NOBODY, NOBODY)
+    const lock = await lockFolder(folder)
     expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) is already using`)
     lock.release()
   })

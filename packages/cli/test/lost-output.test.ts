@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 
 const SOURCE = join(import.meta.dirname, '../src/lost-output.ts')
 
@@ -14,7 +14,9 @@ function start(line: string, stdout: number | 'pipe', stderr: number | 'pipe') {
   return spawn(process.execPath, args, { stdio: ['ignore', stdout, stderr] })
 }
 
-describe.runIf(process.platform === 'linux')('a program whose output cannot be written', () => {
+describe('a program whose output cannot be written', () => {
+  beforeEach(({ skip }) => skip(process.platform !== 'linux', 'needs Linux'))
+
   const withFullDisk = async (run: (disk: number) => Promise<void>) => {
     const disk = openSync('/dev/full', 'w')
     await run(disk).finally(() => closeSync(disk))

@@ -1,9 +1,10 @@
 import { isClusterError } from '@cluster/interface'
+import { NEEDS_LINUX } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { loadKey } from '../src/embedded/key.ts'
 import { limitFiles, tempFolder } from './nodes.ts'
 
-it.runIf(process.platform === 'linux')('regenerates a key that was only partially written', async () => {
+it('regenerates a key that was only partially written', NEEDS_LINUX, async () => {
   const folder = await tempFolder()
   await limitFiles('10')
   try {

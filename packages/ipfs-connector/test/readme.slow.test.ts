@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { Kubo, kuboMissing } from '@cluster/testkit'
+import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { run } from '../examples/pin.ts'
 import { tempFolder } from './nodes.ts'
@@ -11,8 +11,7 @@ it('the README shows the example that is tested', () => {
   expect(read('README.md')).toContain(read('examples/pin.ts').trim())
 })
 
-it(`the example pins a block from Kubo${missing === undefined ? '' : ` (skipped: ${missing})`}`, async () => {
-  if (missing !== undefined) return console.log(missing)
+it('the example pins a block from Kubo', skipFor(missing), async () => {
   await using kubo = await Kubo.start()
   const lines: string[] = []
   await run(kubo.api, await tempFolder(), (line) => lines.push(line))

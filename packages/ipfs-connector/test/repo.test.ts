@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { keyOf } from '@cluster/connector-kit'
 import { isClusterError } from '@cluster/interface'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { NEEDS_LINUX } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
@@ -34,7 +35,7 @@ it('finishes pending writes before closing', async () => {
   await again.close()
 })
 
-it.runIf(process.platform === 'linux')('blocks stored after a full disk survive a crash', async () => {
+it('blocks stored after a full disk survive a crash', NEEDS_LINUX, async () => {
   const folder = await tempFolder()
   const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)
   const [before, during, after] = ['before', 'during', 'after'].map(blockOf)
@@ -60,8 +61,9 @@ it.runIf(process.platform === 'linux')('blocks stored after a full disk survive 
   await killed.close()
 })
 
-it.runIf(process.platform === 'linux')(
+it(
   'writes succeed once space is freed, even if a table could not be written in the meantime',
+  NEEDS_LINUX,
   async () => {
     const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
     onTestFinished(() => repo.close())

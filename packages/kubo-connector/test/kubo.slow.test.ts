@@ -1,42 +1,38 @@
 import { connectorSuite, rawBlock } from '@cluster/connector-kit/testing'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { Kubo, kuboMissing, MemoryLogger, systemClock } from '@cluster/testkit'
+import { Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { burstsTo } from '../src/burst.ts'
 import { notPinnedIn } from '../src/names.ts'
 
 const missing = await kuboMissing()
 
-if (missing !== undefined) {
-  it(`is skipped: ${missing}`, () => console.log(missing))
-} else {
-  it('a real Kubo answers every lookup in a burst and names each unpinned CID', async () => {
-    await using kubo = await Kubo.start()
-    const cids = Array.from({ length: 100 }, (_, i) => rawBlock(`pin ${i}`).cid)
-    const send = burstsTo({ origin: `http://127.0.0.1:${kubo.api.split('/').at(-1)}`, socketPath: undefined }, {})
-    const paths = cids.map((cid) => `/api/v0/pin/ls?stream=true&arg=${cid}&type=recursive`)
-    expect([...notPinnedIn(await send(paths, new AbortController().signal))]).toEqual(cids)
-  })
+it('a real Kubo answers every lookup in a burst and names each unpinned CID', skipFor(missing), async () => {
+  await using kubo = await Kubo.start()
+  const cids = Array.from({ length: 100 }, (_, i) => rawBlock(`pin ${i}`).cid)
+  const send = burstsTo({ origin: `http://127.0.0.1:${kubo.api.split('/').at(-1)}`, socketPath: undefined }, {})
+  const paths = cids.map((cid) => `/api/v0/pin/ls?stream=true&arg=${cid}&type=recursive`)
+  expect([...notPinnedIn(await send(paths, new AbortController().signal))]).toEqual(cids)
+})
 
-  describe('Kubo connector with a real Kubo', () => {
-    connectorSuite(
-      async ({ pinTimeoutMs }) => {
-        // With Kubo's default key cache size, each repair takes seconds.
-        const options = { config: { Datastore: { BlockKeyCacheSize: 1_024 } } }
-        const daemons = await Promise.all([Kubo.start(options), Kubo.start(options)])
-        const connect = (kubo: Kubo) => {
-          const config = { ...ipfsHttpConfig.parse({ node_multiaddress: kubo.api }), pin_timeout: pinTimeoutMs }
-          return new KuboConnector({ config, clock: systemClock, log: new MemoryLogger() })
-        }
-        const [a, b] = [connect(daemons[0]), connect(daemons[1])]
-        const dispose = async () => {
-          await Promise.all([a.stop(), b.stop()])
-          for (const kubo of daemons) await kubo[Symbol.asyncDispose]()
-        }
-        return { a, b, damage: (cid: string) => daemons[0].damage(cid), [Symbol.asyncDispose]: dispose }
-        // The pin timeout below must be well above 500 ms, the interval at which Kubo reports progress.
-      },
-      { pinTimeoutMs: 2_000 },
-    )
-  })
-}
+describe('Kubo connector with a real Kubo', skipFor(missing), () => {
+  connectorSuite(
+    async ({ pinTimeoutMs }) => {
+      // With Kubo's default key cache size, each repair takes seconds.
+      const options = { config: { Datastore: { BlockKeyCacheSize: 1_024 } } }
+      const daemons = await Promise.all([Kubo.start(options), Kubo.start(options)])
+      const connect = (kubo: Kubo) => {
+        const config = { ...ipfsHttpConfig.parse({ node_multiaddress: kubo.api }), pin_timeout: pinTimeoutMs }
+        return new KuboConnector({ config, clock: systemClock, log: new MemoryLogger() })
+      }
+      const [a, b] = [connect(daemons[0]), connect(daemons[1])]
+      const dispose = async () => {
+        await Promise.all([a.stop(), b.stop()])
+        for (const kubo of daemons) await kubo[Symbol.asyncDispose]()
+      }
+      return { a, b, damage: (cid: string) => daemons[0].damage(cid), [Symbol.asyncDispose]: dispose }
+      // The pin timeout below must be well above 500 ms, the interval at which Kubo reports progress.
+    },
+    { pinTimeoutMs: 2_000 },
+  )
+})

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { MemoryLogger } from '@cluster/testkit'
+import { MemoryLogger, needs } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AddressBook } from '../src/index.ts'
 
@@ -153,7 +153,7 @@ describe('the address book', () => {
     expect(learned).toEqual([P2])
   })
 
-  it.skipIf(!canMount)('writes a bind-mounted file, as in a container', async () => {
+  it('writes a bind-mounted file, as in a container', needs('mount namespaces', canMount), async () => {
     const [outside, inside] = [join(folder, 'outside'), file()]
     for (const path of [outside, inside]) await writeFile(path, '')
     const program = `

@@ -54,7 +54,8 @@ it('follows a symbolic link', async () => {
   expect((await readdir(root)).sort()).toEqual(['file', 'link'])
 })
 
-it.runIf(process.getuid?.() === 0)('preserves the owner when run as root', async () => {
+it('preserves the owner when run as root', async ({ skip }) => {
+  skip(process.getuid?.() !== 0, 'needs root')
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const file = join(root, 'file')
@@ -67,7 +68,8 @@ it.runIf(process.getuid?.() === 0)('preserves the owner when run as root', async
 /** Whether this machine can create bind mounts, which requires Linux with unprivileged mount namespaces. */
 const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0
 
-it.skipIf(!canMount)('overwrites a bind-mounted file, as in a container', async () => {
+it('overwrites a bind-mounted file, as in a container', async ({ skip }) => {
+  skip(!canMount, 'needs mount namespaces')
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const [outside, inside] = [join(root, 'outside'), join(root, 'inside')]

@@ -1,3 +1,4 @@
+import { skipFor } from '@cluster/testkit'
 import { it, type TestContext } from 'vitest'
 
 declare module 'vitest' {
@@ -12,8 +13,7 @@ const TIMES = Number(process.env.LAB_TIMES ?? 1)
 
 /** Defines a lab test. If `obstacle` is set, the test is skipped, with `obstacle` as the reason. */
 export function row(title: string, obstacle: string | undefined, run: (context: TestContext) => Promise<void>): void {
-  if (obstacle !== undefined) console.log(`not tested, because ${obstacle}: ${title}`)
-  for (let i = 0; i < TIMES; i++) it.skipIf(obstacle !== undefined)(title, run)
+  for (let i = 0; i < TIMES; i++) it(title, skipFor(obstacle), run)
 }
 
 /** Runs a step, and returns its duration in milliseconds. Also records the duration for the report of `pnpm lab`. */

@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { chromium } from 'playwright-core'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
@@ -18,6 +19,8 @@ export const CHROMIUM = (process.env.PATH ?? '')
   .split(delimiter)
   .flatMap((folder) => NAMES.map((name) => join(folder, name)))
   .find(isProgram)
+
+export const NEEDS_CHROMIUM = needs('Chromium on the PATH', CHROMIUM !== undefined)
 
 /** Launches a browser with an empty profile and no background network traffic. */
 export const openBrowser = () => {

@@ -7,12 +7,9 @@ import type { createClient } from '@cluster/rest-api/client'
 import { build } from 'esbuild'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CHROMIUM, openBrowser } from '../src/browser.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-
-if (CHROMIUM === undefined)
-  console.log('skipping the browser client tests: no chromium on the PATH (apt-get install chromium)')
 
 const README = readFileSync(join(import.meta.dirname, '../../../packages/rest-api/README.md'), 'utf8')
 const USER = { user: 'alice', password: 'correct horse' }
@@ -49,7 +46,7 @@ const tryClient = async (options: { host: string; auth?: typeof USER; type: numb
   }
 }
 
-describe.skipIf(CHROMIUM === undefined)('the client in a cross-origin page', () => {
+describe('the client in a cross-origin page', NEEDS_CHROMIUM, () => {
   const pages = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>A page</title>'),
   )

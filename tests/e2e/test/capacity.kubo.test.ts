@@ -24,11 +24,7 @@ it("a pin that does not fit on Kubo's disk moves to a peer with space and leaves
       execFileSync('umount', [small.folder])
     })
   stack.use(cluster)
-  if (mounted.status !== 0) {
-    const why = `cannot mount a tmpfs: ${mounted.error?.message ?? mounted.stderr.trim()}`
-    console.log(`not tested: a full disk under Kubo: ${why}`)
-    skip(why)
-  }
+  if (mounted.status !== 0) skip(`cannot mount a tmpfs: ${mounted.error?.message ?? mounted.stderr.trim()}`)
   await cp(copy, small.folder, { recursive: true })
   await small.restart()
   for (const kubo of kubos) await cluster.addPeer({ ipfs: { kubo: kubo.api } })

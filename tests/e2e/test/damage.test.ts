@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { NEEDS_ROOT } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -149,9 +150,8 @@ it('a corrupt snapshot is harmless, and a truncated one loses no pins, even with
 })
 
 const run = promisify(execFile)
-const isRoot = process.getuid?.() === 0 && process.platform === 'linux'
 
-describe.runIf(isRoot)('a disk', () => {
+describe('a disk', NEEDS_ROOT, () => {
   it('that is full at first start or fills up at run time is usable again once space is freed', async () => {
     await using cluster = await TestCluster.create()
     const peer = await cluster.addPeer(NO_IPFS)

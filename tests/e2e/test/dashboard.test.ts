@@ -5,13 +5,10 @@ import { join } from 'node:path'
 import { eventually } from '@cluster/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CHROMIUM, openBrowser } from '../src/browser.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
-
-if (CHROMIUM === undefined)
-  console.log('skipping the dashboard tests: no chromium on the PATH (apt-get install chromium)')
 
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }
@@ -25,7 +22,7 @@ interface Violation {
   readonly nodes: readonly { readonly html: string }[]
 }
 
-describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
+describe('the dashboard', NEEDS_CHROMIUM, () => {
   let cluster: TestCluster
   let browser: Browser
   let page: Page

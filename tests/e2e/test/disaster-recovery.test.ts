@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -93,10 +94,10 @@ it('a sole peer distrusts a clock that jumped while it was down, and reports a m
 })
 
 const canMount = spawnSync('unshare', ['--map-root-user', '--mount', 'true']).status === 0
-if (!canMount) console.log('not tested, because mount namespaces are not available: raft as a mount point')
 
-it.runIf(canMount)(
+it(
   'a raft directory that is a mount point can be backed up on removal, restored, imported and cleaned',
+  needs('mount namespaces', canMount),
   async () => {
     await using cluster = await TestCluster.create()
     const volume = join(cluster.folder, 'volume')

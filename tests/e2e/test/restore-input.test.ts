@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
@@ -8,7 +9,6 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const HAS_SCRIPT = /util-linux/.test(spawnSync('script', ['--version'], { encoding: 'utf8' }).stdout ?? '')
-if (!HAS_SCRIPT) console.log('skipping the restore prompt on a terminal: `script` (util-linux) is missing')
 
 const [SAVED, LATER] = [cidOf('in the backup'), cidOf('not in the backup')]
 let cluster: TestCluster
@@ -49,10 +49,10 @@ async function onTerminal(line: string, answer: string) {
   return { code, screen }
 }
 
-describe.skipIf(!HAS_SCRIPT).each([
+describe.each([
   ['a file', () => `${restore} '${file}'`],
   ['stdin', () => `cat '${file}' | ${restore} -`],
-])('on a terminal, a restore from %s', (_, line) => {
+])('on a terminal, a restore from %s', needs('`script` from util-linux', HAS_SCRIPT), (_, line) => {
   it('removes pins only after confirmation', async () => {
     const declined = await onTerminal(line(), '')
     expect(declined).toEqual({ code: 1, screen: expect.stringContaining(`remove ${LATER}`) })

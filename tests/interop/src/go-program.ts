@@ -14,9 +14,7 @@ const BUILD_TIMEOUT_MS = 900_000
 /** Call at the top of a test file that needs Go. Without Go, its tests are skipped with a reason. */
 export function needsGo(): void {
   if (spawnSync('go', ['version']).status === 0) return
-  const reason = '`go` is not installed, and is needed to build the Go peer'
-  process.stdout.write(`skipped: ${reason}\n`)
-  beforeEach(({ skip }) => skip(reason))
+  beforeEach(({ skip }) => skip('needs Go'))
 }
 
 /** Returns the path of gopeer. Each version of its sources is built once, which takes minutes. Throws without Go. */

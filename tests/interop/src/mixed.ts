@@ -2,9 +2,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { TestCluster } from '@cluster/e2e/cluster.ts'
 import type { Peer } from '@cluster/e2e/peer.ts'
 import { FakeKubo } from '@cluster/testkit'
+import { describe } from 'vitest'
 import type { GoMember, GoOptions } from './go-member.ts'
 import { GoPeer } from './go-peer.ts'
-import { GO_SERVICE, GoService } from './go-service.ts'
+import { GO_SERVICE, GoService, NEEDS_GO_SERVICE } from './go-service.ts'
 import { type PinFields, pinset, type RestPeer } from './rest.ts'
 
 /** No IPFS daemon listens at this address. These tests only care about pins in the raft log. */
@@ -12,8 +13,12 @@ const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 /** The Go implementations under test: gopeer, and the real Go service if available. */
 export type GoKind = 'gopeer' | 'ipfs-cluster-service'
-export const GO_KINDS: readonly GoKind[] = GO_SERVICE ? ['gopeer', 'ipfs-cluster-service'] : ['gopeer']
-if (!GO_SERVICE) process.stdout.write('skipping the real Go service: GO_CLUSTER_SERVICE is not set\n')
+
+/** Defines a suite for each Go implementation. `%s` in the title stands for its name. */
+export function describeEachGo(title: string, define: (kind: GoKind) => void): void {
+  describe(title.replace('%s', 'gopeer'), () => define('gopeer'))
+  describe(title.replace('%s', 'ipfs-cluster-service'), NEEDS_GO_SERVICE, () => define('ipfs-cluster-service'))
+}
 
 /** TypeScript and Go peers that share a secret. All processes are killed at the end of the scope. */
 export class MixedCluster implements AsyncDisposable {

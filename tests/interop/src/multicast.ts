@@ -10,9 +10,7 @@ const TIMEOUT_MS = 2_000
 /** Call at the top of a test file that needs multicast. Without it, the tests are skipped with a reason. */
 export async function needsMulticast(): Promise<void> {
   const reason = await whyNoMulticast()
-  if (reason === undefined) return
-  process.stdout.write(`skipped: multicast is unavailable: ${reason}\n`)
-  beforeEach(({ skip }) => skip(reason))
+  if (reason !== undefined) beforeEach(({ skip }) => skip(`needs multicast: ${reason}`))
 }
 
 /**

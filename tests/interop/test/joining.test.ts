@@ -1,8 +1,8 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
-import { equalPinsets, GO_KINDS, goLeader, leaderOf, MixedCluster } from '../src/mixed.ts'
+import { describeEachGo, equalPinsets, goLeader, leaderOf, MixedCluster } from '../src/mixed.ts'
 import { call, linesOf, pin, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
@@ -13,7 +13,7 @@ async function listedBy(server: RestPeer): Promise<string[]> {
   return peers.map(({ id, error }) => (error ? `${id}: ${error}` : id)).sort()
 }
 
-describe.each(GO_KINDS)('%s', (kind) => {
+describeEachGo('%s', (kind) => {
   it('our peer joins one Go peer; pins and unpins replicate both ways', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.bootstrapGo(kind, 1)

@@ -2,7 +2,7 @@ import { cidOf } from '@cluster/e2e/pins.ts'
 import { describe, expect, it } from 'vitest'
 import type { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
-import { equalPinsets, GO_KINDS, goLeader, leaderOf, MixedCluster, roleOf } from '../src/mixed.ts'
+import { describeEachGo, equalPinsets, goLeader, leaderOf, MixedCluster, roleOf } from '../src/mixed.ts'
 import { pin, type RestPeer, Writer } from '../src/rest.ts'
 
 needsGo()
@@ -105,7 +105,7 @@ async function expectProgress(cluster: MixedCluster, writer: Writer): Promise<vo
   await cluster.within(20_000, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 20))
 }
 
-describe.each(GO_KINDS)('the leader is killed under load, with %s', (kind) => {
+describeEachGo('the leader is killed under load, with %s', (kind) => {
   it('our leader: the Go peers elect another, and no acknowledged pin is lost', async () => {
     await using cluster = await MixedCluster.create()
     const [ours] = await cluster.bootstrapOurs(1)

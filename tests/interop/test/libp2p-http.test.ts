@@ -2,13 +2,11 @@ import { randomBytes } from 'node:crypto'
 import { CTL, runCommand } from '@cluster/e2e/command.ts'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { GO_SERVICE, GoService } from '../src/go-service.ts'
-
-if (!GO_SERVICE) process.stdout.write('skipping the real Go service: GO_CLUSTER_SERVICE is not set\n')
+import { GO_SERVICE, GoService, NEEDS_GO_SERVICE } from '../src/go-service.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-it.skipIf(!GO_SERVICE)('ctl calls the real Go service over libp2p', async () => {
+it('ctl calls the real Go service over libp2p', NEEDS_GO_SERVICE, async () => {
   const secret = randomBytes(32).toString('hex')
   const go = await GoService.create(GO_SERVICE ?? '', { name: 'go', secret })
   try {

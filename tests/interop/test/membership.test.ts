@@ -1,12 +1,12 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
 import { describe, expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
-import { equalPinsets, GO_KINDS, MixedCluster } from '../src/mixed.ts'
+import { describeEachGo, equalPinsets, MixedCluster } from '../src/mixed.ts'
 import { call, pin, Writer } from '../src/rest.ts'
 
 needsGo()
 
-describe.each(GO_KINDS)('%s', (kind) => {
+describeEachGo('%s', (kind) => {
   describe('removing peers', () => {
     it('Go removes our peer, which exits and can rejoin', async () => {
       await using cluster = await MixedCluster.create()

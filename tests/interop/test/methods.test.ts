@@ -2,7 +2,7 @@ import { cidOf } from '@cluster/e2e/pins.ts'
 import { FakeKubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
-import { GO_SERVICE } from '../src/go-service.ts'
+import { NEEDS_GO_SERVICE } from '../src/go-service.ts'
 import { MixedCluster } from '../src/mixed.ts'
 import { call, linesOf, pin, type RestPeer } from '../src/rest.ts'
 
@@ -55,7 +55,7 @@ async function expectAllMethods(cluster: MixedCluster, caller: RestPeer, ids: re
 }
 
 /** Needs the real Go service: gopeer pins nothing and lacks these routes. */
-it.skipIf(!GO_SERVICE)('every peer-to-peer method works in both directions with the real Go service', async () => {
+it('every peer-to-peer method works in both directions with the real Go service', NEEDS_GO_SERVICE, async () => {
   await using ipfs = await FakeKubo.start({ everythingExists: true })
   await using cluster = await MixedCluster.create()
   const group = await cluster.bootstrapGo('ipfs-cluster-service', 2)

@@ -1,14 +1,14 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
-import { GO_KINDS, MixedCluster } from '../src/mixed.ts'
+import { describeEachGo, MixedCluster } from '../src/mixed.ts'
 import { call, pin, pinset } from '../src/rest.ts'
 
 needsGo()
 
 const NAMES = ['ping', 'pinqueue', 'tag:group'] as const
 
-describe.each(GO_KINDS)('%s', (kind) => {
+describeEachGo('%s', (kind) => {
   it('metrics propagate both ways and drive allocation', async () => {
     await using cluster = await MixedCluster.create()
     const group = await cluster.bootstrapGo(kind, 2)

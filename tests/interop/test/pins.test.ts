@@ -1,9 +1,9 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import type { GoMember } from '../src/go-member.ts'
 import { needsGo } from '../src/go-program.ts'
 import { GoService } from '../src/go-service.ts'
-import { equalPinsets, GO_KINDS, MixedCluster } from '../src/mixed.ts'
+import { describeEachGo, equalPinsets, MixedCluster } from '../src/mixed.ts'
 import { call, pin, pinset, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
@@ -63,7 +63,7 @@ async function expectAllFields(
   expect(await go.rejected()).toBe(0)
 }
 
-describe.each(GO_KINDS)('%s', (kind) => {
+describeEachGo('%s', (kind) => {
   it('receives all pin fields from our leader, and sends all of them to it', async () => {
     await using cluster = await MixedCluster.create()
     const [ours] = await cluster.bootstrapOurs(1)

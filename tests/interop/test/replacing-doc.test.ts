@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { expectGoodStart } from '@cluster/e2e/checks.ts'
 import { Peer } from '@cluster/e2e/peer.ts'
 import { expect, it } from 'vitest'
-import { GO_SERVICE, GoService } from '../src/go-service.ts'
+import { GoService, NEEDS_GO_SERVICE } from '../src/go-service.ts'
 import { equalPinsets, MixedCluster } from '../src/mixed.ts'
 import { call } from '../src/rest.ts'
 
@@ -24,7 +24,7 @@ const replacementFor = (go: GoService): Peer =>
     env: {},
   })
 
-it.skipIf(!GO_SERVICE)('the commands in replacing-go.md replace Go raft peers in place', async () => {
+it('the commands in replacing-go.md replace Go raft peers in place', NEEDS_GO_SERVICE, async () => {
   const [, section = ''] = (await readFile(DOC, 'utf8')).split(/^## .*$/m)
   const commands = [...section.matchAll(/^\$ (\S+) (.*)$/gm)].map(([, program, args = '']) => ({
     program,

@@ -2,9 +2,9 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Peer } from '@cluster/e2e/peer.ts'
 import { cidOf } from '@cluster/e2e/pins.ts'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
-import { equalPinsets, GO_KINDS, MixedCluster } from '../src/mixed.ts'
+import { describeEachGo, equalPinsets, MixedCluster } from '../src/mixed.ts'
 import { pin, unpin } from '../src/rest.ts'
 
 needsGo()
@@ -20,7 +20,7 @@ const OPTIONS = { 'meta-a': 'b', 'expire-at': '2041-02-03T04:05:06Z' }
 const COUNT = 60
 const texts = Array.from({ length: COUNT }, (_, n) => `pin ${n}`)
 
-describe.each(GO_KINDS)('%s', (kind) => {
+describeEachGo('%s', (kind) => {
   it('Go sends a snapshot to our peer once its log has been compacted', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.bootstrapGo(kind, 1, { snapshots: { threshold: 20, trailing: 5 } })

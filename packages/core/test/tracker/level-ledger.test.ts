@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { isClusterError } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { eventually, flips, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
+import { eventually, flips, MemoryLogger, NEEDS_LINUX, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
@@ -103,7 +103,7 @@ describe('the ledger on LevelDB', () => {
     expect(await afterKill()).toEqual({ [B]: 'started' })
   })
 
-  it.runIf(process.platform === 'linux')('persists marks that are set after the disk was full', async () => {
+  it('persists marks that are set after the disk was full', NEEDS_LINUX, async () => {
     await ledger.set(A, 'started')
     const files = await readdir(join(root, 'pinned'))
     const log = files.find((name) => name.endsWith('.log')) ?? ''

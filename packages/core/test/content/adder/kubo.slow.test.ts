@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { AddOptions, AddSource } from '@cluster/interface'
-import { Kubo, kuboMissing, SeededRandom } from '@cluster/testkit'
+import { Kubo, kuboMissing, SeededRandom, skipFor } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseChunker } from '../../../src/content/adder/chunkers.ts'
 import { hasherNamed } from '../../../src/content/adder/hashers.ts'
@@ -11,7 +11,6 @@ import { NodeMaker } from '../../../src/content/adder/nodes.ts'
 import { addOptions, file, upload } from '../../support/uploads.ts'
 
 const missing = await kuboMissing()
-if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
 const random = new SeededRandom(42)
 /** Seeded random bytes that include runs of equal values, so that the content-defined chunkers hit every case. */
@@ -74,7 +73,7 @@ const rootOf = async (options: Partial<AddOptions>, sources: readonly AddSource[
   return String(roots.at(-1)?.cid)
 }
 
-describe.skipIf(missing !== undefined)("the root CID matches Kubo's", () => {
+describe("the root CID matches Kubo's", skipFor(missing), () => {
   let kubo: Kubo
   let folder: string
 
