@@ -1,0 +1,71 @@
+import { execFile } from 'node:child_process'
+import { join, relative } from 'node:path'
+import { promisify } from 'node:util'
+
+/** Divides the test files between `pnpm test` and `pnpm test:full`: docs/testing.md#the-two-commands. */
+
+export const ROOT = join(import.meta.dirname, '../..')
+
+export const COMMANDS = ['test', 'test:full'] as const
+export type Command = (typeof COMMANDS)[number]
+
+/** The files that `pnpm test` runs in addition to the unit tests. They need neither root, Go, Chromium nor a network. */
+export const QUICK_FILES: readonly string[] = [
+  // The service's commands, compared with the recordings of Go.
+  'apps/service/test/commands.slow.test.ts',
+  'apps/service/test/init.slow.test.ts',
+  'apps/service/test/state.slow.test.ts',
+  // The bundles, the reference pages and the examples.
+  'apps/ctl/test/bundle.slow.test.ts',
+  'tools/docs/reference.slow.test.ts',
+  'tools/exports/examples.slow.test.ts',
+  // Clusters of real processes: start, join, restart, removal, a lost disk, and recovery.
+  'tests/e2e/test/bootstrap.test.ts',
+  'tests/e2e/test/inputs.test.ts',
+  'tests/e2e/test/lost-volumes.test.ts',
+  'tests/e2e/test/majority-lost-doc.test.ts',
+  'tests/e2e/test/metrics.test.ts',
+  'tests/e2e/test/pin-update.test.ts',
+  'tests/e2e/test/quorum.test.ts',
+  'tests/e2e/test/restart.test.ts',
+  'tests/e2e/test/secrets.test.ts',
+  'tests/e2e/test/starting-doc.test.ts',
+]
+
+/** The titles of Vitest's projects, in the order in which they run. */
+const TITLES = {
+  unit: 'unit tests',
+  sim: 'simulations and slow tests',
+  e2e: 'real processes',
+  timed: 'timed tests',
+  interop: 'real Kubo and Go peers',
+}
+
+/** The files of one Vitest project that a command runs. */
+export interface Stage {
+  readonly project: string
+  readonly title: string
+  readonly files: readonly string[]
+}
+
+/** Returns the stages of both commands. */
+export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
+  const vitest = join(ROOT, 'node_modules/.bin/vitest')
+  const { stdout } = await promisify(execFile)(vitest, ['list', '--filesOnly', '--json'], { cwd: ROOT })
+  const listed: readonly { file: string; projectName: string }[] = JSON.parse(stdout)
+  const stagesOf = (command: Command): Stage[] =>
+    Object.entries(TITLES)
+      .map(([project, title]) => ({
+        project,
+        title,
+        files: listed
+          .filter(({ projectName }) => projectName === project)
+          .map(({ file }) => relative(ROOT, file))
+          .filter((file) => commandOf(project, file) === command),
+      }))
+      .filter(({ files }) => files.length > 0)
+  return { test: stagesOf('test'), 'test:full': stagesOf('test:full') }
+}
+
+const commandOf = (project: string, file: string): Command =>
+  project === 'unit' || QUICK_FILES.includes(file) ? 'test' : 'test:full'

@@ -1,0 +1,59 @@
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+
+const literal = (file: string): string => JSON.stringify(join(import.meta.dirname, file))
+
+/** Runs `source` as the only test file of a stage, in a process of its own. Returns the summary. */
+async function summaryOf(source: string, skipReason?: string): Promise<{ isOk: boolean; text: string }> {
+  const root = await mkdtemp(join(tmpdir(), 'stage-'))
+  onTestFinished(() => rm(root, { recursive: true }))
+  const imports = `import { needs } from ${literal('../../packages/testkit/src/needs.ts')}`
+  await writeFile(join(root, 'a.test.js'), `${imports}\n${source}`)
+  const program = `
+    import { runTests } from ${literal('run-tests.ts')}
+    import { Summary } from ${literal('summary.ts')}
+    const summary = new Summary()
+    const options = { globals: true, reporters: [{}] }
+    summary.addStage('a', 0, await runTests(['a.test.js'], options, summary, ${JSON.stringify(skipReason)}))
+    console.log(summary.toString())
+    process.exitCode = summary.isOk ? 0 : 1`
+  await writeFile(join(root, 'main.mjs'), program)
+  return new Promise((resolve) => {
+    execFile(process.execPath, ['main.mjs'], { cwd: root }, (err, text) => resolve({ isOk: err === null, text }))
+  })
+}
+
+it('counts skipped tests by their reason', async () => {
+  const { isOk, text } = await summaryOf(`
+    it('runs', needs('nothing', true), () => {})
+    it('is skipped', needs('root', false), () => {})
+    it('skips itself', ({ skip }) => skip('needs multicast'))
+    describe('a suite', needs('root', false), () => describe('nested', () => it.each([1, 2])('%i', () => {})))`)
+  expect(text).toMatch(/skipped:\n +3 {2}needs root\n +1 {2}needs multicast\n\n1 passed, 0 failed, 4 skipped\n$/)
+  expect(isOk).toBe(true)
+})
+
+it('counts the tests of a skipped project, and runs none of its hooks', async () => {
+  const { text } = await summaryOf(
+    `beforeAll(() => expect.fail())
+    it.each([1, 2])('%i', () => expect.fail())`,
+    'needs Go',
+  )
+  expect(text).toMatch(/ 2 {2}needs Go\n\n0 passed, 0 failed, 2 skipped\n$/)
+})
+
+it.each([
+  ['a test', "it('b', () => { throw new Error('broken') })"],
+  ['a hook', "describe('b', () => { beforeAll(() => { throw new Error('broken') }); it('c', () => {}) })"],
+  [
+    'a forgotten promise',
+    "it('b', () => { Promise.reject(new Error('broken')); return new Promise((done) => setImmediate(done)) })",
+  ],
+])('fails, and repeats the error, if %s fails', async (_, source) => {
+  const { isOk, text } = await summaryOf(`it('a', () => {})\n${source}`)
+  expect(text).toMatch(/Error: broken[\s\S]*failed stages:\n {2}a\n/)
+  expect(isOk).toBe(false)
+})

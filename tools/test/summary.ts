@@ -1,0 +1,89 @@
+import type { TestCase, TestModule } from 'vitest/node'
+
+declare module 'vitest' {
+  interface TaskMeta {
+    /** Set by `needs` and `skipFor` of @cluster/testkit. */
+    skipReason?: string
+  }
+}
+
+/** Number of lines of each error to repeat. */
+const ERROR_LINES = 12
+const SLOWEST_FILES = 15
+
+interface Timing {
+  readonly name: string
+  readonly ms: number
+}
+
+const timingLine = ({ name, ms }: Timing): string => `${(ms / 1_000).toFixed(0).padStart(6)} s  ${name}`
+
+/** Collects the results of all stages, so that the last lines of the output tell the whole outcome. */
+export class Summary {
+  #passed = 0
+  #failed = 0
+  /** The number of skipped tests for each reason. */
+  readonly #skipped = new Map<string, number>()
+  readonly #errors: string[] = []
+  readonly #files: Timing[] = []
+  readonly #stages: (Timing & { isOk: boolean })[] = []
+
+  get isOk(): boolean {
+    return this.#passed > 0 && this.#failed === 0 && this.#stages.every(({ isOk }) => isOk)
+  }
+
+  addStage(name: string, ms: number, isOk: boolean): void {
+    this.#stages.push({ name, ms, isOk })
+  }
+
+  /** Counts the tests of a file. `skipReason` is for a file whose whole project is skipped. */
+  addFile(file: TestModule, skipReason?: string): void {
+    const name = file.relativeModuleId
+    this.#files.push({ name, ms: file.diagnostic().duration })
+    // These are errors of imports and hooks, which belong to no test.
+    for (const suite of [file, ...file.children.allSuites()])
+      for (const error of suite.errors()) this.addError(name, error)
+    for (const test of file.children.allTests()) this.#addTest(test, skipReason)
+  }
+
+  addError(where: string, { message, stack }: { message?: string; stack?: string }): void {
+    this.#errors.push(`${where}\n${(stack || message || '').split('\n').slice(0, ERROR_LINES).join('\n')}\n`)
+  }
+
+  #addTest(test: TestCase, skipReason: string | undefined): void {
+    const result = test.result()
+    if (result.state === 'passed') this.#passed++
+    else if (result.state === 'failed') {
+      this.#failed++
+      for (const error of result.errors) this.addError(`${test.module.relativeModuleId}: ${test.fullName}`, error)
+    } else {
+      const note = result.state === 'skipped' ? result.note : undefined
+      const reason = skipReason ?? note ?? test.meta().skipReason ?? `not run in ${test.module.relativeModuleId}`
+      this.#skipped.set(reason, (this.#skipped.get(reason) ?? 0) + 1)
+    }
+  }
+
+  toString(): string {
+    const section = (title: string, lines: readonly string[]) => (lines.length === 0 ? [] : [title, ...lines, ''])
+    const skipped = [...this.#skipped].sort(([, a], [, b]) => b - a)
+    const failedStages = this.#stages.filter(({ isOk }) => !isOk).map(({ name }) => `  ${name}`)
+    const total = { name: 'total', ms: this.#stages.reduce((sum, { ms }) => sum + ms, 0) }
+    return [
+      ...section(
+        'slowest files:',
+        this.#files
+          .toSorted((a, b) => b.ms - a.ms)
+          .slice(0, SLOWEST_FILES)
+          .map(timingLine),
+      ),
+      ...section('stages:', [...this.#stages, total].map(timingLine)),
+      ...section(
+        'skipped:',
+        skipped.map(([reason, count]) => `${String(count).padStart(8)}  ${reason}`),
+      ),
+      ...this.#errors,
+      ...section('failed stages:', failedStages),
+      `${this.#passed} passed, ${this.#failed} failed, ${skipped.reduce((sum, [, count]) => sum + count, 0)} skipped`,
+    ].join('\n')
+  }
+}
