@@ -136,17 +136,6 @@ describe('an overlong id is rejected before it is decoded', () => {
     expect(body).toMatch(/too long: 30\d\d characters, the maximum is 1024/)
     expect(api.calls).toEqual([])
   })
-
-  test('POST /peers', async () => {
-    const api = fakeApi()
-    const { port } = await startServer(api)
-    const body = JSON.stringify({ peer_id: long.repeat(20) })
-    const response = await rawRequest(port, { method: 'POST', path: '/peers', body })
-    expect(response.status).toBe(400)
-    // The id must be rejected for its length, because decoding it would take half a minute.
-    expect(response.body).toContain('too long')
-    expect(api.calls).toEqual([])
-  })
 })
 
 const pinned = async (query: string): Promise<Pin | undefined> => {

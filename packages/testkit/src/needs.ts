@@ -1,7 +1,7 @@
 /** Options for Vitest's `it` and `describe`. The summary of the test commands groups skipped tests by `skipReason`. */
 export interface Skip {
   readonly skip: boolean
-  readonly meta: { readonly skipReason?: string }
+  readonly meta: Readonly<Record<string, string>>
 }
 
 /** Skips a test or suite if there is a reason to: `describe('Kubo', skipFor(await kuboMissing()), …)`. */
