@@ -1,6 +1,6 @@
 import { mixBits } from './mix-bits.ts'
-import type { StoreMeta } from './pin-level.ts'
 import { endOfCid, timeOfRecord } from './pin-record.ts'
+import type { StoreMeta } from './store-meta.ts'
 
 /** The number of recent log entries for which the pinset digest is retained. These digests take half a megabyte. */
 const RETAINED = 65_536

@@ -1,28 +1,17 @@
 import { ClusterError, errorText } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import type { AbstractIteratorOptions } from 'abstract-level'
-import * as z from 'zod'
+import type * as z from 'zod'
 import { CidSet } from './cid-set.ts'
 import { PinSum } from './digest.ts'
 import { keyOfRecord } from './pin-record.ts'
+import { Meta, type StoreMeta } from './store-meta.ts'
 import type { Level } from './stores.ts'
 
 /** The layout of a store: one record per pin, plus a metadata record with the pin count and the applied index. */
 
 /** The key of the metadata record. No CID starts with a zero byte, so this key sorts before all pins. */
 export const META_KEY = Uint8Array.of(0)
-/** The metadata record. It is written with every batch, so that it is always consistent with the pins in the store. */
-const Meta = z.strictObject({
-  format: z.literal(1),
-  applied: z.int().nonnegative(),
-  count: z.int().nonnegative(),
-  digest: z
-    .string()
-    .regex(/^[0-9a-f]{16}$/)
-    .optional(),
-  trail: z.string().optional(),
-})
-export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>
 
 /**
  * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several

@@ -1,5 +1,5 @@
 import { joinedCluster, removeAndReturn } from './joined-cluster.ts'
-import type { Scenario } from './run-rounds.ts'
+import type { Scenario } from './scenario.ts'
 
 /**
  * The number of pins that are written while the initial peer is alone. It is more than a leader can send in one

@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
-import type { Stage } from './run-rounds.ts'
+import type { Stage } from './scenario.ts'
 import type { WatchedCluster } from './watched-cluster.ts'
 
 export interface JoinedOptions {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PLAIN } from '../src/elections.ts'
 import { SeededPeers } from '../src/seeded.ts'
-import type { Scenario } from './run-rounds.ts'
+import type { Scenario } from './scenario.ts'
 
 /** Maximum delay before a machine comes back, in milliseconds. */
 const LATE_MAX = 3_000

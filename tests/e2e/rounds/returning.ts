@@ -1,5 +1,5 @@
 import { joinedCluster, removeAndReturn } from './joined-cluster.ts'
-import type { Scenario } from './run-rounds.ts'
+import type { Scenario } from './scenario.ts'
 
 /** A random member is removed, while running or after a crash, and rejoins. */
 export const returning: Scenario = async (stage) => {

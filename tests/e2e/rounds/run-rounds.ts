@@ -3,20 +3,10 @@ import { TestCluster } from '../src/cluster.ts'
 import { founder } from './founder.ts'
 import { lostVolume } from './lost-volume.ts'
 import { quiet, returning } from './returning.ts'
+import type { Scenario, Stage } from './scenario.ts'
 import { addTally, isSound, NOTHING, type Tally } from './tally.ts'
 import { twoClusters } from './two-clusters.ts'
 import { WatchedCluster } from './watched-cluster.ts'
-
-/** The context passed to a scenario. */
-export interface Stage {
-  readonly test: TestCluster
-  readonly random: SeededRandom
-  /** Creates an empty cluster, and monitors its pins and elections until the scenario ends. */
-  watch(name: string): WatchedCluster
-}
-
-/** Sets up a scenario's clusters and returns the function that runs one round. */
-export type Scenario = (stage: Stage) => Promise<() => Promise<void>>
 
 export const SCENARIOS = {
   quiet,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { join, joinedCluster } from './joined-cluster.ts'
-import type { Scenario } from './run-rounds.ts'
+import type { Scenario } from './scenario.ts'
 import type { WatchedCluster } from './watched-cluster.ts'
 
 /**

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kubo } from '@cluster/testkit'
 import { GONE, type Item, isOnly, type UserPin } from './items.ts'
+import type { Soak } from './model.ts'
 import { expiryOf, isHere, isPart, type PinLine, pinsetOf, unsettled } from './pinset.ts'
 import { readAll, type Wanted } from './reader.ts'
 import { send } from './requests.ts'
 import type { Site } from './site.ts'
-import type { Soak } from './soak.ts'
 
 /** Time allowed for the cluster to converge. Failed pins are retried after about ten seconds. */
 const SETTLE_MS = 90_000

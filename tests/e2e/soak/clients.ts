@@ -1,8 +1,8 @@
 import type { SeededRandom } from '@cluster/testkit'
 import { type Content, LARGE } from './contents.ts'
 import { ALWAYS, GONE, Item } from './items.ts'
+import type { Soak } from './model.ts'
 import { type Cut, type Reply, send, upload } from './requests.ts'
-import type { Soak } from './soak.ts'
 
 /** Above this number of pins, clients unpin instead of adding. */
 const PINNED_MAX = 600

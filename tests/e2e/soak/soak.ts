@@ -3,11 +3,9 @@ import { SeededRandom } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { check, type Fault } from './check.ts'
 import { Client } from './clients.ts'
-import { type Content, Contents } from './contents.ts'
 import { type Explained, explain } from './explain.ts'
 import { collectGarbage, freezePeers, restartAll, restartKubos, restartPeers } from './faults.ts'
-import type { Item } from './items.ts'
-import type { PinLine } from './pinset.ts'
+import { Soak } from './model.ts'
 import { RESOURCES_HEADER, resourceRows } from './resources.ts'
 import { type IpfsKind, Site } from './site.ts'
 import { KuboUser } from './users.ts'
@@ -29,8 +27,6 @@ export interface SoakOptions {
   readonly log: (text: string) => void
 }
 
-/** How many of the most recent test contents stay in the model even after they are unpinned. */
-const LATEST_MAX = 300
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5
 
@@ -40,43 +36,6 @@ export interface Outcome {
   readonly count: number
   /** The directory with all peers' logs, if something went wrong. */
   readonly logs: string | undefined
-}
-
-/** A cluster and the model of everything done to it. */
-export class Soak {
-  readonly sites: readonly Site[]
-  readonly contents: Contents
-  readonly log: (text: string) => void
-  items: Item[] = []
-
-  constructor(sites: readonly Site[], { seed, log }: Pick<SoakOptions, 'seed' | 'log'>) {
-    this.sites = sites
-    this.contents = new Contents(seed)
-    this.log = log
-  }
-
-  /**
-   * Removes unpinned test contents from the model, except for the most recent ones, which clients may pin or add again.
-   * All items of one content are kept or removed together.
-   */
-  forget(): void {
-    const alive = this.items.filter((item) => item.mayBePinned || item.isSomewhere)
-    const kept = new Set([...alive, ...this.items.slice(-LATEST_MAX)].map(({ content }) => content))
-    this.items = this.items.filter(({ content }) => kept.has(content))
-  }
-
-  itemsOf(content: Content): readonly Item[] {
-    return this.items.filter((item) => item.content === content)
-  }
-
-  /** Returns the item that a pin belongs to. The pin may be a shard or a cluster DAG. */
-  itemOf({ cid, name }: Pick<PinLine, 'cid' | 'name'>): Item | undefined {
-    const root = name.replace(/-(shard-\d+|clusterDAG)$/, '')
-    return (
-      this.items.find((item) => item.cid === cid) ??
-      this.items.find(({ content }) => content.cids === undefined && content.name === root)
-    )
-  }
 }
 
 /** Runs a mixed concurrent workload against a cluster, and periodically verifies that nothing was lost. */

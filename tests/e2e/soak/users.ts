@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '@cluster/testkit'
 import { GONE, Item, isOnly, type UserPin } from './items.ts'
+import type { Soak } from './model.ts'
 import type { Answer } from './possible-states.ts'
 import { type Reply, read, send, upload } from './requests.ts'
 import type { Site } from './site.ts'
-import type { Soak } from './soak.ts'
 
 /** How long a user waits for a pin to complete. A limit is needed because the content may be unavailable. */
 const PIN_LIMIT_MS = 5_000

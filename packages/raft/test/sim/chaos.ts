@@ -5,10 +5,8 @@ import type { Clients } from './clients.ts'
 import type { SimNetwork } from './network.ts'
 import type { SimNode } from './sim-node.ts'
 import type { Swarm } from './swarm.ts'
+import { tick } from './time.ts'
 import type { SimEvent } from './transport.ts'
-
-/** One tick, in simulation time units. */
-export const tick = 1000
 
 /** The parts of the simulation (`World`) that fault injection needs. */
 export interface FaultTarget {

@@ -1,9 +1,10 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { Index } from '../../src/core/types.ts'
 import { mayForget, mayRollBack } from './budget.ts'
-import { electionStatesOf, type FaultTarget, tick, victim } from './chaos.ts'
+import { electionStatesOf, type FaultTarget, victim } from './chaos.ts'
 import { configurationIn } from './disk.ts'
 import type { Copy, SimNode } from './sim-node.ts'
+import { tick } from './time.ts'
 
 interface Backup extends Copy {
   /**

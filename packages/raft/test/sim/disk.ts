@@ -2,7 +2,7 @@ import type { SeededRandom } from '@cluster/testkit'
 import type { Configuration, Entry, HardState, Index, RaftOutput, SnapshotMeta, Term } from '../../src/core/types.ts'
 import { hardStateWith, LogImage } from '../../src/storage/log-image.ts'
 import { Violation } from './checkers.ts'
-import type { Sabotage } from './sim-node.ts'
+import type { Sabotage } from './sabotage.ts'
 
 /** A state machine's state at a log index. */
 export interface SimSnapshot {

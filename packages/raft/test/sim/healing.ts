@@ -1,11 +1,12 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId } from '../../src/core/types.ts'
 import { canProgress, chooseSurvivors } from './budget.ts'
-import { electionStatesOf, type FaultTarget, tick } from './chaos.ts'
+import { electionStatesOf, type FaultTarget } from './chaos.ts'
 import { Violation } from './checkers.ts'
 import type { DiskFaults } from './disk-faults.ts'
 import type { Group } from './group.ts'
 import type { SimNode } from './sim-node.ts'
+import { tick } from './time.ts'
 
 /** The maximum number of ticks for which a fault can keep delaying a node after fault injection has stopped. */
 const maxStallTicks = 70

@@ -2,7 +2,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import type { CoreClass, Sabotage } from './sim-node.ts'
+import type { Sabotage } from './sabotage.ts'
+import type { CoreClass } from './sim-node.ts'
 
 /**
  * A deliberate bug that the simulation must detect. It is planted either in the simulated code around the Raft core

@@ -2,8 +2,10 @@ import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId, Server } from '../../src/core/types.ts'
 import { decideStart } from '../../src/start/decide.ts'
 import { type LogStatus, newerLogStatus } from '../../src/start/log-status.ts'
-import { type FaultTarget, tick } from './chaos.ts'
-import type { Sabotage, SimNode } from './sim-node.ts'
+import type { FaultTarget } from './chaos.ts'
+import type { Sabotage } from './sabotage.ts'
+import type { SimNode } from './sim-node.ts'
+import { tick } from './time.ts'
 
 /** Probability per tick that a waiting process queries another server. */
 const askRate = 0.5

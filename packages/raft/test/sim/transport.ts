@@ -1,9 +1,9 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { Message, NodeId } from '../../src/core/types.ts'
-import { tick } from './chaos.ts'
 import type { SimNetwork } from './network.ts'
 import type { SimNode } from './sim-node.ts'
 import type { Swarm } from './swarm.ts'
+import { tick } from './time.ts'
 
 /** A scheduled event. */
 export interface SimEvent {

@@ -1,0 +1,2 @@
+/** One tick, in simulation time units. */
+export const tick = 1000
