@@ -190,7 +190,11 @@ const schemasOf = (): Json => {
 export const openApiDocument = (version: string): Json => ({
   openapi: '3.1.0',
   info: { title: 'IPFS Cluster REST API', version },
-  servers: [{ url: 'http://127.0.0.1:9094' }],
+  servers: [
+    // A relative URL stays right below a prefix, behind a proxy and on any port.
+    { url: '.', description: 'The peer that served this document' },
+    { url: 'http://127.0.0.1:9094', description: 'The default address' },
+  ],
   paths: pathsOf(),
   components: {
     schemas: schemasOf(),
