@@ -372,12 +372,18 @@ importers:
       '@chainsafe/libp2p-yamux':
         specifier: 8.0.1
         version: 8.0.1
+      '@cluster/host':
+        specifier: workspace:*
+        version: link:../host
       '@cluster/ipfs-connector':
         specifier: workspace:*
         version: link:../ipfs-connector
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@libp2p/crypto':
+        specifier: 5.1.23
+        version: 5.1.23
       '@libp2p/tcp':
         specifier: 11.0.28
         version: 11.0.28
@@ -451,9 +457,15 @@ importers:
       '@libp2p/utils':
         specifier: ^7.4.1
         version: 7.4.1
+      '@multiformats/dns':
+        specifier: ^1.0.15
+        version: 1.0.15
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
+      '@types/multicast-dns':
+        specifier: ^7.2.4
+        version: 7.2.4
       libp2p:
         specifier: ^3.3.11
         version: 3.3.11
@@ -482,15 +494,9 @@ importers:
       '@libp2p/pnet':
         specifier: 3.0.27
         version: 3.0.27
-      '@multiformats/dns':
-        specifier: 1.0.15
-        version: 1.0.15
       '@types/dns-packet':
         specifier: 5.6.5
         version: 5.6.5
-      '@types/multicast-dns':
-        specifier: 7.2.4
-        version: 7.2.4
       '@types/xsalsa20':
         specifier: 1.1.3
         version: 1.1.3

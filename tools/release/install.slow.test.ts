@@ -24,7 +24,7 @@ const OTHERS = [
 
 const kubo = await FakeKubo.start()
 afterAll(() => kubo[Symbol.asyncDispose]())
-const { at, env, run, runIn, smokeTest } = await sandbox({ KUBO: kubo.api })
+const { at, env, run, runIn, smokeTest } = await sandbox({ KUBO: kubo.api, FOLDER: 'data' })
 /** The Node that was installed with the programs. */
 const node = at('node_modules/.bin/node')
 
@@ -92,6 +92,18 @@ describe('the README examples run against the installed packages', async () => {
   })
 })
 
+it("each README's install commands name the packages of ours that its examples import", async () => {
+  for (const folder of (await publishedPackages(ROOT)).filter((one) => !one.includes('/apps/'))) {
+    const readme = await readFile(join(folder, 'README.md'), 'utf8')
+    const installed = readme.match(/npm install [^#`\n]*/g)?.flatMap((line) => line.split(' ')) ?? []
+    const imported = readme.match(/(?<= from ')@cluster\/[\w-]+/g) ?? []
+    expect(
+      imported.filter((name) => !installed.includes(name)),
+      folder,
+    ).toEqual([])
+  }
+})
+
 it('installs no packages that are never loaded', async () => {
   const { packages }: Lockfile = JSON.parse(await readFile(at('package-lock.json'), 'utf8'))
   const names = Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, ''))
@@ -100,7 +112,7 @@ it('installs no packages that are never loaded', async () => {
   expect([...neededBy(packages, '@cluster/kubo-connector')].filter((name) => /libp2p|level/.test(name))).toEqual([])
 })
 
-it('TypeScript finds the types of all exports', async () => {
+it('the types of all exports check without skipLibCheck', async () => {
   const packages = (await publishedPackages(ROOT)).filter((folder) => !folder.includes('/apps/'))
   const names = packages.map(async (folder) => {
     const about: { name: string; exports: object } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
@@ -109,9 +121,13 @@ it('TypeScript finds the types of all exports', async () => {
   })
   const imports = (await Promise.all(names)).flat().map((name, i) => `import type * as m${i} from '${name}'\n`)
   await writeFile(at('types.ts'), imports.join(''))
-  const flags = ['--module', 'nodenext', '--target', 'es2024', '--strict', '--noEmit', '--skipLibCheck']
+  const flags = ['--module', 'nodenext', '--target', 'es2024', '--strict', '--noEmit']
   const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')]
-  await run(join(ROOT, 'node_modules/.bin/tsc'), ...flags, ...types, 'types.ts')
+  // tsc prints its errors to stdout, which the message of a failed command omits.
+  const errors = await run(join(ROOT, 'node_modules/.bin/tsc'), ...flags, ...types, 'types.ts').catch(
+    (err: Error & { stdout: string }) => `${err.message}${err.stdout}`,
+  )
+  expect(errors).toBe('')
 })
 
 it('the programs can run a peer and add a file', () => smokeTest(at('node_modules/.bin')))

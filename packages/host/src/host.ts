@@ -15,8 +15,9 @@ import { kadDHT } from '@libp2p/kad-dht'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
+import type { DNS } from '@multiformats/dns'
 import { multiaddr } from '@multiformats/multiaddr'
-import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import { createLibp2p } from 'libp2p'
 import { watchAddressChanges } from './address-changes.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
@@ -42,7 +43,7 @@ export interface HostDeps {
   /** Counts the bytes on all streams. */
   bandwidth?: BandwidthCounter
   /** Resolves `/dnsaddr` names. Default: the system resolver. */
-  dns?: NonNullable<Libp2pOptions['dns']>
+  dns?: DNS
 }
 
 /**

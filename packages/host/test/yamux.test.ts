@@ -1,6 +1,6 @@
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { eventually } from '@cluster/testkit'
-import type { Stream } from '@libp2p/interface'
+import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -149,7 +149,8 @@ it.each([
   ['from the plain library', yamux, pacedYamux],
 ])('streams arrive intact %s, even if the reader pauses and the connection closes immediately', async (_, from, to) => {
   const [near, far] = multiaddrConnectionPair()
-  const [sender, receiver] = [from()().createStreamMuxer(near), to()().createStreamMuxer(far)]
+  const sender: StreamMuxer = from()().createStreamMuxer(near)
+  const receiver: StreamMuxer = to()().createStreamMuxer(far)
   onTestFinished(() => receiver.abort(new Error('the test is over')))
   const arrived = new Map<string, Uint8Array[]>()
   receiver.addEventListener('stream', ({ detail: stream }) => {

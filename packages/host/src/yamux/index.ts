@@ -1,5 +1,13 @@
-import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
-import { type AbortOptions, type MessageStream, StreamMessageEvent, serviceCapabilities } from '@libp2p/interface'
+import { yamux } from '@chainsafe/libp2p-yamux'
+import {
+  type AbortOptions,
+  type MessageStream,
+  StreamMessageEvent,
+  type StreamMuxerFactory,
+  type StreamMuxerOptions,
+  type StreamOptions,
+  serviceCapabilities,
+} from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import { type Bytes, frameOf, HeaderReader, parseFrame, RST } from './frames.ts'
 import { Outbox } from './outbox.ts'
@@ -8,6 +16,13 @@ import { FIRST_WINDOW, Windows } from './windows.ts'
 
 type YamuxFactory = ReturnType<ReturnType<typeof yamux>>
 type YamuxMuxer = ReturnType<YamuxFactory['createStreamMuxer']>
+
+/** The options of libp2p-yamux. They are repeated here, because its declarations fail without `skipLibCheck`. */
+interface YamuxInit
+  extends StreamMuxerOptions<StreamOptions & { initialStreamWindowSize?: number; maxStreamWindowSize?: number }> {
+  enableKeepAlive?: boolean
+  keepAliveInterval?: number
+}
 
 const LARGEST_WINDOW = 16 * 2 ** 20
 
@@ -20,7 +35,7 @@ const LARGEST_WINDOW = 16 * 2 ** 20
  * update (`Windows`).
  */
 export const pacedYamux =
-  (init: YamuxMuxerInit = {}): (() => YamuxFactory) =>
+  (init: YamuxInit = {}): (() => StreamMuxerFactory) =>
   () => {
     const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
     const factory = yamux({ ...init, streamOptions })()
