@@ -13,7 +13,7 @@ const ADAPTERS = [
   /^apps\//,
   /^packages\/(testkit|runtime)\//,
   /^packages\/dashboard\/src\/page\//,
-  /^packages\/core\/src\/node\/create-peer\.ts$/,
+  /^packages\/core\/src\/node\/start-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
   /^packages\/(ipfs|kubo)-connector\/src\//,

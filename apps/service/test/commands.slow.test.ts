@@ -12,9 +12,9 @@ import {
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { lockFolder } from '@cluster/runtime/lock'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Json } from '../src/config/walk.ts'
-import { lockFolder } from '../src/lock.ts'
 import { changed, goldenRun, goldenText } from './config/golden-file.ts'
 import { buildProgram, runProgram, startProgram } from './program.ts'
 

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PinsetPoint } from '@cluster/core'
+import { createRemotePeers, type PinsetPoint, rpcHandlers } from '@cluster/core'
 import { defaultPubSubConfig } from '@cluster/host'
 import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { RAFT_PROTOCOL } from '@cluster/raft'
@@ -8,20 +8,19 @@ import { CLUSTER_RPC_PROTOCOL, clusterMethods, RpcServer } from '@cluster/rpc'
 import { systemClock as clock } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { contactTarget, expectMembership, wasRemoved } from '../../../packages/consensus-raft/src/start/join.ts'
+import { missedRemoval } from '../../../packages/consensus-raft/src/start/missed-removal.ts'
+import { infoOf } from '../../../packages/consensus-raft/test/start/peer-info.ts'
 import { generateIdentity } from '../src/identity.ts'
-import { contactTarget, expectMembership, wasRemoved } from '../src/peer/join.ts'
-import { missedRemoval } from '../src/peer/missed-removal.ts'
-import { Network } from '../src/peer/network.ts'
-import { createRpc } from '../src/peer/rpc.ts'
+import { createNetwork, type Network } from '../src/peer/network.ts'
 import { temporaryFolder } from './folder.ts'
-import { infoOf } from './peer-info.ts'
 
 const logger = new MemoryLogger()
 const signal = new AbortController().signal
 
 async function startNetwork(folder = temporaryFolder()): Promise<{ network: Network; id: PeerId }> {
   const identity = await generateIdentity()
-  const network = await Network.create({
+  const network = await createNetwork({
     identity,
     config: {
       listen: ['/ip4/127.0.0.1/tcp/0'],
@@ -62,8 +61,9 @@ async function serveId({ network, id }: { network: Network; id: PeerId }): Promi
 
 async function contact(target: { network: Network; id: PeerId }, timeoutMs = 1, folder = temporaryFolder()) {
   const { network, id } = await startNetwork(folder)
-  const { remote } = createRpc(network, { clock, logger })
+  const remote = createRemotePeers(network.client)
   const addresses = target.network.addresses()
+  await network.book.setMembers([target.id])
   return contactTarget({ self: id, network, remote, clock, logger }, addresses, { timeoutMs, signal })
 }
 
@@ -84,15 +84,18 @@ it('a peer without any cluster protocol is distinguished from an unreachable one
 
 it('a peer that is still starting reports that for every call', async () => {
   const target = await startNetwork()
-  const rpc = createRpc(target.network, { clock, logger })
-  await rpc.offer()
+  const starting = () => {
+    throw new ClusterError('STARTING', {})
+  }
+  const rpc = target.network.serve({ handlers: rpcHandlers(starting), isTrusted: starting })
+  await rpc.start()
   onTestFinished(() => rpc.stop())
   expect(String(await contact(target).catch((err: unknown) => err))).toContain(
     'the peer is still starting, or is itself waiting to join',
   )
   const { network } = await startNetwork()
   await network.book.learn(target.network.addresses())
-  const { remote } = createRpc(network, { clock, logger })
+  const remote = createRemotePeers(network.client)
   await expect(remote.rmPeer(target.id, target.id)).rejects.toMatchObject({ code: 'STARTING' })
 })
 
@@ -116,7 +119,7 @@ it('an unwritable peerstore file does not prevent a join', async () => {
 
 it('a removal needs confirmation by a majority, since the first peer asked may be lagging', async () => {
   const { network, id: self } = await startNetwork()
-  const { remote } = createRpc(network, { clock, logger })
+  const remote = createRemotePeers(network.client)
   const isRemoved = (answers: Record<PeerId, readonly PeerId[]>) => {
     const id = async (peer: PeerId) => infoOf(peer, answers[peer] ?? [])
     const cluster = new Set(Object.keys(answers))
@@ -129,7 +132,7 @@ it('a removal needs confirmation by a majority, since the first peer asked may b
 
 it('an unlisted peer counts as removed, unless the members now have another cluster or an older log', async () => {
   const { network, id: self } = await startNetwork()
-  const { remote } = createRpc(network, { clock, logger })
+  const remote = createRemotePeers(network.client)
   const pinset = { index: 7, digest: 'ours' }
   const end = (theirs: string | undefined, point: PinsetPoint = pinset) => {
     const answering = {
@@ -157,7 +160,7 @@ it('an unlisted peer counts as removed, unless the members now have another clus
 it('an admitted peer can be stopped while it checks whether it is still listed', async () => {
   const { network, id } = await startNetwork()
   const virtual = new VirtualClock()
-  const { remote } = createRpc(network, { clock: virtual, logger })
+  const remote = createRemotePeers(network.client)
   const stopping = new AbortController()
   const asked = Promise.withResolvers<void>()
   const silent = {

@@ -1,5 +1,7 @@
+import { defaultSettings } from '@cluster/core'
 import { raftConfig } from '@cluster/raft'
 import { describe, expect, it } from 'vitest'
+import { initFile, serviceSchema } from '../src/config/schema.ts'
 import type { Json } from '../src/config/walk.ts'
 import { peerSettings } from '../src/peer/settings.ts'
 import { changed, read } from './config/golden-file.ts'
@@ -8,6 +10,12 @@ const raftOf = (section: Readonly<Record<string, Json>>) => {
   const keys = Object.entries(section).map(([key, value]) => [`consensus.raft.${key}`, value])
   return raftConfig.parse({ ...peerSettings(read(changed(Object.fromEntries(keys))), false).raft, id: 'A' })
 }
+
+it('a new service.json has the default settings of `createPeer`', () => {
+  const settings = peerSettings(serviceSchema.parse(initFile()), false)
+  const { peername } = defaultSettings.cluster
+  expect({ ...settings, cluster: { ...settings.cluster, peername } }).toEqual(defaultSettings)
+})
 
 describe('raft timeouts', () => {
   it('default to a heartbeat every 200 ms and an election timeout of one second', () => {

@@ -69,6 +69,7 @@ export { type HistoryStores, levelHistoryStores } from './history/stores.ts'
 export {
   type DiskConfig,
   diskConfig,
+  informersInit,
   type PinQueueConfig,
   pinQueueConfig,
   type TagsConfig,
@@ -77,9 +78,13 @@ export {
 export type { MetricCodec } from './monitor/monitor.ts'
 export { monitorInit, monitorSection } from './monitor/section.ts'
 export { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } from './node/compose.ts'
-export { createPeer, type PeerOptions } from './node/create-peer.ts'
+export { createPeer, type RaftPeer } from './node/create-peer.ts'
 export { defaultSettings } from './node/default-settings.ts'
+export { type Libp2pNetworkOptions, libp2pNetwork } from './node/libp2p-network.ts'
+export type { ClusterNetwork, RpcService } from './node/network.ts'
+export type { ConsensusContext, ConsensusFactory, PeerOptions } from './node/peer-options.ts'
 export { requestLogStatus, rpcHandlers } from './node/raft-rpc.ts'
+export type { Peer } from './node/start-peer.ts'
 export { adminStateFile } from './peers/admin-state-file.ts'
 export { trustedTimeFile } from './pins/expiry/trusted-time-file.ts'
 export { allocatorSection } from './placement/allocator/section.ts'

@@ -6,6 +6,37 @@ import type { Pinset, PinsetPoint, StateJournal } from './pinset.ts'
 import type { DecidePin, WriteOptions } from './ports.ts'
 import type { AbortOptions } from './runtime.ts'
 
+/**
+ * How a peer agrees with others on the pinset. A provider serves one run of a peer, which calls `start`, `prepare`,
+ * `open` and `stop` in that order. `stop` is called even if an earlier step has failed.
+ */
+export interface ConsensusProvider<Session extends ConsensusSession = ConsensusSession> {
+  /** Where the peer stores everything that belongs to this pinset. If it is undefined, all of that stays in memory. */
+  readonly folder: DataFolder | undefined
+  /** Registers the provider's protocols. The network is not listening yet. */
+  start(): Promise<void>
+  /** Answers the provider of another peer, at any time after `start`. Throws STARTING if there is no answer yet. */
+  handshake?(from: PeerId, message: string): string
+  /** Decides how this peer enters its cluster. This may wait for other peers, and may replace `folder` by an empty one. */
+  prepare(options: { readonly signal: AbortSignal }): Promise<void>
+  open(hooks: SessionHooks): Promise<Session>
+  stop(): Promise<void>
+  /** Called last, if this peer has left or was removed: sets its data aside, unless it has been added back. */
+  retire?(options: { readonly hasLeft: boolean }): Promise<void>
+}
+
+/** A directory with one pinset, and the stores that are only valid together with that pinset. */
+export interface DataFolder {
+  readonly path: string
+  readonly statePath: string
+  readonly ledgerPath: string
+  readonly sizesPath: string
+  readonly historyPath: string
+  clusterId(): Promise<string | undefined>
+  /** The directories that this one has replaced, newest first. */
+  backups(): readonly DataFolder[]
+}
+
 /** Everything that a running peer needs from its consensus provider. */
 export interface ConsensusSession {
   readonly pinset: Pinset

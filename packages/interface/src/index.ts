@@ -34,8 +34,10 @@ export {
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type {
   ConditionalWrites,
+  ConsensusProvider,
   ConsensusService,
   ConsensusSession,
+  DataFolder,
   LogOptions,
   PeerSet,
   Readiness,
@@ -93,6 +95,7 @@ export {
   type RepoGc,
   type RepoStat,
 } from './peer.ts'
+export type { PeerNetwork } from './peer-network.ts'
 export type { PeerStatus, PinsetDifference, PinsetDivergence, StateAge } from './peer-status.ts'
 export {
   type CidText,

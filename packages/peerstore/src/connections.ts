@@ -33,6 +33,8 @@ export interface ConnectionsConfig {
   /** Minimum and maximum backoff between attempts to reconnect to an unreachable member. */
   retryMinMs: number
   retryMaxMs: number
+  /** If no known address works, let libp2p find the peer through its own peer store and routing. Default: false. */
+  dialsByPeerId?: boolean
 }
 
 export const defaultConnectionsConfig: ConnectionsConfig = { dialTimeoutMs: 3_000, retryMinMs: 100, retryMaxMs: 5_000 }
@@ -143,6 +145,13 @@ export class PeerConnections implements Startable {
     return this.#connection(peer) !== undefined
   }
 
+  /** Calls `listener` for each new connection. Returns a function that removes the listener. */
+  onConnect(listener: () => void): () => void {
+    const { libp2p } = this.#deps
+    libp2p.addEventListener('peer:connect', listener)
+    return () => libp2p.removeEventListener('peer:connect', listener)
+  }
+
   /** The error for each address in the last failed dial. Empty if no address is known, undefined if no dial failed. */
   lastFailure(peer: PeerId): readonly DialAttempt[] | undefined {
     return this.isConnected(peer) ? undefined : this.#failures.get(peer)
@@ -181,6 +190,13 @@ export class PeerConnections implements Startable {
     }
   }
 
+  /** Checks that a peer supports `protocol`, and returns its remote address. Throws PEER_UNREACHABLE. */
+  async probe(peer: PeerId, protocol: string, options: AbortOptions = {}): Promise<MultiaddrText> {
+    const stream = await this.openStream(peer, protocol, options)
+    await stream.close()
+    return (await this.connect(peer, options)).remoteAddr.toString()
+  }
+
   /**
    * Returns the newest connection. After a peer changes its address, the old connection is dead but still looks open.
    */
@@ -201,7 +217,7 @@ export class PeerConnections implements Startable {
   async #dialAll(peer: PeerId): Promise<Connection> {
     const attempts: DialAttempt[] = []
     const known = await this.#dialEach(peer, () => this.#deps.book.addressesOf(peer), attempts)
-    const found = known === undefined ? await this.#findInDht(peer) : []
+    const found = known !== undefined ? [] : this.#config.dialsByPeerId ? [`/p2p/${peer}`] : await this.#findInDht(peer)
     const connection = known ?? (await this.#dialEach(peer, () => found, attempts))
     if (connection !== undefined) {
       this.#failures.delete(peer)
@@ -228,7 +244,10 @@ export class PeerConnections implements Startable {
       const timeoutMs = this.#config.dialTimeoutMs * (address.startsWith('/dnsaddr/') ? DNSADDR_TIMEOUT_FACTOR : 1)
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)])
       try {
-        const connection = await this.#deps.libp2p.dial(multiaddr(address), { signal })
+        const connection = await this.#deps.libp2p.dial(
+          address === `/p2p/${peer}` ? peerIdFromString(peer) : multiaddr(address),
+          { signal },
+        )
         this.#deps.book.prefer(peer, address)
         return connection
       } catch (err) {

@@ -1,6 +1,7 @@
 import {
   allocatorSection,
   diskConfig,
+  informersInit,
   monitorInit,
   monitorSection,
   pinQueueConfig,
@@ -58,10 +59,6 @@ export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo'): ServiceFile => ({
   pin_tracker: { stateless: {} },
   monitor: { pubsubmon: monitorInit },
   allocator: { balanced: {} },
-  informer: {
-    disk: { metric_ttl: '30s', metric_type: 'freespace' },
-    pinqueue: { metric_ttl: '30s', weight_bucket_size: 100_000 },
-    tags: { tags: { group: 'default' } },
-  },
+  informer: structuredClone(informersInit),
   observations: { metrics: metricsInit, tracing: tracingInit },
 })

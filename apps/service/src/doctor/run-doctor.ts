@@ -1,8 +1,8 @@
 import { systemClock } from '@cluster/runtime'
+import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { addressWarnings, containerWarnings, openApiWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
-import { holderOfFolder } from '../lock.ts'
 import { Levels, LineLogger } from '../logging.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
 import {

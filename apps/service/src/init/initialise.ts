@@ -8,6 +8,7 @@ import { RaftFolder } from '@cluster/core'
 import { parseSecret } from '@cluster/host/section'
 import { ClusterError, errorText } from '@cluster/interface'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
+import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
 import { applyEnvironment } from '../config/environment.ts'
@@ -31,7 +32,6 @@ import {
   saveIdentity,
   withEnvironment,
 } from '../identity.ts'
-import { lockFolder } from '../lock.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
 import { fromSeed, type Seeded, type SeedOptions } from './from-seed.ts'

@@ -15,12 +15,12 @@ import { createRestServer, type HttpService, type RequestRecord, type RestServer
 import { createApiHost, serveLibp2p } from '@cluster/rest-api/libp2p'
 import { createPinningService } from '@cluster/rest-api/pinning-service'
 import { createIpfsProxy } from '@cluster/rest-api/proxy'
+import { Stops } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
 import { parseIdentity } from '../identity.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { ownIps } from '../reachable.ts'
 import { dashboardUrls } from './dashboard-urls.ts'
-import { Stops } from './stops.ts'
 
 export interface ApiDeps {
   config: ServiceConfig

@@ -1,7 +1,7 @@
+import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { type LoadedPeer, loadLockedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
-import { lockFolder } from '../lock.ts'
 
 /** Runs a command on the data of a stopped peer while holding the lock on its configuration directory. */
 export async function withStoppedPeer<T>(

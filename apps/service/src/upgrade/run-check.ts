@@ -1,12 +1,12 @@
 import { RaftFolder } from '@cluster/core'
 import { errorText, type PeerInfo } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
+import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
 import type { Session } from '../commands/base-command.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkTls } from '../doctor/files.ts'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
-import { holderOfFolder } from '../lock.ts'
 import { clientOf } from '../status/own-client.ts'
 import { DATA_FORMAT, rejectNewerData } from './format-marker.ts'
 

@@ -10,7 +10,11 @@ export interface ConsensusSettings {
   waitForLeaderMs: number
   retryDelayMs: number
   commitRetries: number
+  /** Maximum number of backups of the raft directory. */
+  backupsRotate?: number
 }
+
+export const DEFAULT_BACKUPS_ROTATE = 6
 
 export const defaultConsensusSettings: ConsensusSettings = {
   raft: {},
@@ -69,7 +73,7 @@ const keys = z.strictObject({
     'With a longer delay, a retried write takes longer. With a shorter one, an overloaded leader gets more requests.',
   ),
   backups_rotate: about(
-    z.int().positive({ error: 'should be larger than 0' }).prefault(6),
+    z.int().positive({ error: 'should be larger than 0' }).prefault(DEFAULT_BACKUPS_ROTATE),
     'Number of backups to keep when the raft directory is replaced, for example by `state cleanup`. They are named `raft.old.0` (the latest), `raft.old.1` and so on.',
     'A higher number needs more disk space. With a lower one, old backups are deleted sooner.',
   ),
@@ -150,5 +154,6 @@ export function consensusSettingsOf(section: z.output<typeof raftSection>): Cons
     waitForLeaderMs: section.wait_for_leader_timeout,
     retryDelayMs: section.commit_retry_delay,
     commitRetries: section.commit_retries,
+    backupsRotate: section.backups_rotate,
   }
 }

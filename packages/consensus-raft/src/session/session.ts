@@ -56,7 +56,7 @@ export interface RaftSession extends ConsensusSession {
 
 /**
  * Opens the pinset and the raft log. If the log is empty and `bootstrap` is given, this creates a cluster of those
- * servers without asking any of them, which is unsafe after the loss of a disk. `raftProvider` makes that decision
+ * servers without asking any of them, which is unsafe after the loss of a disk. `RaftProvider` makes that decision
  * safely. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
  */
 export async function openRaftSession(

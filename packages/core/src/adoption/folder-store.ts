@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock, Logger } from '@cluster/interface'
+import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { Level } from '@cluster/pinset'
 import { computeDigest, damageIn, decodePinRecord, openIfIntact, readMeta } from '@cluster/pinset'
@@ -15,16 +15,6 @@ import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.t
  * created), that ledger is out of date.
  */
 const RETIRED = 'RETIRED'
-
-/** The directory in which the consensus provider keeps a pinset. */
-export interface DataFolder {
-  readonly path: string
-  readonly statePath: string
-  readonly ledgerPath: string
-  clusterId(): Promise<string | undefined>
-  /** The directories that this one has replaced, newest first. */
-  backups(): readonly DataFolder[]
-}
 
 interface Deps {
   readonly clock: Clock

@@ -1,18 +1,21 @@
-import { defaultConsensusSettings } from '@cluster/consensus-raft'
+import { consensusSettingsOf, raftInit, raftSection } from '@cluster/consensus-raft'
+import { diskConfig, informersInit, pinQueueConfig, tagsConfig } from '../monitor/informer/config.ts'
 import { DEFAULT_CHECK_INTERVAL_MS } from '../monitor/section.ts'
+import { DEFAULT_ALLOCATE_BY } from '../placement/allocator/section.ts'
 import { defaultClusterSettings } from '../settings/cluster.ts'
+import { defaultHistorySettings } from '../settings/history.ts'
 import { defaultTrackerConfig } from '../tracker/config.ts'
 import type { PeerSettings } from './compose.ts'
 
-/** The settings of a peer without a configuration file. Every peer pins everything. */
+/** The settings of a peer without a configuration file, which equal those that `ipfs-cluster-service init` writes. */
 export const defaultSettings: PeerSettings = {
-  cluster: defaultClusterSettings,
-  ...defaultConsensusSettings,
+  cluster: { ...defaultClusterSettings, pinOnlyOnTrustedPeers: false, history: defaultHistorySettings },
+  ...consensusSettingsOf(raftSection.parse(raftInit)),
   tracker: defaultTrackerConfig,
-  allocateBy: [],
-  disk: undefined,
-  tags: undefined,
-  pinQueue: undefined,
+  allocateBy: DEFAULT_ALLOCATE_BY,
+  disk: diskConfig.parse(informersInit.disk),
+  tags: tagsConfig.parse(informersInit.tags),
+  pinQueue: pinQueueConfig.parse(informersInit.pinqueue),
   monitorCheckIntervalMs: DEFAULT_CHECK_INTERVAL_MS,
   connectSwarmsIntervalMs: 30_000,
 }

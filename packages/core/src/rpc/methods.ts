@@ -203,6 +203,13 @@ export const peerMethods = defineMethods({
    * Ends the undo grace period of one or all operations. Returns the number of CIDs that the peer unpinned from IPFS.
    */
   'Cluster.Purge': unary({ ...small, as: 'purge', arg: maybeText, reply: uint(), access: 'trusted' }),
+  /** Delivers a pubsub message between peers that have no gossipsub. */
+  'Cluster.Publish': unary({
+    arg: struct('ugorji', { topic: field('t', text()), data: field('d', bytes()) }),
+    reply: empty(),
+    access: 'trusted',
+    argBytesMax: 65_536,
+  }),
   /** Returns a log index that includes every write acknowledged before the call. Leader only. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
   /** Writes a pin or unpin, unless the pin has been written since the caller read it. */

@@ -6,7 +6,9 @@ import type { LocalPeer } from './remote-peers.ts'
 /** Handlers that work before the local peer exists. */
 export interface EarlyHandlers {
   /** Answers the consensus provider of a peer that is deciding how to start. */
-  readonly handshake?: (from: PeerId, message: string) => string
+  readonly handshake?: ((from: PeerId, message: string) => string) | undefined
+  /** Receives a pubsub message that was sent by RPC. By default, it is dropped. */
+  readonly deliver?: (from: PeerId, topic: string, data: Uint8Array) => void
 }
 
 const starting = (): never => {
@@ -16,7 +18,7 @@ const starting = (): never => {
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function peerHandlers(
   local: () => LocalPeer,
-  { handshake = starting }: EarlyHandlers = {},
+  { handshake = starting, deliver }: EarlyHandlers = {},
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
@@ -43,6 +45,7 @@ export function peerHandlers(
     'IPFSConnector.BlockStream': async function* (blocks, context) {
       await local().blockStream(blocks, context)
     },
+    'Cluster.Publish': async ({ topic, data }, { from }) => void deliver?.(from, topic, data),
     'Consensus.LogPin': async (pin, context) => noReply(local().logPin(pin, context)),
     'Consensus.LogUnpin': async (pin, context) => noReply(local().logUnpin(pin, context)),
     'Consensus.LogDecision': async ({ type, pin, decidedAt, trace, operation }, context) => {

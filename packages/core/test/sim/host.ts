@@ -1,23 +1,19 @@
-import { type ClusterApi, ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { MemoryFolder } from '@cluster/consensus-raft'
+import { type ClusterApi, ClusterError, errorText, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
-import { memoryStores } from '@cluster/pinset'
-import { MemoryDisk, MemoryStorage } from '@cluster/raft'
-import { metricCodec } from '@cluster/rpc'
-import { pause, within } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
 import type { AdoptionStage } from '../../src/adoption/store.ts'
 import { MemorySizeStore } from '../../src/capacity/size-store.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
-import { type ComposedPeer, composePeer, type PeerAdapters } from '../../src/node/compose.ts'
-import { rpcHandlers } from '../../src/node/raft-rpc.ts'
+import type { PeerAdapters } from '../../src/node/compose.ts'
+import { createPeer, type RaftPeer } from '../../src/node/create-peer.ts'
 import type { AdminRecord } from '../../src/peers/admin-states.ts'
-import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
 import { isDamagedMark } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { addressOf, clusterNetwork } from './cluster-network.ts'
 import { Connector } from './connector.ts'
 import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
 import type { Endpoint } from './network.ts'
-import { rpcClient } from './rpc.ts'
 import { ProcessClock } from './scheduler.ts'
 import type { World } from './world.ts'
 
@@ -28,12 +24,14 @@ const ID_PREFIX = [0, 36, 8, 1, 18, 32]
  * goes down within this time, the peer may forget the damage.
  */
 const RECORDING_MS = 1_000
+const RESTART_MS = 3_000
 
 /** One process of the cluster daemon, from its start to its exit. */
 export interface Process {
   readonly endpoint: Endpoint
   readonly ended: PromiseWithResolvers<void>
-  peer?: ComposedPeer
+  readonly starting: AbortController
+  peer?: RaftPeer
   phase: 'starting' | 'ready' | 'stopping'
 }
 
@@ -56,7 +54,7 @@ export class Host {
   #endedAt = Number.NEGATIVE_INFINITY
   readonly #world: World
   readonly #initialPeers: () => readonly Host[]
-  readonly #raftDisk = new MemoryDisk()
+  readonly #raftFolder = new MemoryFolder()
   readonly #stores = emptyStores()
 
   /** If `initialPeers` returns no peers, the new peer joins the existing cluster instead of bootstrapping one. */
@@ -84,22 +82,27 @@ export class Host {
   start(): void {
     if (this.process !== undefined || this.isDead) return
     const world = this.#world
-    const served = () => {
-      if (process.peer === undefined) throw new ClusterError('STARTING', {})
-      return process.peer
-    }
     const endpoint: Endpoint = {
       id: this.id,
       clock: new ProcessClock(world.scheduler, world.random.int(-500, 500)),
       latencyMs: world.random.pick([1, 2, 10, 40, 120]),
-      handlers: rpcHandlers(() => served().local),
-      isTrusted: (peer) => served().membership.isMember(peer),
     }
-    const process: Process = { endpoint, ended: Promise.withResolvers(), phase: 'starting' }
+    const process: Process = {
+      endpoint,
+      ended: Promise.withResolvers(),
+      starting: new AbortController(),
+      phase: 'starting',
+    }
     this.process = process
     world.note('starts', `${this.name} starts`)
-    this.#run(process).catch((err: unknown) => {
-      if (process.phase !== 'stopping') world.violate('failure', `${this.name} cannot start: ${errorText(err)}`)
+    const exit = () => void (this.process === process && this.kill())
+    this.#run(process).then(exit, (err: unknown) => {
+      const isExpected = process.phase === 'stopping' || isOneOf(err, ['REMOVED', 'JOIN_REFUSED', 'PEER_UNREACHABLE'])
+      if (!isExpected) world.violate('failure', `${this.name} has failed: ${errorText(err)}`)
+      const mayRetry = process.phase !== 'stopping' && isOneOf(err, ['JOIN_REFUSED', 'PEER_UNREACHABLE'])
+      exit()
+      // As a process supervisor would, restart a peer whose join has failed.
+      if (mayRetry) world.clock.schedule(RESTART_MS, () => this.start())
     })
   }
 
@@ -121,8 +124,9 @@ export class Host {
     const { process } = this
     if (process === undefined) return
     process.phase = 'stopping'
-    await Promise.race([process.peer?.stop(), process.ended.promise])
-    if (this.process === process) this.kill()
+    process.starting.abort(new ClusterError('STOPPED', {}))
+    void process.peer?.stop()
+    await process.ended.promise
   }
 
   setIpfsUp(isUp: boolean): void {
@@ -146,71 +150,58 @@ export class Host {
     }
   }
 
-  /** Starts the peer, following the steps of docs/architecture.md#startup. */
   async #run(process: Process): Promise<void> {
     const world = this.#world
-    const adapters = this.#adaptersOf(process.endpoint)
-    const servers = this.#initialPeers().map(({ id }) => ({ id, suffrage: 'voter' as const }))
-    const settings = { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } }
-    const peer = await composePeer(adapters, settings, servers.length > 0 ? { servers } : undefined)
-    await peer.start()
+    const { endpoint } = process
+    const initial = this.#initialPeers().map(({ id }) => id)
+    const ipfs = new Connector(world, this, endpoint.clock)
+    const peer = await createPeer({
+      version: '1.1.6',
+      clock: endpoint.clock,
+      random: new SeededRandom(world.random.int(0, 2 ** 31)),
+      logger: world.loggerOf(this),
+      ...this.#stores,
+      ...clusterNetwork(world.network, endpoint),
+      raftFolder: this.#raftFolder,
+      ipfs,
+      freeBytes: () => ipfs.freeBytes(),
+      settings: { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } },
+      initPeerset: initial,
+      bootstrap: initial.length > 0 || this.hasJoined ? [] : world.members.map(({ id }) => addressOf(id)),
+      signal: process.starting.signal,
+      waitUntilReady: false,
+      keepAlive: false,
+    })
     process.peer = peer
-    peer.raft.onFatal((err) => world.violate('failure', `raft of ${this.name} has failed: ${errorText(err)}`))
     peer.state.onChange(() => world.note(undefined))
     peer.raft.onChange(() => world.refreshMembers())
-    peer.membership.onRemoved(() => void adapters.clock.schedule(0, () => void this.stop()))
-    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#requestJoin(adapters)
-    await peer.membership.whenReady()
-    await peer.startTasks()
+    peer.session.onRemoved(() => {
+      process.phase = 'stopping'
+    })
+    if (process.starting.signal.aborted) return peer.stop()
+    // If `ready` rejects, so does `stopped`, except after a divergence.
+    peer.ready.then(
+      () => this.#becameReady(process),
+      (err: unknown) =>
+        isClusterError(err, 'PINSET_DIVERGED') && world.violate('failure', `${this.name}: ${errorText(err)}`),
+    )
+    await peer.stopped
+  }
+
+  #becameReady(process: Process): void {
+    const world = this.#world
     if (process.phase === 'stopping') return
     process.phase = 'ready'
     this.hasJoined = true
     this.#downUntil = world.now
     world.note(undefined, `${this.name} is ready`)
   }
-
-  async #requestJoin({ remote, clock }: PeerAdapters): Promise<void> {
-    const world = this.#world
-    const member = world.random.pick(world.members)
-    await within(clock, 30_000, {}, (options) => remote.peerAdd(member.id, this.id, options)).catch((err: unknown) =>
-      world.trace(`${this.name} cannot join through ${member.name}: ${errorText(err)}`),
-    )
-    await pause(clock, 3_000)
-  }
-
-  #adaptersOf(endpoint: Endpoint): PeerAdapters {
-    const world = this.#world
-    const { network } = world
-    const ipfs = new Connector(world, this, endpoint.clock)
-    return {
-      self: this.id,
-      version: '1.1.6',
-      clock: endpoint.clock,
-      random: new SeededRandom(world.random.int(0, 2 ** 31)),
-      logger: world.loggerOf(this),
-      raftStorage: new MemoryStorage(this.#raftDisk),
-      ...this.#stores,
-      ...network.attach(endpoint),
-      ipfs,
-      freeBytes: () => ipfs.freeBytes(),
-      metricCodec: { encode: (metric) => metricCodec.encode(metric), decode: (data) => metricCodec.decode(data) },
-      remote: createRemotePeers(rpcClient(network, endpoint)),
-      addresses: { addressesOf: () => [], learn: async () => {}, forget: async () => {} },
-      host: { addresses: () => [], bandwidth: () => new Map() },
-      isConnected: (peer) => network.reach(this.id, peer) !== undefined,
-      clusterId: () => undefined,
-    }
-  }
 }
 
-function emptyStores(): Pick<
-  PeerAdapters,
-  'stateStores' | 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'
-> {
+function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'> {
   let notes: readonly AdminRecord[] = []
   let stage: AdoptionStage | undefined
   return {
-    stateStores: memoryStores(),
     ledger: new MemoryLedger(),
     sizes: new MemorySizeStore(),
     history: memoryHistoryStores(),

@@ -1,8 +1,7 @@
 import type { PeerId } from '@cluster/interface'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
-import type { Handlers } from '@cluster/rpc'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
-import type { PeerMethods } from '../../src/rpc/methods.ts'
+import type { RpcService } from '../../src/node/network.ts'
 import type { ProcessClock } from './scheduler.ts'
 
 /** A process on the network. */
@@ -11,9 +10,8 @@ export interface Endpoint {
   readonly clock: ProcessClock
   /** The latency of everything that the process sends. It is constant, so that messages stay in order. */
   readonly latencyMs: number
-  readonly handlers: Handlers<PeerMethods>
-  /** Whether this process accepts `peer` as a cluster member. Throws while the process is still starting. */
-  readonly isTrusted: (peer: PeerId) => boolean
+  /** Set once the process serves RPCs. */
+  service?: RpcService
 }
 
 export interface Connection {

@@ -70,7 +70,7 @@ class Call implements Connection, Disposable {
   static async open(network: Network, from: Endpoint, peer: PeerId, name: Name, options: CallOptions): Promise<Call> {
     options.signal?.throwIfAborted()
     const callee = network.reach(from.id, peer)
-    if (callee !== undefined) return new Call(network, [from, callee], name, options)
+    if (callee?.service !== undefined) return new Call(network, [from, callee], name, options)
     await pause(from.clock, network.isLinked(from.id, peer) ? from.latencyMs : DIAL_TIMEOUT_MS, options.signal)
     throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
   }
@@ -80,7 +80,7 @@ class Call implements Connection, Disposable {
     if (method.kind === 'closed') throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
     this.ends = ends
     this.method = method
-    this.handler = Reflect.get(ends[1].handlers, name)
+    this.handler = ends[1].service && Reflect.get(ends[1].service.handlers, name)
     this.context = { from: ends[0].id, signal: this.#gone.signal }
     this.#network = network
     this.#name = name
@@ -105,7 +105,7 @@ class Call implements Connection, Disposable {
         if (this.#network.connections.has(this)) caller.clock.schedule(callee.latencyMs, settle)
       }
       const serve = async () => {
-        if (this.method.access !== 'open' && !callee.isTrusted(caller.id))
+        if (this.method.access !== 'open' && !callee.service?.isTrusted(caller.id))
           throw new ClusterError('RPC_NOT_AUTHORIZED', { method: this.#name })
         return work()
       }

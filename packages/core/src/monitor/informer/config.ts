@@ -69,3 +69,10 @@ export const pinQueueConfig = z
     'Publishes the length of the pin queue. With `pinqueue` in `allocate_by`, peers with shorter queues are preferred.',
   )
 export type PinQueueConfig = z.output<typeof pinQueueConfig>
+
+/** The section `informer` of a new service.json. */
+export const informersInit = {
+  disk: { metric_ttl: '30s', metric_type: 'freespace' },
+  pinqueue: { metric_ttl: '30s', weight_bucket_size: 100_000 },
+  tags: { tags: { group: 'default' } },
+} as const

@@ -30,7 +30,10 @@ export class BalancedAllocator implements Allocator {
     const levels = this.metricNames.map(
       (name): ByPeer => new Map((metrics.get(name) ?? []).map((metric) => [metric.peer, metric])),
     )
-    const ordered = (peers: readonly PeerId[]) => roundRobin(partition(shuffled(peers, this.#random), levels))
+    const ordered = (peers: readonly PeerId[]) => {
+      const mixed = shuffled(peers, this.#random)
+      return levels.length === 0 ? mixed : roundRobin(partition(mixed, levels))
+    }
     return [...ordered(priority), ...ordered(candidates)]
   }
 }

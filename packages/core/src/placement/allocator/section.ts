@@ -1,7 +1,7 @@
 import { about } from '@cluster/interface/settings'
 import * as z from 'zod'
 
-const DEFAULT_ALLOCATE_BY = ['tag:group', 'freespace']
+export const DEFAULT_ALLOCATE_BY = ['tag:group', 'freespace']
 
 /** The section `allocator.balanced` of service.json. */
 export const allocatorSection = about(

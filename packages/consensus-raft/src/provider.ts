@@ -1,0 +1,214 @@
+import {
+  type AbortOptions,
+  ClusterError,
+  type ConsensusProvider,
+  errorText,
+  type PeerId,
+  type PeerNetwork,
+  type SessionHooks,
+} from '@cluster/interface'
+import { levelStores } from '@cluster/pinset'
+import { FileStorage, MemoryStorage, type RaftTransport, type Request } from '@cluster/raft'
+import { DEFAULT_BACKUPS_ROTATE } from './config/section.ts'
+import { openRaftSession, type RaftSession, type RaftSessionDeps, type RaftSessionSettings } from './session/session.ts'
+import { becomeReady } from './start/become-ready.ts'
+import type { EntryOptions, StartDeps } from './start/deps.ts'
+import { LastIndexes } from './start/last-index.ts'
+import { decodeLogStatus, encodeLogStatus } from './start/log-status.ts'
+import { LogStatuses, logStatusOf } from './start/log-statuses.ts'
+import { LostQuorumWatch } from './start/lost-quorum.ts'
+import { type Entry, prepareEntry } from './start/prepare.ts'
+import { unnotifiedRemoval } from './start/unnotified-removal.ts'
+import type { MemoryFolder } from './storage/memory-folder.ts'
+import { OwnLog } from './storage/own-log.ts'
+import { quarantineFiles } from './storage/quarantine-files.ts'
+import { RaftFolder } from './storage/raft-folder.ts'
+
+/** Session dependencies that the provider derives from its folder and network, unless they are given. */
+type Derived = 'raftStorage' | 'stateStores' | 'isConnected' | 'clusterId'
+
+export interface RaftProviderOptions
+  extends EntryOptions,
+    Omit<RaftSessionDeps, Derived>,
+    Partial<Pick<RaftSessionDeps, Derived>> {
+  readonly folder: RaftFolder | MemoryFolder
+  readonly network: PeerNetwork
+  /** `offer` registers the transport's protocol before raft starts. */
+  readonly raftTransport: RaftTransport & { offer?(): Promise<void> }
+  /** Calls `handshake` on the provider of another peer. */
+  readonly handshake: (peer: PeerId, message: string, options?: AbortOptions) => Promise<string>
+  readonly settings: RaftSessionSettings
+}
+
+/** Replicates the pinset with raft. It bootstraps, joins, and recovers from a lost disk: docs/architecture.md#startup. */
+export class RaftProvider implements ConsensusProvider<RaftSession> {
+  readonly folder: RaftFolder | undefined
+  readonly #options: RaftProviderOptions
+  readonly #deps: Omit<StartDeps, 'signal'>
+  readonly #log: OwnLog
+  readonly #lastIndexes: LastIndexes
+  #entry: Entry | undefined
+  #clusterId: string | undefined
+  #savingClusterId = Promise.resolve()
+  /** The latest peerset in the log. Still valid after raft has stopped. */
+  #members: readonly PeerId[] = []
+
+  constructor(options: RaftProviderOptions) {
+    const { self, folder, raftTransport, remote, settings, clock, logger } = options
+    this.#options = options
+    this.folder = folder instanceof RaftFolder ? folder : undefined
+    this.#log = new OwnLog(
+      () =>
+        options.raftStorage ??
+        (folder instanceof RaftFolder
+          ? new FileStorage({ folder: folder.path, nodeId: self, logger: logger.child('raft') })
+          : new MemoryStorage(folder.disk)),
+    )
+    this.#lastIndexes = new LastIndexes(self, raftTransport)
+    this.#deps = {
+      ...options,
+      logger: logger.child('cluster'),
+      stateStores: () =>
+        options.stateStores ?? (folder instanceof RaftFolder ? levelStores(folder.statePath) : folder.stateStores),
+      waitForLeaderMs: settings.waitForLeaderMs,
+      backupsRotate: settings.backupsRotate ?? DEFAULT_BACKUPS_ROTATE,
+      logStatuses: new LogStatuses({
+        remote,
+        clock,
+        requestLogStatus: async (peer, own, call) =>
+          decodeLogStatus(await options.handshake(peer, encodeLogStatus(own), call)),
+        lastIndexOf: (peer) => this.#lastIndexes.ask(peer),
+      }),
+    }
+  }
+
+  async start(): Promise<void> {
+    await this.#options.raftTransport.offer?.()
+  }
+
+  handshake(from: PeerId, message: string): string {
+    return encodeLogStatus(this.#deps.logStatuses.handleRequest(from, decodeLogStatus(message)))
+  }
+
+  async prepare({ signal }: { signal: AbortSignal }): Promise<void> {
+    const { folder, logger } = this.#deps
+    await this.folder?.settle()
+    const hasLog = this.#options.raftStorage !== undefined || ((await this.folder?.hasContent()) ?? true)
+    this.#entry = await prepareEntry({ ...this.#deps, signal }, this.#log, hasLog)
+    this.#lastIndexes.end()
+    await this.folder?.create()
+    // If the file is unreadable, only log a warning, because the raft log also contains the cluster ID. (Logs written
+    // by earlier releases do not.)
+    this.#clusterId = await folder.clusterId().catch((err: unknown): undefined => void logger.warn(errorText(err)))
+  }
+
+  async open(hooks: SessionHooks): Promise<RaftSession> {
+    const entry = this.#entry
+    if (entry === undefined) throw new Error('the raft provider is not prepared: call prepare() before open()')
+    const options = this.#options
+    const { settings, network } = options
+    const { admission } = entry
+    // Until a joining peer has received a peerset, `admission` filters its incoming raft messages. Without the filter,
+    // the peer would follow the first leader that contacts it, which could belong to a cluster that it used to be in.
+    const admits = (request: Request): boolean =>
+      (admission === undefined || this.#members.length > 0 || admission.admits(request)) &&
+      (options.admits?.(request) ?? true)
+    const deps: RaftSessionDeps = {
+      isConnected: (peer) => network.connections.isConnected(peer),
+      clusterId: () => this.#clusterId,
+      ...(this.folder && { quarantine: quarantineFiles(this.folder.path) }),
+      ...options,
+      raftStorage: this.#log,
+      stateStores: this.#deps.stateStores(),
+      admits,
+    }
+    const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
+    const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
+    entry.announce?.()
+    this.#follow(session, entry)
+    return this.#supervised(session, entry)
+  }
+
+  async stop(): Promise<void> {
+    this.#lastIndexes.end()
+    await this.#log.release()
+    await this.#options.raftTransport.stop()
+    await this.#savingClusterId
+  }
+
+  async retire({ hasLeft }: { hasLeft: boolean }): Promise<void> {
+    const { self, folder, backupsRotate, logger } = this.#deps
+    // A peer that has been added back keeps its directory, because its log may hold acknowledged writes.
+    if (!hasLeft && this.#members.includes(self)) return
+    await folder.rememberRemoval()
+    const kept = await folder.replace(backupsRotate)
+    logger.info(
+      `this peer is no longer part of the cluster${kept === undefined ? '' : `; its old state is kept in ${kept}`}`,
+    )
+  }
+
+  /** Keeps the connections, the peerstore file and the stored cluster ID in step with the log. */
+  #follow({ raft }: RaftSession, { admission }: Entry): void {
+    const { network, logger } = this.#deps
+    const update = ({ configuration, group }: Pick<ReturnType<typeof raft.status>, 'configuration' | 'group'>) => {
+      this.#saveClusterId(group)
+      const members = configuration.servers.map(({ id }) => id).sort()
+      const hasChanged = members.join() !== this.#members.join()
+      this.#members = members
+      if (!hasChanged || members.length === 0) return
+      network.connections.keep(members)
+      network.book.setMembers(members).catch((err: unknown) => logger.child('pstoremgr').error(errorText(err)))
+    }
+    raft.onChange(update)
+    const { configuration, group = admission?.target.clusterId } = raft.status()
+    update({ configuration, group })
+  }
+
+  /** Operators can read the file, and it preserves the cluster ID if the log is lost. */
+  #saveClusterId(id: string | undefined): void {
+    if (id === undefined || id === this.#clusterId) return
+    const { folder, logger } = this.#deps
+    this.#clusterId = id
+    this.#savingClusterId = this.#savingClusterId
+      .then(() => folder.keepName(id))
+      .catch((err: unknown) => logger.error(errorText(err)))
+  }
+
+  /** Adds the steps that involve other peers: joining, and noticing a removal or a lost quorum. */
+  #supervised(session: RaftSession, entry: Entry): RaftSession {
+    const { raft, membership } = session
+    const { folder, network, logStatuses } = this.#deps
+    const { admission, bootstrap } = entry
+    const own = () => logStatusOf(raft.status(), { isNew: bootstrap !== undefined, listedIn: admission?.lists })
+    logStatuses.setOwn(own)
+    logStatuses.decided()
+    const isConnected = (peer: PeerId) => network.connections.isConnected(peer)
+    const watch = new LostQuorumWatch({ ...this.#deps, own, leader: () => membership.leader(), isConnected })
+    const stopping = new AbortController()
+    const unnotified = Promise.withResolvers<void>()
+    return {
+      ...session,
+      whenReady: async (options = {}) => {
+        const signal = AbortSignal.any([stopping.signal, ...(options.signal ? [options.signal] : [])])
+        await becomeReady({ ...this.#deps, signal }, session, entry)
+        await folder.forgetJoin()
+        await folder.rememberLog()
+        // `unnotifiedRemoval` only rejects when the peer is stopping, so there is nothing to do.
+        unnotifiedRemoval({ ...this.#deps, signal }, session).then(unnotified.resolve, () => undefined)
+      },
+      onRemoved(listener) {
+        // A peer that is joining may replay the log entry that ended an earlier membership.
+        const notify = (isStillRemoved: () => boolean) => {
+          if (!admission?.isJoining) listener(isStillRemoved)
+        }
+        session.onRemoved(notify)
+        void unnotified.promise.then(() => notify(() => membership.leader() === undefined))
+      },
+      async stop() {
+        stopping.abort(new ClusterError('STOPPED', {}))
+        watch.end()
+        await session.stop()
+      },
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import type { Clock, Logger, PeerId } from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
+import type { PubSub } from '../monitor/pubsub.ts'
+import type { PeerClient } from '../rpc/rpc-remote-peers.ts'
+
+export interface DirectPubSubDeps {
+  readonly client: PeerClient
+  /** The other members that are connected. */
+  readonly recipients: () => readonly PeerId[]
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** Pubsub for a libp2p node without gossipsub: sends each message to every connected member by RPC. */
+export class DirectPubSub implements PubSub {
+  readonly #deps: DirectPubSubDeps
+  readonly #handlers = new Map<string, (data: Uint8Array, from: PeerId) => void>()
+
+  constructor(deps: DirectPubSubDeps) {
+    this.#deps = deps
+  }
+
+  /** Like gossip, this neither waits for delivery nor guarantees it. */
+  async publish(topic: string, data: Uint8Array): Promise<void> {
+    void this.#send(topic, data)
+  }
+
+  subscribe(topic: string, handler: (data: Uint8Array, from: PeerId) => void): void {
+    this.#handlers.set(topic, handler)
+  }
+
+  readonly deliver = (from: PeerId, topic: string, data: Uint8Array): void => this.#handlers.get(topic)?.(data, from)
+
+  async #send(topic: string, data: Uint8Array): Promise<void> {
+    const { client, recipients, clock, logger } = this.#deps
+    const send = (peer: PeerId, call: { signal: AbortSignal }) =>
+      client.call(peer, 'Cluster.Publish', { topic, data }, call)
+    for await (const reply of callAll(recipients(), send, { clock }))
+      if ('error' in reply) logger.debug(`cannot send a message to ${reply.peer}`, { topic, err: reply.error })
+  }
+}

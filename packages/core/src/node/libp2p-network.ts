@@ -1,0 +1,95 @@
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import {
+  type Clock,
+  errorText,
+  type Logger,
+  type MultiaddrText,
+  type PeerId,
+  type Random,
+  type Startable,
+} from '@cluster/interface'
+import { AddressBook, defaultConnectionsConfig, PeerConnections, parsePeerstore, withPeerId } from '@cluster/peerstore'
+import { Libp2pTransport } from '@cluster/raft'
+import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
+import type { Libp2p } from '@libp2p/interface'
+import { peerMethods } from '../rpc/methods.ts'
+import type { ClusterNetwork } from './network.ts'
+
+export interface Libp2pNetworkOptions {
+  readonly libp2p: Libp2p
+  /** The peerstore file. Without it, addresses are only kept in memory. */
+  readonly peerstore: string | undefined
+  /** Addresses to know in addition to those in the file. Ignored if `managed` is given. */
+  readonly addresses?: readonly MultiaddrText[]
+  /**
+   * For a libp2p node that exists only for this peer, and is started and stopped with it. Such a node is dialed through
+   * `book`, which must have been loaded. Any other node must be running, and also finds peers by its own means.
+   */
+  readonly managed?: Startable & { readonly book: AddressBook; readonly dialTimeoutMs: number }
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** Connects a peer to other peers through a libp2p node. Throws if the peerstore file is unreadable. */
+export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<ClusterNetwork> {
+  const { libp2p, peerstore, managed, clock, random } = options
+  const self = libp2p.peerId.toString()
+  const logger = options.logger.child('pstoremgr')
+  const logError = (err: unknown) => logger.error(errorText(err))
+  const book = managed?.book ?? new AddressBook({ file: peerstore, self, logger })
+  if (managed === undefined) await book.load(options.addresses)
+  const knownPeers = await peersIn(peerstore, self)
+  // Restrict the peerstore file to the peers that it already lists. If peers found through mDNS were written to it, the
+  // next start would mistake them for members.
+  await book.setMembers(knownPeers).catch(logError)
+  const connections = new PeerConnections(
+    { libp2p, book, clock, random, logger },
+    { ...defaultConnectionsConfig, ...(managed ? { dialTimeoutMs: managed.dialTimeoutMs } : { dialsByPeerId: true }) },
+  )
+  const openStream = managed
+    ? connections.openStream.bind(connections)
+    : streamOpener({ libp2p, addressesOf: (peer) => book.addressesOf(peer) })
+  const stopping = new AbortController()
+  const rpc = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, clock }
+  return {
+    self,
+    knownPeers,
+    book,
+    connections,
+    client: new RpcClient({ ...rpc, openStream, speaks: protocolsOf(libp2p, stopping.signal) }),
+    raftTransport: new Libp2pTransport({ libp2p, openStream, clock, logger: logger.child('raftlib') }),
+    addresses: () => libp2p.getMultiaddrs().map((address) => withPeerId(address.toString(), self)),
+    serve: (service) => new RpcServer({ ...rpc, ...service, libp2p, logger: logger.child('p2p-gorpc') }),
+    async start() {
+      await managed?.start()
+      await connections.start()
+    },
+    async stop() {
+      stopping.abort()
+      await connections.stop()
+      await managed?.stop()
+      await book.save().catch(logError)
+    },
+  }
+}
+
+/** Returns a function that tells whether a connected peer has announced a protocol. */
+function protocolsOf(libp2p: Libp2p, signal: AbortSignal): (peer: PeerId, protocol: string) => boolean {
+  const protocols = new Map<PeerId, readonly string[]>()
+  libp2p.addEventListener('peer:identify', ({ detail }) => void protocols.set(`${detail.peerId}`, detail.protocols), {
+    signal,
+  })
+  libp2p.addEventListener('peer:disconnect', ({ detail }) => void protocols.delete(`${detail}`), { signal })
+  return (peer, protocol) => protocols.get(peer)?.includes(protocol) ?? false
+}
+
+async function peersIn(peerstore: string | undefined, self: PeerId): Promise<readonly PeerId[]> {
+  // A missing peerstore file counts as empty, but a read error is thrown. If an unreadable file counted as empty too,
+  // the peer would assume that it is alone and might bootstrap a new cluster.
+  const text = peerstore !== undefined && existsSync(peerstore) ? await readFile(peerstore) : ''
+  const peers = new Set(parsePeerstore(text).addresses.map(({ peer }) => peer))
+  peers.delete(self)
+  return [...peers]
+}

@@ -1,0 +1,169 @@
+import { join } from 'node:path'
+import { ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
+import { metricCodec } from '@cluster/rpc'
+import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
+import { peerHandlers } from '../rpc/rpc-handlers.ts'
+import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
+import { type AssembledPeer, assemblePeer } from './assemble.ts'
+import { defaultSettings } from './default-settings.ts'
+import { DirectPubSub } from './direct-pubsub.ts'
+import { libp2pNetwork } from './libp2p-network.ts'
+import { Lifecycle } from './lifecycle.ts'
+import { type ClusterNetwork, standaloneNetwork } from './network.ts'
+import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
+import { storesIn } from './stores.ts'
+
+export interface Peer<Session extends ConsensusSession = ConsensusSession> extends AssembledPeer<Session> {
+  /**
+   * Resolves when the peer is a member, and has applied everything that was committed before it started. If it rejects,
+   * the peer stops, except after PINSET_DIVERGED: the peer then stays up, out of service.
+   */
+  readonly ready: Promise<void>
+  /** Settles when the peer has stopped, which it also does when it is removed. Rejects with the error that stopped it. */
+  readonly stopped: Promise<void>
+  /** Stops the peer, and returns `stopped`. */
+  stop(): Promise<void>
+  /** Stops the peer without leaving its cluster, and makes `stopped` reject with `cause`. */
+  fail(cause: unknown): void
+}
+
+type Platform = Pick<ConsensusContext, 'clock' | 'random' | 'logger'>
+
+/** Runs the steps of docs/architecture.md#startup. If one fails, everything that has started is stopped again. */
+export async function startPeer<Session extends ConsensusSession>(
+  options: PeerOptions,
+  consensus: ConsensusFactory<Session>,
+): Promise<Peer<Session>> {
+  const { clock = systemClock, random = systemRandom, logger = silentLogger } = options
+  const signal = options.signal ?? new AbortController().signal
+  const stops = new Stops()
+  const release = await hold(options)
+  let peer: Peer<Session>
+  try {
+    const context = await contextOf(options, { clock, random, logger }, stops)
+    const { opened, provider } = await open(options, context, consensus, { stops, signal })
+    const { ready, stopped, stop, fail } = new Lifecycle({
+      ...context,
+      peer: opened,
+      provider,
+      stops,
+      release,
+      leaveOnShutdown: context.settings.cluster.leaveOnShutdown,
+      onRemoved: options.onRemoved,
+      logger: logger.child('cluster'),
+    })
+    // A program written for `composePeer` may call `start` and `startTasks`, which must not start anything twice.
+    peer = { ...opened, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
+  } catch (err) {
+    await stops.run().catch((stopErr: unknown) => logger.error(errorText(stopErr)))
+    release()
+    throw err
+  }
+  if (options.waitUntilReady ?? true) await untilReady(peer, signal)
+  return peer
+}
+
+/** Locks the peer's directory and keeps the process alive. Returns a function that undoes both. */
+async function hold({ folder, keepAlive = true }: PeerOptions): Promise<() => void> {
+  const lock = folder === undefined ? undefined : await (await import('@cluster/runtime/lock')).lockFolder(folder)
+  // The peer's other timers do not prevent Node from exiting.
+  const alive = keepAlive ? setInterval(() => undefined, 2 ** 30) : undefined
+  return () => {
+    clearInterval(alive)
+    lock?.release()
+  }
+}
+
+async function contextOf(options: PeerOptions, platform: Platform, stops: Stops): Promise<ConsensusContext> {
+  const network = options.network ?? (await networkOf(options, platform))
+  stops.add(() => network.stop())
+  const { settings } = options
+  return {
+    ...platform,
+    self: options.self ?? network.self,
+    network,
+    remote: options.remote ?? createRemotePeers(network.client),
+    handshake: (peer, message, call) => network.client.call(peer, 'Consensus.Standing', message, call),
+    settings: { ...defaultSettings, ...settings, cluster: { ...defaultSettings.cluster, ...settings?.cluster } },
+  }
+}
+
+async function networkOf(
+  { libp2p, folder, initPeerset = [] }: PeerOptions,
+  platform: Platform,
+): Promise<ClusterNetwork> {
+  if (libp2p === undefined) return standaloneNetwork(platform.clock)
+  const peerstore = folder === undefined ? undefined : join(folder, 'peerstore')
+  const addresses = initPeerset.filter((entry) => entry.startsWith('/'))
+  return libp2pNetwork({ ...platform, libp2p, peerstore, addresses })
+}
+
+/** Starts listening, lets the provider decide how the peer enters its cluster, and opens the pinset. */
+async function open<Session extends ConsensusSession>(
+  options: PeerOptions,
+  context: ConsensusContext,
+  consensus: ConsensusFactory<Session>,
+  { stops, signal }: { stops: Stops; signal: AbortSignal },
+) {
+  const { self, network, settings } = context
+  const { ipfs, listeners } = options
+  const provider = consensus(context)
+  let serving: AssembledPeer | undefined
+  const served = () => {
+    if (serving === undefined) throw new ClusterError('STARTING', {})
+    return serving
+  }
+  const isConnected = (peer: string) => network.connections.isConnected(peer)
+  const pubsub = new DirectPubSub({
+    ...context,
+    client: network.client,
+    recipients: () => serving?.session.peers.storagePeers().filter((id) => id !== self && isConnected(id)) ?? [],
+  })
+  const server = network.serve({
+    handlers: peerHandlers(() => served().local, {
+      handshake: provider.handshake?.bind(provider),
+      deliver: pubsub.deliver,
+    }),
+    isTrusted: (peer) => served().session.peers.isTrusted(peer),
+  })
+  // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
+  // identify response, so they would miss protocols registered later.
+  for (const component of [server, provider, network, ipfs, ...(listeners ? [listeners] : [])]) {
+    signal.throwIfAborted()
+    if (component !== network) stops.add(() => component.stop())
+    await component.start()
+  }
+  await provider.prepare({ signal })
+  const ports = {
+    version: 'library',
+    pubsub,
+    metricCodec,
+    addresses: network.book,
+    host: { addresses: () => network.addresses(), bandwidth: () => new Map() },
+    isConnected,
+    ...storesIn(provider.folder, context),
+    ...options,
+    ...context,
+  }
+  const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks))
+  stops.add(() => opened.stop())
+  signal.throwIfAborted()
+  await opened.start()
+  serving = opened
+  // Components stop in reverse order, so these two stop before the peer that handles their calls.
+  stops.add(() => server.stop())
+  if (listeners) stops.add(() => listeners.stop())
+  signal.throwIfAborted()
+  return { opened, provider }
+}
+
+async function untilReady(peer: Peer, signal: AbortSignal): Promise<void> {
+  try {
+    await unlessAborted(peer.ready, signal)
+  } catch (err) {
+    peer.fail(err)
+    // This rejects with the error that stopped the peer first.
+    await peer.stopped
+    throw err
+  }
+}

@@ -1,0 +1,25 @@
+import type { Clock, DataFolder, Logger } from '@cluster/interface'
+import { adoptionStore } from '../adoption/folder-store.ts'
+import { LevelSizeStore } from '../capacity/level-size-store.ts'
+import { levelHistoryStores } from '../history/stores.ts'
+import { adminStateFile } from '../peers/admin-state-file.ts'
+import { trustedTimeFile } from '../pins/expiry/trusted-time-file.ts'
+import { LevelLedger } from '../tracker/level-ledger.ts'
+import { MemoryLedger } from '../tracker/memory-ledger.ts'
+import type { PeerAdapters } from './peer-adapters.ts'
+
+type Stores = Pick<PeerAdapters, 'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates'>
+
+/** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
+export function storesIn(folder: DataFolder | undefined, { clock, logger }: { clock: Clock; logger: Logger }): Stores {
+  if (folder === undefined) return { ledger: new MemoryLedger() }
+  const tracker = { clock, logger: logger.child('pintracker') }
+  return {
+    ledger: new LevelLedger(folder.ledgerPath, tracker),
+    history: levelHistoryStores(folder.historyPath),
+    sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
+    adoption: adoptionStore(folder, tracker),
+    trustedTime: trustedTimeFile(folder.path),
+    adminStates: adminStateFile(folder.path),
+  }
+}

@@ -1,0 +1,116 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { noise } from '@chainsafe/libp2p-noise'
+import { yamux } from '@chainsafe/libp2p-yamux'
+import { pinOf } from '@cluster/interface'
+import { MemoryNetwork } from '@cluster/raft'
+import { eventually } from '@cluster/testkit'
+import { tcp } from '@libp2p/tcp'
+import { createLibp2p } from 'libp2p'
+import { expect, it, onTestFinished } from 'vitest'
+import { PEERS } from '../../../pinset/test/samples.ts'
+import { createPeer } from '../../src/node/create-peer.ts'
+import { cidOf } from '../support/cids.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { LibraryPeer } from '../support/library-peer.ts'
+
+const listen = async () => {
+  const libp2p = await createLibp2p({
+    addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
+    transports: [tcp()],
+    connectionEncrypters: [noise()],
+    streamMuxers: [yamux()],
+  })
+  onTestFinished(() => libp2p.stop())
+  return libp2p
+}
+
+it('a peer with only the `ipfs` option pins content', async () => {
+  const ipfs = new FakeIpfs()
+  const peer = await createPeer({ ipfs })
+  onTestFinished(() => peer.stop())
+  await peer.cluster.pin(pinOf(cidOf('a')))
+  await eventually(async () => expect(await ipfs.pinLsCid(pinOf(cidOf('a')))).not.toBe(0))
+})
+
+it('a peer with a folder keeps its pins across a restart', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'peer-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const before = await createPeer({ ipfs: new FakeIpfs(), folder })
+  await before.cluster.pin(pinOf(cidOf('a')))
+  await before.stop()
+  const after = await createPeer({ ipfs: new FakeIpfs(), folder })
+  onTestFinished(() => after.stop())
+  expect(await after.cluster.pinGet(cidOf('a'))).toMatchObject({ cid: cidOf('a') })
+})
+
+it('a failed start throws the original error, and stops what it has started', async () => {
+  class Broken extends FakeIpfs {
+    override start = () => Promise.reject(new Error('the port is taken'))
+    override stop = () => Promise.reject(new Error('it does not run'))
+  }
+  await expect(createPeer({ ipfs: new Broken() })).rejects.toThrow('the port is taken')
+})
+
+it('two peers bootstrap a cluster over libp2p, and a third joins it', async () => {
+  const nodes = await Promise.all([listen(), listen(), listen()])
+  const [anna, ben, cleo] = nodes
+  const ids = nodes.map(({ peerId }) => peerId.toString())
+  for (const [from, to] of [
+    [anna, ben],
+    [anna, cleo],
+    [ben, cleo],
+  ] as const)
+    await from.dial(to.getMultiaddrs())
+  const initPeerset = ids.slice(0, 2)
+  const peers = await Promise.all(
+    [anna, ben].map((libp2p) => createPeer({ ipfs: new FakeIpfs(), libp2p, initPeerset })),
+  )
+  const [first] = peers
+  const third = createPeer({ ipfs: new FakeIpfs(), libp2p: cleo, initPeerset: [] })
+  onTestFinished(async () => void (await Promise.all([...peers, await third].map((peer) => peer.stop()))))
+
+  await first?.cluster.pin(pinOf(cidOf('a')))
+  await eventually(async () => void (await first?.cluster.peerAdd(ids[2] ?? '')))
+  const { cluster } = await third
+  expect(await cluster.pinGet(cidOf('a'))).toMatchObject({ cid: cidOf('a') })
+})
+
+it.each([
+  ['the default settings', {}],
+  ['no allocation metrics', { allocateBy: [] }],
+])('a peer with %s allocates a pin with a replication factor', async (_, settings) => {
+  const peer = await createPeer({ ipfs: new FakeIpfs(), settings })
+  onTestFinished(peer.stop)
+  const pin = await peer.cluster.pin(pinOf(cidOf('a'), { replicationFactorMin: 1, replicationFactorMax: 1 }))
+  expect(pin.allocations).toEqual(peer.session.peers.storagePeers())
+})
+
+it('peers without pubsub allocate replicas to each other', async () => {
+  const [a] = await LibraryPeer.three()
+  const pin = await a.running.cluster.pin(pinOf(cidOf('a'), { replicationFactorMin: 3, replicationFactorMax: 3 }))
+  expect(pin.allocations).toHaveLength(3)
+})
+
+it('a folder cannot be used by two peers at once', async () => {
+  const peer = await LibraryPeer.create()
+  await peer.start()
+  await expect(createPeer({ ipfs: new FakeIpfs(), folder: peer.folder })).rejects.toMatchObject({ code: 'LOCKED' })
+  await peer.pin('still works')
+})
+
+it('a malformed initial peer is rejected instead of being left out of the cluster', async () => {
+  await expect(createPeer({ ipfs: new FakeIpfs(), initPeerset: ['12D3typo'] })).rejects.toThrow('12D3typo')
+})
+
+it('peers that only share a raft transport still bootstrap a cluster', async () => {
+  const network = new MemoryNetwork()
+  const peers = await Promise.all(
+    PEERS.map((self) =>
+      createPeer({ ipfs: new FakeIpfs(), self, raftTransport: network.transport(self), initPeerset: PEERS }),
+    ),
+  )
+  onTestFinished(async () => void (await Promise.all(peers.map((peer) => peer.stop()))))
+  for (const { membership } of peers) expect(membership.voters()).toHaveLength(3)
+})

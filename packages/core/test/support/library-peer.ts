@@ -1,0 +1,111 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { noise } from '@chainsafe/libp2p-noise'
+import { yamux } from '@chainsafe/libp2p-yamux'
+import { PinType, pinOf } from '@cluster/interface'
+import { freePort, MemoryLogger } from '@cluster/testkit'
+import type { Libp2p } from '@libp2p/interface'
+import { tcp } from '@libp2p/tcp'
+import { createLibp2p } from 'libp2p'
+import { onTestFinished } from 'vitest'
+import { createPeer, type PeerOptions, type RaftPeer } from '../../src/index.ts'
+import { cidOf } from './cids.ts'
+import { FakeIpfs } from './fake-ipfs.ts'
+
+/** A peer as a library user starts it: `createPeer` with a folder and a plain libp2p node on loopback. */
+export class LibraryPeer {
+  readonly folder = mkdtempSync(join(tmpdir(), 'peer-'))
+  readonly logger = new MemoryLogger()
+  readonly ipfs: FakeIpfs
+  readonly id: string
+  readonly address: string
+  options: Partial<PeerOptions> = { folder: this.folder }
+  readonly #libp2p: Libp2p
+  #abort = new AbortController()
+  #starting: Promise<RaftPeer> | undefined
+  #peer: RaftPeer | undefined
+
+  private constructor(libp2p: Libp2p, listen: string) {
+    this.#libp2p = libp2p
+    this.id = libp2p.peerId.toString()
+    this.address = `${listen}/p2p/${this.id}`
+    this.ipfs = new FakeIpfs(this.id)
+  }
+
+  static async create(): Promise<LibraryPeer> {
+    const listen = `/ip4/127.0.0.1/tcp/${await freePort()}`
+    const libp2p = await createLibp2p({
+      start: false,
+      addresses: { listen: [listen] },
+      transports: [tcp()],
+      connectionEncrypters: [noise()],
+      streamMuxers: [yamux()],
+    })
+    const peer = new LibraryPeer(libp2p, listen)
+    onTestFinished(async () => {
+      await peer.stop()
+      peer.wipe()
+    })
+    return peer
+  }
+
+  /** Bootstraps a cluster of three peers. */
+  static async three(): Promise<[LibraryPeer, LibraryPeer, LibraryPeer]> {
+    const peers = await Promise.all([LibraryPeer.create(), LibraryPeer.create(), LibraryPeer.create()])
+    const initPeerset = peers.map(({ address }) => address)
+    for (const peer of peers) peer.options = { ...peer.options, initPeerset }
+    await Promise.all(peers.map((peer) => peer.start()))
+    return peers
+  }
+
+  get running(): RaftPeer {
+    if (this.#peer === undefined) throw new Error(`${this.id} is not ready`)
+    return this.#peer
+  }
+
+  get isReady(): boolean {
+    return this.#peer !== undefined
+  }
+
+  get logged(): string {
+    return this.logger.lines.map(({ text }) => text).join('\n')
+  }
+
+  async start(options: Partial<PeerOptions> = {}): Promise<RaftPeer> {
+    this.#abort = new AbortController()
+    const { ipfs, logger } = this
+    const { signal } = this.#abort
+    await this.#libp2p.start()
+    this.#starting = createPeer({ ipfs, logger, signal, libp2p: this.#libp2p, ...this.options, ...options })
+    this.#peer = await this.#starting
+    return this.#peer
+  }
+
+  async stop(): Promise<void> {
+    this.#abort.abort(new Error('stopped by the test'))
+    // The caller of `start` gets the error of a failed start.
+    const peer = await this.#starting?.catch(() => undefined)
+    this.#starting = undefined
+    this.#peer = undefined
+    await peer?.stop()
+    await this.#libp2p.stop()
+  }
+
+  /** Deletes the folder, or a path in it. */
+  wipe(path = ''): void {
+    rmSync(join(this.folder, path), { recursive: true, force: true })
+  }
+
+  async pin(name: string): Promise<void> {
+    await this.running.cluster.pin(pinOf(cidOf(name), { name }))
+  }
+
+  /** The sorted names of the pins, including every acknowledged write. */
+  async names(): Promise<readonly string[]> {
+    const { cluster, consensus } = this.running
+    await consensus.readBarrier()
+    const pins = await Array.fromAsync(cluster.pins(PinType.data))
+    return pins.flatMap((chunk) => chunk.map(({ name }) => name)).sort()
+  }
+}

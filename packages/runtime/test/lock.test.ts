@@ -1,0 +1,113 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chownSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { NEEDS_ROOT } from '../../testkit/src/index.ts'
+import { holderOfFolder, lockFolder } from '../src/lock.ts'
+
+function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'lock-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+const NOBODY = 65_534
+const SOURCE = JSON.stringify(join(import.meta.dirname, '..', 'src', 'lock.ts'))
+
+/** A script that takes the directory lock and holds it until its process is killed. */
+const HOLDER = `
+const { lockFolder } = await import(${SOURCE})
+await lockFolder(process.argv[1])
+process.stdout.write('locked')
+setInterval(() => {}, 1_000_000)`
+
+/** A script that takes the lock as a non-root user and prints the result. */
+const AS_NOBODY = `
+const { lockFolder } = await import(${SOURCE})
+if (process.getuid() === 0) process.setuid(${NOBODY})
+process.stdout.write(await lockFolder(process.argv[1]).then(() => 'locked', String))`
+
+function run(program: string, folder: string) {
+  const args = ['--conditions=@cluster/source', '--input-type=module', '-e', program, folder]
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  return child
+}
+
+async function holderOf(folder: string): Promise<ChildProcess> {
+  const child = run(HOLDER, folder)
+  await once(child.stdout, 'data')
+  return child
+}
+
+describe('the directory lock', () => {
+  it('creates the directory, keeps the file empty as Go requires, and removes it on release', async () => {
+    const folder = join(temporaryFolder(), 'a', 'b')
+    const lock = await lockFolder(folder)
+    expect(statSync(folder).mode & 0o777).toBe(0o700)
+    expect(statSync(join(folder, 'cluster.lock')).size).toBe(0)
+    lock.release()
+    lock.release()
+    expect(existsSync(join(folder, 'cluster.lock'))).toBe(false)
+  })
+
+  it('cannot be taken twice, not even by the same process', async () => {
+    const folder = temporaryFolder()
+    const lock = await lockFolder(folder)
+    await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'LOCKED' })
+    lock.release()
+    const next = await lockFolder(folder)
+    next.release()
+  })
+
+  it('reports the pid of another holder, and is released by kill -9', async () => {
+    const folder = temporaryFolder()
+    const child = await holderOf(folder)
+    const { pid } = child
+    await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'LOCKED', data: { folder, pid } })
+    expect(holderOfFolder(folder)).toBe(pid)
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+    expect(existsSync(join(folder, 'cluster.lock'))).toBe(true)
+    const lock = await lockFolder(folder)
+    lock.release()
+  })
+
+  it('rejects a non-empty file', async () => {
+    const folder = temporaryFolder()
+    writeFileSync(
+      join(folder, 'cluster.lock'),
+      'this is the content of some other program, and long enough\n'.repeat(9),
+    )
+    await expect(lockFolder(folder)).rejects.toThrow('it is not empty, so it is not a lock file')
+  })
+
+  it('rejects a read-only file such as root leaves behind, which would not exclude other processes', async () => {
+    const folder = temporaryFolder()
+    writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
+    // Root can write to any file. So if the test runs as root, it gives the directory to the user `nobody` and takes
+    // the lock as that user.
+    if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
+    expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
+      /cluster\.lock: it is not writable by this user: remove the lock file/,
+    )
+  })
+
+  it('names the holder of a lock file that this user cannot write', NEEDS_ROOT, async () => {
+    const folder = temporaryFolder()
+    writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
+    chownSync(folder, NOBODY, NOBODY)
+    const lock = await lockFolder(folder)
+    expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) is already using`)
+    lock.release()
+  })
+
+  it('fails if the directory path is a file', async () => {
+    const file = join(temporaryFolder(), 'file')
+    writeFileSync(file, '')
+    await expect(lockFolder(file)).rejects.toMatchObject({ code: 'DISK_FAILED' })
+  })
+})
