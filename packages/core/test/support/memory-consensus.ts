@@ -1,5 +1,6 @@
 import {
   ClusterError,
+  type ConsensusProvider,
   type ConsensusSession,
   type DecidePin,
   type PeerId,
@@ -12,9 +13,19 @@ import { encodePinRecord, pinWrite } from '@cluster/pinset'
 import { quorumRefusal } from '@cluster/raft'
 import { MemoryState } from './memory-state.ts'
 
-export type Capability = 'conditionalWrites' | 'readBarrier'
+export interface ProviderOptions {
+  /** The optional capabilities to leave out. */
+  readonly without?: readonly ('conditionalWrites' | 'readBarrier')[]
+  /** Whether the peer starts as if it had run before. */
+  readonly isRestart?: boolean
+  /** The peer becomes ready when this resolves. */
+  readonly ready: Promise<void>
+}
+
 export type MemorySession = ConsensusSession & { readonly pinset: MemoryState }
 type Write = (peer: PeerId) => void
+
+const nothing = async () => {}
 
 /** A consensus provider for peers in one process. It commits each write immediately on every member. */
 export class MemoryConsensus {
@@ -32,11 +43,21 @@ export class MemoryConsensus {
   beforeRetry: (() => Promise<unknown>) | undefined
   readonly #replicas = new Map<PeerId, SessionHooks & { pinset: MemoryState }>()
 
-  /** Opens a peer's session. `without` lists the optional capabilities to leave out. */
-  openSession(self: PeerId, hooks: SessionHooks, without: readonly Capability[] = [], applied = 0): MemorySession {
+  /** The provider of one peer. */
+  provider(self: PeerId, options: ProviderOptions): ConsensusProvider<MemorySession> {
+    return {
+      folder: undefined,
+      start: nothing,
+      prepare: nothing,
+      open: async (hooks) => this.#open(self, hooks, options),
+      stop: nothing,
+    }
+  }
+
+  #open(self: PeerId, hooks: SessionHooks, { without = [], isRestart, ready }: ProviderOptions): MemorySession {
     const pinset = new MemoryState()
     this.#replicas.set(self, { ...hooks, pinset })
-    hooks.journal.opened(applied)
+    hooks.journal.opened(isRestart ? 1 : 0)
     const peers = this.#peerSet(self)
     const logPin = (pin: Pin | DecidePin, options?: WriteOptions) => this.#write(self, 'pin', pin, options)
     const logUnpin = (pin: Pin | DecidePin, options?: WriteOptions) => this.#write(self, 'unpin', pin, options)
@@ -44,7 +65,6 @@ export class MemoryConsensus {
       this.#commit(self, 'read')
       for (const write of this.lagging.get(self)?.splice(0) ?? []) write(self)
     }
-    const nothing = async () => {}
     return {
       pinset,
       peers,
@@ -74,7 +94,7 @@ export class MemoryConsensus {
       divergence: () => undefined,
       alerts: () => [],
       start: nothing,
-      whenReady: nothing,
+      whenReady: () => ready,
       onFatal: () => {},
       onRemoved: () => {},
       stop: nothing,

@@ -3,11 +3,10 @@ import { ClusterError } from '@cluster/interface'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import type { MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
-import { type AssembledPeer, assemblePeer } from '../../src/node/assemble.ts'
 import type { Cluster } from '../../src/node/cluster.ts'
 import type { Components } from '../../src/node/components.ts'
-import { defaultSettings } from '../../src/node/default-settings.ts'
-import type { PeerPorts, PeerSettings } from '../../src/node/peer-adapters.ts'
+import { createPeer } from '../../src/node/create-peer.ts'
+import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { Services } from '../../src/node/services.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
@@ -16,7 +15,7 @@ import type { ClusterSettings } from '../../src/settings/cluster.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import type { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { FakeIpfs } from './fake-ipfs.ts'
-import { type Capability, MemoryConsensus } from './memory-consensus.ts'
+import { MemoryConsensus, type ProviderOptions } from './memory-consensus.ts'
 import type { MemoryState } from './memory-state.ts'
 
 /** Valid peer IDs, each the hash of a number. */
@@ -66,14 +65,7 @@ export interface Peer {
   logger: MemoryLogger
 }
 
-interface WorldOptions {
-  /** The optional capabilities that the consensus provider lacks. */
-  readonly without?: readonly Capability[]
-  /** Whether the peers start as if they had run before. */
-  readonly isRestart?: boolean
-}
-
-/** Cluster peers in one process, wired as in production. Only consensus, the network and IPFS are fakes. */
+/** Cluster peers in one process, started with `createPeer`. Only consensus, the network and IPFS are fakes. */
 export class World extends MemoryConsensus {
   readonly clock = new VirtualClock()
   readonly peers = new Map<PeerId, Peer>()
@@ -88,10 +80,12 @@ export class World extends MemoryConsensus {
     count: number,
     settings: Partial<ClusterSettings> | ((index: number) => Partial<ClusterSettings>) = {},
     clocksOffMs: readonly number[] = [],
-    options: WorldOptions = {},
+    options: Omit<ProviderOptions, 'ready'> = {},
   ): Promise<World> {
     const world = new World()
-    const peers: AssembledPeer[] = []
+    // No peer starts its tasks until all can receive its first metrics.
+    const { promise: ready, resolve } = Promise.withResolvers<void>()
+    const started: Promise<void>[] = []
     for (const [i, id] of PEERS.slice(0, count).entries()) {
       const own = {
         ...testSettings,
@@ -99,12 +93,10 @@ export class World extends MemoryConsensus {
         ...(typeof settings === 'function' ? settings(i) : settings),
       }
       world.members.push(id)
-      peers.push(await world.#create(id, own, clocksOffMs[i] ?? 0, options))
+      started.push((await world.#create(id, own, clocksOffMs[i] ?? 0, { ...options, ready })).ready)
     }
-    for (const peer of peers) {
-      await peer.start()
-      await peer.startTasks()
-    }
+    resolve()
+    await Promise.all(started)
     await settle()
     return world
   }
@@ -144,11 +136,11 @@ export class World extends MemoryConsensus {
     for (const peer of this.peers.values()) await peer.stop()
   }
 
-  async #create(id: PeerId, cluster: ClusterSettings, clockOffMs: number, { without, isRestart }: WorldOptions) {
+  async #create(id: PeerId, cluster: ClusterSettings, clockOffMs: number, options: ProviderOptions) {
     const logger = new MemoryLogger()
     const ipfs = new FakeIpfs(`ipfs of ${id}`)
     const ledger = new MemoryLedger()
-    const ports: PeerPorts = {
+    const ports: PeerOptions = {
       self: id,
       version: '1.1.6',
       clock: {
@@ -173,8 +165,7 @@ export class World extends MemoryConsensus {
       host: { addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`], bandwidth: () => new Map() },
       isConnected: (peer) => !this.down.has(peer) && !this.down.has(id),
     }
-    const settings: PeerSettings = {
-      ...defaultSettings,
+    const settings: PeerOptions['settings'] = {
       cluster,
       allocateBy: ['freespace'],
       disk: { metric_ttl: 30_000, metric_type: 'freespace' },
@@ -183,9 +174,8 @@ export class World extends MemoryConsensus {
       monitorCheckIntervalMs: 15_000,
       connectSwarmsIntervalMs: 0,
     }
-    const peer = await assemblePeer(ports, settings, async (hooks) =>
-      this.openSession(id, hooks, without, isRestart ? 1 : 0),
-    )
+    const consensus = () => this.provider(id, options)
+    const peer = await createPeer({ ...ports, settings, consensus, waitUntilReady: false, keepAlive: false })
     const { components: deps, services } = peer.internals
     const { ungatedTracker: tracker, monitor } = deps
     this.peers.set(id, {
