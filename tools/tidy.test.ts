@@ -93,7 +93,7 @@ const localImportsOf = (file: string): string[] =>
     .map((name) => posix.join(posix.dirname(file), name))
 
 /** Directories that still have import cycles. */
-const HAS_CYCLES = /^(apps\/service\/src\/peer|packages\/(cli\/src|core\/test\/sim))\//
+const HAS_CYCLES = /^packages\/cli\/src\//
 
 /** Returns one cycle for each edge that closes one, as 'a -> b -> a'. */
 function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {

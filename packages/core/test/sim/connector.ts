@@ -17,10 +17,20 @@ import {
   type RepoStat,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import type { SeededRandom } from '@cluster/testkit'
 import type { Dag } from './dag.ts'
-import type { Host } from './host.ts'
+import type { Environment, Machine } from './environment.ts'
 import type { IpfsNode } from './ipfs-node.ts'
-import type { World } from './world.ts'
+import type { Network } from './network.ts'
+import type { Oracle } from './oracle.ts'
+
+export interface IpfsEnvironment extends Environment {
+  readonly random: SeededRandom
+  readonly network: Network
+  readonly oracle: Oracle
+  dagOf(cid: CidText): Dag
+  blockOf(cid: CidText): Block
+}
 
 const REQUEST_MS = 3
 const SEARCH_MS = 3_000
@@ -33,13 +43,13 @@ export class Connector implements IpfsConnector {
   readonly keepsPins = false
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly pinsHoldUpGc: boolean
-  readonly #world: World
-  readonly #host: Host
+  readonly #world: IpfsEnvironment
+  readonly #host: Machine
   readonly #node: IpfsNode
   readonly #clock: Clock
   readonly #fetches = new Set<{ readonly dag: Dag }>()
 
-  constructor(world: World, host: Host, clock: Clock) {
+  constructor(world: IpfsEnvironment, host: Machine, clock: Clock) {
     this.#world = world
     this.#host = host
     this.#node = host.ipfs
@@ -243,7 +253,7 @@ export class Connector implements IpfsConnector {
     this.#world.oracle.afterPin(this.#host, cid)
   }
 
-  #swarm(): readonly Host[] {
+  #swarm(): readonly Machine[] {
     const { hosts, network } = this.#world
     return hosts.filter((host) => host !== this.#host && host.ipfs.isUp && network.isLinked(this.#host.id, host.id))
   }

@@ -1,7 +1,8 @@
 import type { Counter } from './counters.ts'
 import type { Host } from './host.ts'
-import type { Action } from './operator.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
+
+export type Action = readonly [weight: number, act: () => unknown]
 
 const DURATIONS_MS = [SECOND, 10 * SECOND, 45 * SECOND, 2 * MINUTE, 5 * MINUTE, 15 * MINUTE]
 

@@ -1,5 +1,13 @@
 import { MemoryFolder } from '@cluster/consensus-raft'
-import { type ClusterApi, ClusterError, errorText, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
+import {
+  type ClusterApi,
+  ClusterError,
+  errorText,
+  isClusterError,
+  isOneOf,
+  type Logger,
+  type PeerId,
+} from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
 import { SeededRandom } from '@cluster/testkit'
 import type { AdoptionStage } from '../../src/adoption/store.ts'
@@ -7,15 +15,24 @@ import { MemorySizeStore } from '../../src/capacity/size-store.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
 import type { PeerAdapters } from '../../src/node/compose.ts'
 import { createPeer, type RaftPeer } from '../../src/node/create-peer.ts'
+import type { PeerSettings } from '../../src/node/peer-adapters.ts'
 import type { AdminRecord } from '../../src/peers/admin-states.ts'
 import { isDamagedMark } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { addressOf, clusterNetwork } from './cluster-network.ts'
-import { Connector } from './connector.ts'
+import { Connector, type IpfsEnvironment } from './connector.ts'
+import type { Machine } from './environment.ts'
 import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
 import type { Endpoint } from './network.ts'
-import { ProcessClock } from './scheduler.ts'
-import type { World } from './world.ts'
+import { ProcessClock, type Scheduler } from './scheduler.ts'
+
+interface HostEnvironment extends IpfsEnvironment {
+  readonly scheduler: Scheduler
+  readonly clock: ProcessClock
+  readonly settings: PeerSettings
+  loggerOf(host: Machine): Logger
+  refreshMembers(): void
+}
 
 /** The multihash prefix of an Ed25519 peer ID, up to the key bytes. */
 const ID_PREFIX = [0, 36, 8, 1, 18, 32]
@@ -52,13 +69,13 @@ export class Host {
   /** The last time at which the peer was down or not ready. */
   #downUntil = 0
   #endedAt = Number.NEGATIVE_INFINITY
-  readonly #world: World
+  readonly #world: HostEnvironment
   readonly #initialPeers: () => readonly Host[]
   readonly #raftFolder = new MemoryFolder()
   readonly #stores = emptyStores()
 
   /** If `initialPeers` returns no peers, the new peer joins the existing cluster instead of bootstrapping one. */
-  constructor(world: World, spec: IpfsSpec, initialPeers: () => readonly Host[] = () => []) {
+  constructor(world: HostEnvironment, spec: IpfsSpec, initialPeers: () => readonly Host[] = () => []) {
     this.#world = world
     this.#initialPeers = initialPeers
     this.id = peerFromBytes(Uint8Array.of(...ID_PREFIX, ...world.random.bytes(32)))

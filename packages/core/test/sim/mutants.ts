@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
-import type { Invariant } from './world.ts'
+import type { Invariant } from './environment.ts'
 
 interface Edit {
   /** The file to patch, relative to this package's `src` directory. */

@@ -3,13 +3,12 @@ import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { follow, request, type Work } from './command.ts'
 import type { Counter } from './counters.ts'
 import { CHUNK_BYTES } from './dag.ts'
-import type { Faults } from './faults.ts'
+import type { Action, Faults } from './faults.ts'
 import type { Host } from './host.ts'
 import type { Content } from './oracle.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 type Placement = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations'>
-export type Action = readonly [weight: number, act: () => unknown]
 
 const FACTORS = [
   [1, 1],

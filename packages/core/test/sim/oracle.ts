@@ -1,7 +1,6 @@
 import type { BlockedPins, CidText, PeerCheck } from '@cluster/interface'
 import type { Dag } from './dag.ts'
-import type { Host } from './host.ts'
-import type { World } from './world.ts'
+import type { Environment, Machine } from './environment.ts'
 
 /**
  * The time window within which the checks tolerate races, since any response is stale by the time it is used. A peer
@@ -51,11 +50,11 @@ export class Oracle {
    * The peers that were removed with the Go-compatible API call, whose response cannot warn about data loss. For each
    * peer, the map holds a function that tells whether data loss was acceptable in that removal.
    */
-  readonly silentRemovals = new Map<Host, () => boolean>()
-  readonly #world: World
-  readonly #announcements = new Map<Host, Announcement>()
+  readonly silentRemovals = new Map<Machine, () => boolean>()
+  readonly #world: Environment
+  readonly #announcements = new Map<Machine, Announcement>()
 
-  constructor(world: World) {
+  constructor(world: Environment) {
     this.#world = world
   }
 
@@ -68,7 +67,7 @@ export class Oracle {
    * Called before `host` unpins a CID. Checks that enough other peers hold the content. A damaged replica may be
    * dropped only if some other peer has the pin.
    */
-  beforeUnpin(host: Host, cid: CidText): void {
+  beforeUnpin(host: Machine, cid: CidText): void {
     const world = this.#world
     const content = this.contents.get(cid)
     if (content?.pinnedAt === undefined || !world.isMember(host)) return
@@ -82,7 +81,7 @@ export class Oracle {
       world.violate('durability', `${host.name} drops what is left of ${cid}, which no other peer holds`)
   }
 
-  afterPin(host: Host, cid: CidText): void {
+  afterPin(host: Machine, cid: CidText): void {
     const content = this.contents.get(cid)
     if (content !== undefined && this.#world.isMember(host)) content.isOnlyUploaded = false
   }
@@ -94,7 +93,7 @@ export class Oracle {
     else this.#world.violate('add', `the add of ${dag.cid} was acknowledged, but the members lack blocks of it`)
   }
 
-  afterCollection(host: Host): void {
+  afterCollection(host: Machine): void {
     const world = this.#world
     for (const content of this.pinned) {
       const { cid, blocks } = content.dag
@@ -119,7 +118,7 @@ export class Oracle {
     content.isOnlyUploaded = false
   }
 
-  destroyDisk({ ipfs }: Host): void {
+  destroyDisk({ ipfs }: Machine): void {
     for (const { dag } of this.contents.values())
       if (dag.blocks.some(({ cid }) => ipfs.blocks.has(cid))) this.hit(dag.cid)
     ipfs.wipe(this.#world.now)
@@ -129,7 +128,7 @@ export class Oracle {
    * Records that the command to remove `host`, started at `since`, has warned that the given pins lose their last
    * replica.
    */
-  announce(host: Host, since: number, { count, examples }: BlockedPins): void {
+  announce(host: Machine, since: number, { count, examples }: BlockedPins): void {
     const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0 }
     for (const { cid } of examples) announcement.named.add(cid)
     announcement.unnamed = Math.max(announcement.unnamed, count - examples.length)
@@ -137,7 +136,7 @@ export class Oracle {
   }
 
   /** The content whose last replica is on `host`, which was just removed from the cluster. */
-  lastCopiesOf(host: Host, removedAt: number): readonly Content[] {
+  lastCopiesOf(host: Machine, removedAt: number): readonly Content[] {
     const { members } = this.#world
     if (this.silentRemovals.get(host)?.()) return []
     const decidedAt = this.#announcements.get(host)?.since ?? removedAt
@@ -151,7 +150,7 @@ export class Oracle {
   /**
    * Wipes the disk of a removed peer, and checks that this loses no content other than what the removal warned about.
    */
-  wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
+  wipeRemoved(host: Machine, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
     // Accept a loss that was announced by the removal of any peer, not just this one. When two peers are removed
@@ -174,7 +173,7 @@ export class Oracle {
    * of replicas of every pin, except for at most `short` pins. Set `isLenient` for the Go-compatible removal call. That
    * call also succeeds if too few peers remain for a pin's minimum, provided that all remaining peers hold the pin.
    */
-  afterHandover(kind: 'drain' | 'removal', host: Host, since: number, { short = 0, isLenient = false }): void {
+  afterHandover(kind: 'drain' | 'removal', host: Machine, since: number, { short = 0, isLenient = false }): void {
     const others = this.#others(host)
     const limit = isLenient ? Math.max(1, others.filter(({ mayBeDrained }) => !mayBeDrained).length) : Infinity
     const lacking = this.#lacking(host, (content) => Math.min(limit, minimumSince(content, since)), others)
@@ -182,7 +181,7 @@ export class Oracle {
     if (lacking.length > short) this.#world.violate(kind, `the ${kind} of ${host.name} succeeded, but ${lacking[0]}`)
   }
 
-  afterCheck(host: Host, since: number, { stop, wipe }: PeerCheck): void {
+  afterCheck(host: Machine, since: number, { stop, wipe }: PeerCheck): void {
     const world = this.#world
     const others = this.#others(host)
     const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
@@ -197,12 +196,12 @@ export class Oracle {
       if (isSafe !== (reasons.length === 0)) world.violate('check', `safe is ${isSafe} with the reasons [${reasons}]`)
   }
 
-  #others(host: Host): readonly Host[] {
+  #others(host: Machine): readonly Machine[] {
     return this.#world.members.filter((other) => other !== host)
   }
 
   /** Returns a description of each pin that `host` has and that has too few replicas on the peers in `others`. */
-  #lacking(host: Host, minimumOf: (content: Content) => number, others: readonly Host[]): readonly string[] {
+  #lacking(host: Machine, minimumOf: (content: Content) => number, others: readonly Machine[]): readonly string[] {
     const settledAt = this.#world.now - RACE_MS
     return this.pinned.flatMap((content) => {
       const { dag, pinnedAt = 0 } = content
@@ -216,9 +215,9 @@ export class Oracle {
    * Counts the replicas on `hosts` that a peer may reasonably believe to exist. That includes replicas whose damage is
    * undetected, and replicas that were lost or found damaged only moments ago.
    */
-  #replicas(cid: CidText, hosts: readonly Host[], at = this.#world.now): number {
+  #replicas(cid: CidText, hosts: readonly Machine[], at = this.#world.now): number {
     const recent = at - RACE_MS
-    const isCredible = ({ ipfs }: Host) =>
+    const isCredible = ({ ipfs }: Machine) =>
       ipfs.pins.has(cid)
         ? (ipfs.detectedAt.get(cid) ?? recent) >= recent
         : (ipfs.lostAt.get(cid) ?? -Infinity) >= recent

@@ -2,10 +2,12 @@ import { SeededRandom } from '@cluster/testkit'
 import { BulkOperator } from './bulk-operator.ts'
 import { converge } from './convergence.ts'
 import type { Counts } from './counters.ts'
+import type { Invariant } from './environment.ts'
+import type { Action } from './faults.ts'
 import { Faults } from './faults.ts'
 import { auditHealth } from './health.ts'
-import { type Action, Operator } from './operator.ts'
-import { type Invariant, MINUTE, SECOND, World } from './world.ts'
+import { Operator } from './operator.ts'
+import { MINUTE, SECOND, World } from './world.ts'
 
 export interface Outcome {
   readonly violations: ReadonlyMap<Invariant, string>

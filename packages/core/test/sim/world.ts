@@ -7,6 +7,7 @@ import { defaultSettings } from '../../src/node/default-settings.ts'
 import { allocatorSection } from '../../src/placement/allocator/section.ts'
 import type { Counter, Counts } from './counters.ts'
 import { CHUNK_BYTES, type Dag, dagOf } from './dag.ts'
+import type { Invariant } from './environment.ts'
 import { Host } from './host.ts'
 import type { IpfsSpec } from './ipfs-node.ts'
 import { Network } from './network.ts'
@@ -15,19 +16,6 @@ import { ProcessClock, Scheduler } from './scheduler.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
-
-/** The invariants listed in docs/testing.md#the-simulation-of-a-cluster. */
-export type Invariant =
-  | 'durability'
-  | 'drain'
-  | 'removal'
-  | 'add'
-  | 'check'
-  | 'health'
-  | 'convergence'
-  | 'bulk'
-  | 'undo'
-  | 'failure'
 
 class Reseedable extends SeededRandom {
   #source: SeededRandom = new SeededRandom(this.seed)

@@ -1,0 +1,37 @@
+import type { PeerId } from '@cluster/interface'
+import type { Counter } from './counters.ts'
+import type { IpfsNode } from './ipfs-node.ts'
+
+/** The invariants listed in docs/testing.md#the-simulation-of-a-cluster. */
+export type Invariant =
+  | 'durability'
+  | 'drain'
+  | 'removal'
+  | 'add'
+  | 'check'
+  | 'health'
+  | 'convergence'
+  | 'bulk'
+  | 'undo'
+  | 'failure'
+
+/** A machine (`Host`), as the oracle and the IPFS nodes see it. */
+export interface Machine {
+  readonly id: PeerId
+  readonly name: string
+  readonly ipfs: IpfsNode
+  readonly hasJoined: boolean
+  readonly mayBeDrained: boolean
+  wasUpSince(time: number): boolean
+}
+
+/** The parts of the simulation (`World`) that all its components need. */
+export interface Environment {
+  readonly now: number
+  readonly hosts: readonly Machine[]
+  readonly members: readonly Machine[]
+  isMember(host: Machine): boolean
+  count(counter: Counter, line?: string): void
+  note(counter: Counter | undefined, line?: string): void
+  violate(invariant: Invariant, why: string): void
+}
