@@ -18,3 +18,6 @@ overrides:
   # @helia/bitswap, which the interop tests use, only needs its types.
   # It pulls in 200 unused packages: WebRTC with a native binary, UPnP, HTTP gateways.
   "@helia/libp2p": "-"
+  # Plugins are installed with the user's npm, which oclif falls back on. Its own copies would add 25 MB.
+  "@oclif/plugin-plugins>npm": "-"
+  "@oclif/plugin-plugins>yarn": "-"

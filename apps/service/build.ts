@@ -11,7 +11,7 @@ await bundleProgram({
   // Native modules stay out of the bundle. The embedded IPFS node is bundled, but its code only runs in peers that are
   // configured to use it.
   external: ['classic-level', 'sodium-native'],
-  separate: ['../../packages/pinset/src/import-thread.ts', '../../packages/cli/src/plugins.ts'],
+  separate: ['../../packages/pinset/src/import-thread.ts', '../../packages/cli/src/oclif-plugins.ts'],
 })
 // Place the dashboard's files next to the bundle, where the program looks for them.
 const page = join(folder ?? 'dist', 'page')

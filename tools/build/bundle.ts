@@ -1,13 +1,12 @@
-import { copyFile, readFile, rm, writeFile } from 'node:fs/promises'
-import { basename, join, resolve } from 'node:path'
+import { copyFile, rm, writeFile } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
-import { LAZILY, lazyModules } from './lazily.ts'
 import { writeNotices } from './notices.ts'
 
 export interface BundleOptions {
-  /** The entry module. The bundle re-exports its `COMMANDS` (for oclif) and `main` (for the bin file). */
+  /** The entry module. It exports `main` for the bin file, and the exports of `plugin.ts` next to it as `pluginApi`. */
   entry: string
-  /** Output directory for `program.cjs`, its loader `index.cjs`, and the licences of the bundled packages. */
+  /** Output directory for `program.cjs`, its loader `index.cjs`, `plugin.js`, and the licences of bundled packages. */
   folder: string
   /** Packages that are not bundled: native ones, and those loaded on demand. */
   external?: readonly string[]
@@ -18,25 +17,9 @@ export interface BundleOptions {
   separate?: readonly string[]
 }
 
+const IMPORT_META_URL = 'const importMetaUrl=require("node:url").pathToFileURL(__filename).href;'
+
 const nameOf = (file: string): string => `${basename(file, '.ts')}.cjs`
-
-/**
- * Wraps the program in a single function for `loader.cjs`, and escapes all non-ASCII characters. esbuild leaves such
- * characters in regular expressions, and a single one makes V8 store the whole source with two bytes per character.
- */
-const asFunction = (source: string): string =>
-  `(function(exports,require,module,__filename,__dirname){${source.replace(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )}\n})`
-
-/**
- * Gives all module wrapper functions the same name. esbuild names each one after its file, so V8 would keep a string
- * and a hidden class for each of two thousand modules. The replacement name is padded with spaces to keep the source
- * map valid.
- */
-const withoutModuleNames = (source: string): string =>
-  source.replace(/(?<=__(?:esm|commonJS)\(\{)"[^"]+"/g, (name) => 'module'.padEnd(name.length))
 
 const separateModules = (files: readonly string[]): Plugin => ({
   name: 'apart',
@@ -76,15 +59,20 @@ export async function bundleProgram({ entry, folder, external = [], separate = [
     minifyIdentifiers: false,
     legalComments: 'none',
     sourcemap: 'linked',
-    // Bundled ES modules use `import.meta.url`, which CommonJS lacks.
-    define: { 'import.meta.url': 'importMetaUrl' },
-    banner: { js: `const importMetaUrl=require("node:url").pathToFileURL(__filename).href;${LAZILY}` },
-    plugins: [lazyModules, separateModules(separate)],
+    // Bundled ES modules use `import.meta`, which CommonJS lacks.
+    define: { 'import.meta.url': 'importMetaUrl', 'import.meta.dirname': '__dirname' },
+    banner: { js: IMPORT_META_URL },
+    plugins: [separateModules(separate)],
     logLevel: 'warning',
   } satisfies BuildOptions
-  const file = join(folder, 'program.cjs')
-  const program = await build({ ...options, entryPoints: [entry], outfile: file })
-  await writeFile(file, asFunction(withoutModuleNames(await readFile(file, 'utf8'))))
+  const program = await build({
+    ...options,
+    entryPoints: [entry],
+    outfile: join(folder, 'program.cjs'),
+    // `loader.cjs` calls the program as a function.
+    banner: { js: `(function(exports,require,module,__filename,__dirname){${IMPORT_META_URL}` },
+    footer: { js: '})' },
+  })
   // The modules in `separate` are loaded without a code cache, so they can keep using `import()`.
   const supported = { 'dynamic-import': true }
   const others = separate.map((file) =>
@@ -93,4 +81,16 @@ export async function bundleProgram({ entry, folder, external = [], separate = [
   const inputs = [program, ...(await Promise.all(others))].flatMap(({ metafile }) => Object.keys(metafile.inputs))
   await writeNotices(inputs, folder)
   await copyFile(join(import.meta.dirname, 'loader.cjs'), join(folder, 'index.cjs'))
+  await writePluginModule(join(dirname(entry), 'plugin.ts'), folder)
+}
+
+/**
+ * Writes the module that plugins import outside of the program, as in `oclif manifest` and in their tests. Inside the
+ * program, they get the running program's exports instead.
+ */
+async function writePluginModule(source: string, folder: string): Promise<void> {
+  const { metafile } = await build({ entryPoints: [source], format: 'esm', metafile: true, write: false })
+  const names = Object.values(metafile.outputs).flatMap(({ exports }) => exports)
+  const text = `import program from './index.cjs'\nexport const { ${names.join(', ')} } = program.pluginApi\n`
+  await writeFile(join(folder, 'plugin.js'), text)
 }

@@ -7,6 +7,7 @@
 const { existsSync, readFileSync, writeFileSync } = require('node:fs')
 const { createRequire, Module } = require('node:module')
 const { join } = require('node:path')
+const { Script } = require('node:vm')
 
 const file = join(__dirname, 'program.cjs')
 const isDaemon = process.argv.includes('daemon')
@@ -16,42 +17,20 @@ const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : 'program'}.${process.
 // biome-ignore lint/suspicious/noUndeclaredEnvVars: only set by the build for its warm-up run
 const isWarmUp = process.env.WRITE_CODE_CACHE === '1'
 
-/** Node modules that are slow to load and that most commands never use. */
-const RARELY_USED =
-  /^(node:)?(child_process|crypto|dns|https?|http2|readline|perf_hooks|tls|tty|worker_threads|zlib|(dns|fs|readline|timers)\/promises)$/
-
-/** Returns a proxy that loads the module on first access. */
-function lazily(load) {
-  let loaded
-  const get = () => {
-    loaded ??= load()
-    return loaded
-  }
-  return new Proxy(
-    {},
-    {
-      get: (_, name) => get()[name],
-      has: (_, name) => name in get(),
-      ownKeys: () => Reflect.ownKeys(get()),
-      // Use a getter: reading every value eagerly would trigger deprecation warnings, such as for `crypto.fips`.
-      getOwnPropertyDescriptor: (_, name) => ({ get: () => get()[name], enumerable: true, configurable: true }),
-    },
-  )
-}
-
-/** Returns a `require` that loads `RARELY_USED` modules lazily. The daemon needs them all, so it gets a plain one. */
-function requireOf() {
-  const load = createRequire(file)
-  return isDaemon ? load : (name) => (RARELY_USED.test(name) ? lazily(() => load(name)) : load(name))
-}
+const requireHere = createRequire(file)
+/**
+ * The program's `require`. Code from a code cache cannot use `import()`, so the build compiles it to `require`. Only
+ * oclif imports `file:` URLs, to load plugins. These need the real `import()`, which allows top-level await.
+ */
+const programRequire = Object.assign(
+  (name) =>
+    // biome-ignore lint/suspicious/noThenProperty: the compiled `import()` copies this object, so it cannot be a promise
+    name.startsWith('file:') ? { then: (...handlers) => import(name).then(...handlers) } : requireHere(name),
+  requireHere,
+)
 
 function load(cachedData) {
-  const { constants, Script } = require('node:vm')
-  const script = new Script(readFileSync(file, 'utf8'), {
-    filename: file,
-    cachedData,
-    importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  })
+  const script = new Script(readFileSync(file, 'utf8'), { filename: file, cachedData })
   // V8 has consumed the code cache, so free its buffer of several megabytes now: an idle peer never triggers garbage
   // collection. Skip tiny (invalid) cache files, whose buffer is a slice of Node's shared pool.
   if (cachedData?.buffer.byteLength === cachedData?.length) cachedData?.buffer.transfer(0)
@@ -59,7 +38,7 @@ function load(cachedData) {
   if (isWarmUp) process.on('exit', () => writeFileSync(cacheFile, script.createCachedData()))
   const loaded = new Module(file, module)
   loaded.filename = file
-  script.runInThisContext().call(loaded.exports, loaded.exports, requireOf(), loaded, file, __dirname)
+  script.runInThisContext().call(loaded.exports, loaded.exports, programRequire, loaded, file, __dirname)
   return loaded.exports
 }
 

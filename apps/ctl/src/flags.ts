@@ -4,7 +4,7 @@ import { parseGoDuration } from '@cluster/interface'
 const duration = Flags.custom<number>({
   parse: async (text) => {
     const ms = parseGoDuration(text)
-    if (ms === undefined || ms < 0) throw new Error('invalid duration')
+    if (ms === undefined || ms < 0) throw new Error('parse error')
     return ms
   },
 })

@@ -1,4 +1,3 @@
-import { lookup } from 'node:dns/promises'
 import { errorText } from '@cluster/interface'
 import { ClientError } from './client-error.ts'
 
@@ -25,6 +24,7 @@ export async function resolveHosts(hosts: readonly string[], tls: boolean): Prom
 
 async function addressesOf(name: string, version: string) {
   try {
+    const { lookup } = await import('node:dns/promises')
     return await lookup(name, { all: true, family: Number(version) })
   } catch (err) {
     throw new ClientError('creating configs', `lookup ${name}: ${errorText(err)}`)

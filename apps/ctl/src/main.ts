@@ -1,3 +1,3 @@
-/** The exports that the bin file and oclif need. */
-export { COMMANDS } from './commands/index.ts'
+/** The entry point of the bundle. */
+export * as pluginApi from './plugin.ts'
 export { main } from './program.ts'

@@ -1,4 +1,5 @@
 import {
+  dispatch,
   FlagError,
   HelpRequested,
   hideSecrets,
@@ -9,7 +10,6 @@ import {
   programHelp,
   readProgramLine,
   readSecretFiles,
-  runCommand,
   UnknownCommand,
   watchOutput,
   withPlugins,
@@ -86,10 +86,7 @@ const extended = (): Promise<Program> =>
 async function execute(asked: Invocation, program: Program): Promise<void> {
   if (asked.type === 'version') process.stdout.write(`${program.name} version ${program.version}\n`)
   else if (asked.type === 'help') process.stdout.write(await programHelp(program, asked.topic))
-  else {
-    const command = program.commands[asked.id]
-    if (command !== undefined) await runCommand(command, asked.words, pjson, program)
-  }
+  else await dispatch(program, asked.id, asked.words)
 }
 
 /** Prints an error as in Go (docs/go/cli.md#flags) and returns the exit code. */

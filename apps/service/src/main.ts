@@ -1,3 +1,3 @@
-/** The entry point of the bundle. It exports what the executable in `bin/` and oclif need. */
-export { COMMANDS } from './commands/index.ts'
+/** The entry point of the bundle. */
+export * as pluginApi from './plugin.ts'
 export { main } from './program.ts'

@@ -1,4 +1,5 @@
 import {
+  dispatch,
   FlagError,
   HelpRequested,
   hideSecrets,
@@ -8,7 +9,6 @@ import {
   programHelp,
   readProgramLine,
   readSecretFiles,
-  runCommand,
   UsageError,
   watchOutput,
   withPlugins,
@@ -86,10 +86,8 @@ const programWithPlugins = (): Promise<Program> =>
   withPlugins(PROGRAM, pluginHost(), (text) => process.stderr.write(`warning: ${text}\n`))
 
 async function run(program: Program, id: string, argv: readonly string[]): Promise<number> {
-  const command = program.commands[id]
-  if (command === undefined) throw new Error(`no command ${id}`)
   try {
-    const code = await runCommand(command, argv, pjson, program)
+    const code = await dispatch(program, id, argv)
     return typeof code === 'number' ? code : EXIT.ok
   } catch (err) {
     if (!(err instanceof HelpRequested)) throw err

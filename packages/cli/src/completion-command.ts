@@ -3,8 +3,8 @@ import * as Args from '@oclif/core/args'
 import { completionScript, SHELLS } from './completion.ts'
 import { GoCommand } from './go-command.ts'
 import type { CommandHelp } from './help.ts'
-import { type PluginHost, withPlugins } from './plugin-host.ts'
-import type { CommandClass } from './run-command.ts'
+import { withPlugins } from './plugin-host.ts'
+import type { CommandClass, PluginHost } from './program.ts'
 import { UsageError } from './usage-error.ts'
 
 /** Creates a program's `completion` command. `baseFlags` are the flags shared by all its commands. */

@@ -1,22 +1,21 @@
 import type { Interfaces } from '@oclif/core'
 import { Command } from '@oclif/core/command'
-import { type FlagNames, flagNames, type GivenFlag, readWords } from './go-flags.ts'
-import type { Program } from './plugin-host.ts'
-import { FlagError, HelpRequested } from './usage-error.ts'
+import { parse } from '@oclif/core/parser'
+import { type Program, programOf } from './program.ts'
+import { asFlagError, translate } from './translate.ts'
 
-type FlagDefinition = Interfaces.Flag<unknown>
-type FlagDefinitions = Readonly<Record<string, FlagDefinition>>
+type FlagDefinitions = Readonly<Record<string, Interfaces.Flag<unknown>>>
 
-/** An oclif command that parses flags as Go's flag package does, with the same errors (docs/go/cli.md#flags). */
+/** An oclif command that accepts the flag syntax of Go's flag package, with the same errors (docs/go/cli.md#flags). */
 export abstract class GoCommand extends Command {
   /** How the help text shows the command's arguments, such as `<CID|Path>`. By default it shows the argument names. */
   static argsUsage?: string
+  /** As in Go, a command accepts more arguments than it declares. */
+  static override strict = false
 
   #program: Program | undefined
 
-  /**
-   * Runs the command through oclif's lifecycle. Avoids the static `run`, which would first scan the disk for plugins.
-   */
+  /** @deprecated Use `runCommand`, or oclif's static `run`. */
   async execute(program?: Program): Promise<unknown> {
     this.#program = program
     let result: unknown
@@ -37,13 +36,14 @@ export abstract class GoCommand extends Command {
 
   /** The program to which the command belongs. */
   protected get program(): Program {
-    if (this.#program === undefined) throw new Error('this command was run without a program')
-    return this.#program
+    const program = this.#program ?? programOf(this.config)
+    if (program === undefined) throw new Error('this command was run without a program')
+    return program
   }
 
   /**
-   * Parses the arguments. If a command flag and a global flag share a short name, the command's flag wins. Throws
-   * FlagError, HelpRequested.
+   * Translates the arguments from Go's syntax, and parses them with oclif. If a command flag and a global flag share a
+   * short name, the command's flag wins. Throws FlagError, HelpRequested.
    */
   protected override async parse<
     F extends Interfaces.OutputFlags<FlagDefinitions>,
@@ -51,53 +51,31 @@ export abstract class GoCommand extends Command {
     A extends Interfaces.OutputArgs<Interfaces.ArgInput>,
   >(
     options?: Interfaces.Input<F, B, A>,
-    argv: readonly string[] = this.argv,
+    words: readonly string[] = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const { flags = {}, baseFlags = {}, args: expected = {} } = options ?? {}
-    const names: FlagNames = flagNames(flags, baseFlags)
-    const { given, args } = readWords(argv, names)
-    if (given.some(({ name }) => name === 'help')) throw new HelpRequested()
+    const command = options ?? this.ctor
+    const { strict = this.ctor.strict, constraints } = command
+    const { flags: own, baseFlags, enableJsonFlag, args: declared } = command
+    const { argv, flags, args, extra } = translate(words, {
+      flags: own,
+      baseFlags,
+      enableJsonFlag,
+      args: declared,
+      strict,
+    })
+    const result = await parse(argv, { flags, args, strict, context: this, ...(constraints && { constraints }) }).catch(
+      (err: unknown) => {
+        throw asFlagError(err)
+      },
+    )
+    this.warnIfFlagDeprecated(result.flags)
     this.parsed = true
-    const result = {
-      argv: args,
-      args: Object.fromEntries(Object.keys(expected).map((name, index) => [name, args[index]])),
-      flags: await this.#values({ ...baseFlags, ...flags }, given),
-      metadata: { flags: {} },
-      nonExistentFlags: [],
-      raw: [],
+    // oclif omits absent flags. As in Go, give them their zero values, except that `allowNo` flags have three states.
+    for (const [name, flag] of Object.entries(flags)) {
+      if (flag.type === 'boolean' && !flag.allowNo) result.flags[name] ??= false
+      if (flag.type === 'option' && flag.multiple) result.flags[name] ??= []
     }
-    // The values come from `flag.parse`, so they have these types, but TypeScript cannot infer that.
-    return result as unknown as Interfaces.ParserOutput<F, B, A>
-  }
-
-  async #values(definitions: FlagDefinitions, given: readonly GivenFlag[]): Promise<Record<string, unknown>> {
-    const values: Record<string, unknown> = {}
-    for (const [name, flag] of Object.entries(definitions)) {
-      values[name] = await this.#value(
-        flag,
-        given.filter((each) => each.name === name),
-      )
-    }
-    return values
-  }
-
-  /** Resolves a flag's value from its last occurrence on the command line, its environment variable, or its default. */
-  async #value(flag: FlagDefinition, given: readonly GivenFlag[]): Promise<unknown> {
-    const last = given.at(-1)
-    if (flag.type === 'boolean') return last?.value ?? flag.default ?? false
-    const read = async ({ value, written }: Pick<GivenFlag, 'value' | 'written'>) => {
-      const input = String(value)
-      const token = { type: 'flag', flag: flag.name, input } as const
-      try {
-        return await flag.parse(input, Object.assign(this, { token }), flag)
-      } catch {
-        throw new FlagError(`invalid value ${JSON.stringify(input)} for flag -${written}: parse error`)
-      }
-    }
-    if (flag.multiple) return Promise.all(given.map(read))
-    if (last !== undefined) return read(last)
-    const variable = flag.env === undefined ? undefined : process.env[flag.env]
-    if (variable) return read({ value: variable, written: flag.name })
-    return flag.default
+    // The translated declarations have the types of the original ones, but TypeScript cannot infer that.
+    return { ...result, argv: [...result.argv, ...extra] } as Interfaces.ParserOutput<F, B, A>
   }
 }

@@ -1,16 +1,28 @@
 import { parseGoBool } from '@cluster/interface'
-import { FlagError } from './usage-error.ts'
+import { FlagError, HelpRequested } from './usage-error.ts'
 
 /** The properties of a flag that the parser needs. */
 export interface FlagShape {
   readonly type: 'boolean' | 'option'
   readonly char?: string | undefined
   readonly aliases?: readonly string[] | undefined
+  readonly charAliases?: readonly string[] | undefined
+  /** Whether `--no-NAME` turns the flag off. */
+  readonly allowNo?: boolean | undefined
 }
 export type FlagShapes = Readonly<Record<string, FlagShape>>
 
-/** Maps every flag name, including short names and aliases, to its long name. `isSwitch` flags take no value. */
-export type FlagNames = ReadonlyMap<string, { readonly name: string; readonly isSwitch: boolean }>
+interface KnownFlag {
+  /** The long name. */
+  readonly name: string
+  /** Whether the flag takes no value. */
+  readonly isSwitch: boolean
+  /** Whether this is the `no-` form of the flag. */
+  readonly isNegated?: boolean
+}
+
+/** Maps every flag name, including short names and aliases, to its flag. */
+export type FlagNames = ReadonlyMap<string, KnownFlag>
 
 export interface GivenFlag {
   /** The long name. */
@@ -27,15 +39,17 @@ const HELP = { name: 'help', isSwitch: true }
  * `help` and `h` are always included.
  */
 export function flagNames(...all: readonly FlagShapes[]): FlagNames {
-  const names = new Map<string, { name: string; isSwitch: boolean }>()
-  for (const shapes of all) {
-    for (const [name, { type, char, aliases = [] }] of Object.entries(shapes)) {
-      for (const each of [name, char, ...aliases]) {
-        if (each !== undefined && !names.has(each)) names.set(each, { name, isSwitch: type === 'boolean' })
-      }
-    }
+  const names = new Map<string, KnownFlag>()
+  const add = (written: string | undefined, flag: KnownFlag) => {
+    if (written !== undefined && !names.has(written)) names.set(written, flag)
   }
-  for (const each of ['help', 'h']) if (!names.has(each)) names.set(each, HELP)
+  for (const [name, { type, char, aliases = [], charAliases = [], allowNo }] of all.flatMap((each) =>
+    Object.entries(each),
+  )) {
+    for (const each of [name, char, ...aliases, ...charAliases]) add(each, { name, isSwitch: type === 'boolean' })
+    if (allowNo) for (const each of [name, ...aliases]) add(`no-${each}`, { name, isSwitch: true, isNegated: true })
+  }
+  for (const each of ['help', 'h']) add(each, HELP)
   return names
 }
 
@@ -52,9 +66,12 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   if (written === '') throw new FlagError(`bad flag syntax: ${word}`)
   const known = names.get(written)
   if (known === undefined) throw new FlagError(`flag provided but not defined: -${written}`)
-  const { name, isSwitch } = known
+  const { name, isSwitch, isNegated = false } = known
   const next = index + 1
-  if (isSwitch) return { flag: { name, written, value: hasValue ? parseBoolFlag(inline, written) : true }, next }
+  if (isSwitch) {
+    const isOn = hasValue ? parseBoolFlag(inline, written) : true
+    return { flag: { name, written, value: isOn !== isNegated }, next }
+  }
   if (hasValue) return { flag: { name, written, value: inline }, next }
   const value = words[next]
   if (value === undefined) throw new FlagError(`flag needs an argument: -${written}`)
@@ -68,8 +85,8 @@ function parseBoolFlag(text: string, written: string): boolean {
 }
 
 /**
- * Parses a command's flags and arguments, which may appear in any order. Everything after `--` is an argument. Parsing
- * stops at `--help`.
+ * Separates a command's flags from its arguments. They may appear in any order, and everything after `--` is an
+ * argument. Throws FlagError, HelpRequested.
  */
 export function readWords(
   words: readonly string[],
@@ -86,8 +103,8 @@ export function readWords(
       continue
     }
     const { flag, next } = readFlag(words, index, names)
+    if (flag.name === HELP.name) throw new HelpRequested()
     given.push(flag)
-    if (flag.name === HELP.name) break
     index = next
   }
   return { given, args }

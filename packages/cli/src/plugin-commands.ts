@@ -1,64 +1,118 @@
+import { errorText } from '@cluster/interface'
 import type { Interfaces } from '@oclif/core'
-import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
 import { GoCommand } from './go-command.ts'
 import type { CommandHelp } from './help.ts'
-import { type PluginHost, pluginsOf, wordsOf } from './plugin-host.ts'
-import type { CommandClass } from './run-command.ts'
+import { installed } from './installed.ts'
+import { type Action, managePlugins } from './plugin-manager.ts'
+import { commandsOf, loadPlugin, registerApi } from './plugins.ts'
+import type { CommandClass, PluginHost } from './program.ts'
 import { UsageError } from './usage-error.ts'
 
 /**
- * Creates a program's `plugins ls`, `plugins install` and `plugins uninstall` commands. `baseFlags` are the flags
- * shared by all its commands.
+ * Creates a program's `plugins` commands. `baseFlags` are the flags shared by all its commands. Except for `ls`, they
+ * run the commands of `@oclif/plugin-plugins`, which is only loaded then.
  */
 export function pluginCommands(
   host: () => PluginHost,
   baseFlags: Interfaces.FlagInput,
-): Readonly<Record<`plugins:${'ls' | 'install' | 'uninstall'}`, CommandClass & CommandHelp>> {
-  class PluginsLs extends GoCommand {
-    static override summary = 'List the installed plugins and their commands'
+): Readonly<Record<`plugins:${'ls' | Action}`, CommandClass & CommandHelp>> {
+  abstract class Base extends GoCommand {
     static override baseFlags = baseFlags
 
-    async run(): Promise<void> {
-      await this.parse(PluginsLs)
-      const { plugins = [], failures = [] } = (await pluginsOf(this.program, host())) ?? {}
-      for (const { name, version, ids } of plugins) process.stdout.write(`${name} ${version}: ${wordsOf(ids)}\n`)
-      for (const { name, why } of failures) process.stdout.write(`${name}: cannot be loaded: ${why}\n`)
+    /** Returns the arguments. Throws UsageError if there are none. */
+    protected async required(what: string): Promise<string[]> {
+      const { argv } = await this.parse()
+      if (argv.length === 0) throw new UsageError(`specify ${what}`)
+      return argv.map(String)
     }
   }
 
-  class PluginsInstall extends GoCommand {
-    static override summary = 'Install a plugin from the npm registry, a tarball or a directory'
+  class Ls extends Base {
+    static override summary = 'List the installed plugins and their commands'
+
+    async run(): Promise<void> {
+      await this.parse(Ls)
+      const { folder, api } = host()
+      registerApi(api)
+      for (const each of installed(folder)) {
+        const link = each.link === undefined ? '' : ` (linked to ${each.link})`
+        const line = await loadPlugin(folder, each).then(
+          (plugin) => `${each.name} ${plugin.version}${link}: ${commandsOf(plugin)}`,
+          (err: unknown) => `${each.name}${link}: cannot be loaded: ${errorText(err)}`,
+        )
+        process.stdout.write(`${line}\n`)
+      }
+    }
+  }
+
+  class Install extends Base {
+    static override summary = 'Install or upgrade a plugin from npm, a git URL, a tarball or a directory'
     static override description = `
 A plugin is a package of oclif commands. Its code runs with
-your permissions, so only install plugins that you trust.`
+your permissions, so only install plugins that you trust.
+
+If the new version cannot be loaded, the installed one stays.`
     static override argsUsage = '<package>'
-    static override args = { package: Args.string() }
-    static override baseFlags = baseFlags
 
     async run(): Promise<void> {
-      const { args } = await this.parse(PluginsInstall)
-      const wanted = args.package
-      if (wanted === undefined) throw new UsageError('specify a package, a tarball or a directory')
-      const { install } = await import('./npm.ts')
-      await install(this.program, host(), wanted)
+      await managePlugins(this.config, host(), 'install', await this.required('a package, a tarball or a directory'))
     }
   }
 
-  class PluginsUninstall extends GoCommand {
-    static override summary = 'Remove a plugin'
-    static override argsUsage = '<package>'
-    static override args = { package: Args.string() }
-    static override baseFlags = baseFlags
+  class Link extends Base {
+    static override summary = 'Run a plugin from its directory, for development'
+    static override argsUsage = '[directory]'
+    static override flags = {
+      install: Flags.boolean({ description: "also install the plugin's dependencies in its directory" }),
+    }
 
     async run(): Promise<void> {
-      const { args } = await this.parse(PluginsUninstall)
-      if (args.package === undefined) throw new UsageError('specify a plugin name from `plugins ls`')
-      const { uninstall } = await import('./npm.ts')
-      await uninstall(host(), args.package)
+      const { argv, flags } = await this.parse(Link)
+      await managePlugins(this.config, host(), 'link', [
+        ...argv.map(String),
+        flags.install ? '--install' : '--no-install',
+      ])
     }
   }
 
-  return { 'plugins:ls': PluginsLs, 'plugins:install': PluginsInstall, 'plugins:uninstall': PluginsUninstall }
+  class Update extends Base {
+    static override summary = 'Upgrade all installed plugins'
+    static override description = 'If any new version cannot be loaded, all installed versions stay.'
+    static override strict = true
+
+    async run(): Promise<void> {
+      await this.parse(Update)
+      await managePlugins(this.config, host(), 'update', [])
+    }
+  }
+
+  class Inspect extends Base {
+    static override summary = 'Show the location, commands and dependencies of a plugin'
+    static override argsUsage = '<package>'
+
+    async run(): Promise<void> {
+      await managePlugins(this.config, host(), 'inspect', await this.required('a plugin name from `plugins ls`'))
+    }
+  }
+
+  class Uninstall extends Base {
+    static override summary = 'Remove an installed or linked plugin'
+    static override argsUsage = '<package>'
+
+    async run(): Promise<void> {
+      await managePlugins(this.config, host(), 'uninstall', await this.required('a plugin name from `plugins ls`'))
+    }
+  }
+
+  return {
+    'plugins:ls': Ls,
+    'plugins:install': Install,
+    'plugins:link': Link,
+    'plugins:update': Update,
+    'plugins:inspect': Inspect,
+    'plugins:uninstall': Uninstall,
+  }
 }
 
 /** The description of the `plugins` group in the help. */

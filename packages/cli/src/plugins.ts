@@ -1,40 +1,18 @@
 import { registerHooks } from 'node:module'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { errorText } from '@cluster/interface'
 import type { Command } from '@oclif/core/command'
 import { Config, Plugin } from '@oclif/core/config'
 import { CommandHelp, HelpFormatter } from '@oclif/core/help'
 import { toConfiguredId } from '@oclif/core/util/ids'
-import type { PluginHost } from './plugin-host.ts'
-import type { CommandClass, ProgramPackage } from './run-command.ts'
+import type { InstalledPlugin } from './installed.ts'
+import { loadOptions, type PluginCommand, type PluginHost, type Program, ProgramPlugin } from './program.ts'
 
 /**
- * Loads plugins through oclif, so that all its documented features work: hooks, topics, aliases, manifests and any
- * module format. The programs bundle this module as a separate file.
+ * Every project of `oclif generate` includes these plugins. The program has its own `help`, and its own `plugins`
+ * commands, whose rollback theirs would bypass.
  */
-
-/** A plugin command. Its help is available without loading its code. */
-export interface PluginCommand {
-  readonly summary: string
-  readonly hidden: boolean
-  readonly args: Command.Loadable['args']
-  readonly flags: Command.Loadable['flags']
-  load(): Promise<CommandClass>
-  /** The help as oclif prints it. */
-  help(): string
-}
-
-export interface LoadedPlugins {
-  readonly plugins: readonly { readonly name: string; readonly version: string; readonly ids: readonly string[] }[]
-  /** The plugins that could not be loaded. */
-  readonly failures: readonly { readonly name: string; readonly why: string }[]
-  /** The commands by id. An id is the words of the command, separated by colons. */
-  readonly commands: Readonly<Record<string, PluginCommand>>
-  /** Descriptions of command groups. */
-  readonly topics: Readonly<Record<string, string>>
-  /** The configuration that oclif passes to commands and hooks. */
-  readonly config: Config
-}
+const BUILT_IN = ['@oclif/plugin-help', '@oclif/plugin-plugins']
 
 /** Maximum width of a help line. */
 const WIDTH = 110
@@ -42,7 +20,7 @@ const WIDTH = 110
 const registered = new Set<string>()
 
 /** Registers the program's API as a virtual module for plugins. It shadows any installed package of the same name. */
-const registerApi = ({ name, exports }: PluginHost['api']): void => {
+export function registerApi({ name, exports }: PluginHost['api']): void {
   if (registered.has(name)) return
   registered.add(name)
   const address = `cluster-plugin:${name}`
@@ -57,50 +35,58 @@ const registerApi = ({ name, exports }: PluginHost['api']): void => {
   })
 }
 
-async function loadPlugin(folder: string, name: string): Promise<Plugin> {
-  const plugin = new Plugin({
-    name,
-    root: join(folder, 'node_modules', name),
-    type: 'user',
-    errorOnManifestCreate: true,
-  })
+/** Loads one plugin. Unlike oclif's loader, which only warns, this throws if the plugin is unusable. */
+export async function loadPlugin(
+  folder: string,
+  { name, link }: InstalledPlugin,
+  { ignoreManifest = false } = {},
+): Promise<Plugin> {
+  const place =
+    link === undefined ? { type: 'user', root: join(folder, 'node_modules', name) } : { type: 'link', root: link }
+  const plugin = new Plugin({ name, ...place, ignoreManifest, errorOnManifestCreate: true })
   await plugin.load()
   if (plugin.commands.length === 0 && Object.keys(plugin.hooks).length === 0)
-    throw new Error('`oclif` in its package.json declares neither commands nor hooks')
+    throw new Error('`oclif` in its package.json declares neither commands nor hooks, or they have not been built')
   return plugin
 }
 
-/** Loads a program's plugins by name. A plugin that fails does not prevent the others from loading. */
+/** Formats a plugin's commands as users type them. */
+export const commandsOf = ({ commands }: Plugin): string => commands.map(({ id }) => id.replaceAll(':', ' ')).join(', ')
+
+/** Returns the program with its plugins. A plugin that fails does not prevent the others from loading. */
 export async function loadPlugins(
-  { folder, api }: PluginHost,
-  names: readonly string[],
-  { name, version, oclif }: ProgramPackage,
-): Promise<LoadedPlugins> {
-  registerApi(api)
-  const pjson = { name, version, oclif: { ...oclif, plugins: [], topicSeparator: ' ' as const } }
-  const root = new Plugin({ isRoot: true, pjson, root: folder })
-  await root.load()
-  const loaded = await Promise.allSettled(names.map((each) => loadPlugin(folder, each)))
-  const plugins = loaded.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
-  const config = await Config.load({
-    root: folder,
-    pjson,
-    plugins: new Map([root, ...plugins].map((plugin) => [plugin.name, plugin])),
-  })
+  program: Program,
+  host: PluginHost,
+  plugins: readonly InstalledPlugin[],
+  warn: (text: string) => void,
+): Promise<Program> {
+  registerApi(host.api)
+  const folder = resolve(host.folder)
+  // oclif loads the plugins in its own list, below.
+  const unregistered: Plugin[] = []
+  for (const plugin of plugins.filter(({ isRegistered }) => !isRegistered)) {
+    await loadPlugin(folder, plugin).then(
+      (loaded) => unregistered.push(loaded),
+      (err: unknown) => warn(`the plugin ${plugin.name} cannot be loaded: ${errorText(err)}`),
+    )
+  }
+  const root = new ProgramPlugin(program, folder)
+  const all = await Config.load(await loadOptions(root, unregistered))
+  all.dataDir = folder
+  await all.loadPluginsAndCommands({ force: true })
+  for (const name of BUILT_IN) all.plugins.delete(name)
+  const config = await Config.load(all)
+
   const { render } = new HelpFormatter(config)
-  return {
-    plugins: plugins.map((plugin) => ({
-      name: plugin.name,
-      version: plugin.version,
-      ids: plugin.commands.map(({ id }) => id),
-    })),
-    failures: loaded.flatMap((each, i) =>
-      each.status === 'rejected' ? [{ name: names[i] ?? '', why: errorText(each.reason) }] : [],
-    ),
-    commands: Object.fromEntries(config.commands.map((command) => [command.id, commandOf(command, config)])),
-    topics: Object.fromEntries(config.topics.map(({ name: topic, description = '' }) => [topic, render(description)])),
+  const added = config.commands.filter(({ id }) => !Object.hasOwn(program.commands, id))
+  const topics = config.topics.map(({ name, description = '' }) => [name, render(description)])
+  root.program = {
+    ...program,
+    commands: { ...program.commands, ...Object.fromEntries(added.map((each) => [each.id, commandOf(each, config)])) },
+    topics: { ...Object.fromEntries(topics), ...program.topics },
     config,
   }
+  return root.program
 }
 
 function commandOf(command: Command.Loadable, config: Config): PluginCommand {

@@ -1,13 +1,10 @@
-import type { Command } from '@oclif/core/command'
-import { Config } from '@oclif/core/config'
+import { run } from '@oclif/core/run'
 import { GoCommand } from './go-command.ts'
+import { flagWord } from './go-flags.ts'
 import { helpText } from './help.ts'
-import type { Program } from './plugin-host.ts'
-import type { PluginCommand } from './plugins.ts'
+import { type CommandClass, classOf, loadOptions, type PluginCommand, type Program, ProgramPlugin } from './program.ts'
+import { readGoSyntax } from './translate.ts'
 import { HelpRequested, PluginExit } from './usage-error.ts'
-
-/** A command class: a GoCommand or any other oclif command. */
-export type CommandClass = typeof Command
 
 /** The required fields of package.json. */
 export interface ProgramPackage {
@@ -16,62 +13,63 @@ export interface ProgramPackage {
   oclif: { bin: string }
 }
 
-/** The oclif configuration for a program without plugins. Reads nothing from disk. */
-function plainConfig({ name, version, oclif }: ProgramPackage): Config {
-  const config = new Config({ root: process.cwd(), pjson: { name, version, oclif } })
-  config.bin = oclif.bin
-  config.version = version
-  return config
-}
-
-/** Runs a command with the hooks of the program's plugins. Rethrows the command's errors. */
-export async function runCommand(
-  command: CommandClass | PluginCommand,
-  words: readonly string[],
-  pjson: ProgramPackage,
-  program?: Program,
-): Promise<unknown> {
-  const Class = 'load' in command ? await command.load() : command
-  const argv = [...words]
-  const config = program?.config ?? plainConfig(pjson)
-  const run = async () => {
-    // `new Class` does not compile: oclif types every command class as its abstract `Command`.
-    const instance: unknown = Reflect.construct(Class, [argv, config])
-    if (instance instanceof GoCommand) return instance.execute(program)
-    // For a plain oclif command, intercept `--help` and `-h`. The help is then printed by the calling program, not by
-    // oclif.
-    if (argv.some((word) => word === '--help' || word === '-h')) throw new HelpRequested()
-    return Reflect.apply(Class.run, Class, [argv, config])
-  }
-  if (program?.config === undefined) return run()
-  const id = Object.keys(program.commands).find((each) => program.commands[each] === command) ?? ''
-  return withHooks(program.config, { id, argv, Command: Class }, run)
-}
-
-/** Runs plugin hooks around a command, in the same order as oclif. */
-async function withHooks(
-  config: Config,
-  { id, argv, Command: Class }: { id: string; argv: string[]; Command: CommandClass },
-  run: () => Promise<unknown>,
-): Promise<unknown> {
-  let error: Error | undefined
+/**
+ * Lets oclif run one of a program's commands, with the hooks of its plugins. Returns the command's result, and rethrows
+ * its errors. Throws HelpRequested, PluginExit.
+ */
+export async function dispatch(program: Program, id: string, words: readonly string[]): Promise<unknown> {
+  const command = program.commands[id]
+  const argv = command === undefined ? words : withoutHelp(await classOf(command), words)
+  const options = program.config ?? (await loadOptions(new ProgramPlugin(program, import.meta.dirname)))
+  // oclif's commands report some failures only through `process.exitCode`, for example with `--json`.
+  const { exitCode } = process
+  process.exitCode = undefined
   try {
-    await config.runHook('init', { id, argv })
-    await config.runHook('prerun', { Command: Class, argv })
-    const result = await run()
-    await config.runHook('postrun', { Command: Class, argv, result })
+    const result = await run([id, ...argv], options)
+    if (process.exitCode) throw new PluginExit(Number(process.exitCode), '')
     return result
   } catch (err) {
-    error = err instanceof Error ? err : new Error(String(err))
-    throw exitOf(error) ?? error
+    throw exitOf(err) ?? err
   } finally {
-    await config.runHook('finally', { id, argv, Command: config.findCommand(id), error })
+    process.exitCode = exitCode
   }
 }
 
-/** Recognizes the error that a plugin's `this.exit` or `this.error` throws, in any version of oclif. */
-function exitOf(err: Error): PluginExit | undefined {
-  if (!('oclif' in err) || typeof err.oclif !== 'object' || err.oclif === null) return undefined
+/** Like `dispatch`, for a command class. Without `program`, the command forms a program of its own. */
+export function runCommand(
+  command: CommandClass | PluginCommand,
+  words: readonly string[],
+  { version, oclif }: ProgramPackage,
+  program?: Program,
+): Promise<unknown> {
+  const id = Object.keys(program?.commands ?? {}).find((each) => program?.commands[each] === command)
+  if (program !== undefined && id !== undefined) return dispatch(program, id, words)
+  const name = ('id' in command && command.id) || 'command'
+  const texts = { name: oclif.bin, version, title: '', about: '', topics: {}, globals: {} }
+  return dispatch({ ...texts, commands: { [name]: command } }, name, words)
+}
+
+/**
+ * Throws HelpRequested if the arguments ask for help, so that the program prints it in its own layout. Otherwise
+ * returns arguments in which oclif finds no such request either.
+ */
+function withoutHelp(Class: CommandClass, words: readonly string[]): readonly string[] {
+  if (!words.includes('--help') && !words.includes('-h')) return words
+  if (Class.prototype instanceof GoCommand) {
+    const { given, args } = readGoSyntax(words, Class)
+    // Here `--help` or `-h` is the value of a flag, or an argument.
+    return [...given.map(flagWord), '--', ...args]
+  }
+  const flags = words.includes('--') ? words.slice(0, words.indexOf('--')) : words
+  const ownsH = Object.values({ ...Class.baseFlags, ...Class.flags }).some(({ char }) => char === 'h')
+  if (flags.includes('--help') || (flags.includes('-h') && !ownsH)) throw new HelpRequested()
+  return words
+}
+
+/** Recognizes the error that `this.exit` or `this.error` throws, in any version of oclif. */
+function exitOf(err: unknown): PluginExit | undefined {
+  if (!(err instanceof Error) || !('oclif' in err) || typeof err.oclif !== 'object' || err.oclif === null)
+    return undefined
   const code = 'exit' in err.oclif ? err.oclif.exit : undefined
   const isQuiet = 'code' in err && err.code === 'EEXIT'
   return new PluginExit(typeof code === 'number' ? code : 1, isQuiet ? '' : err.message, { cause: err })

@@ -46,6 +46,8 @@ describe('the arguments of a command', () => {
     ['-s size-1 --https', { chunker: 'size-1', https: true }, []],
     ['--chunker -w a', { chunker: '-w' }, ['a']],
     ['--chunker=--wait', { chunker: '--wait' }, []],
+    ['--chunker --help -- -h', { chunker: '--help' }, ['-h']],
+    ['--metadata -s=1', { metadata: ['-s=1'] }, []],
     ['b -w a b', { wait: true }, ['b', 'a', 'b']],
     ['a - -- -w --help', {}, ['a', '-', '-w', '--help']],
   ])('%s is parsed as in Go', async (line, flags, argv) => {
@@ -74,5 +76,54 @@ describe('the arguments of a command', () => {
     expect(await run('-l=')).toMatchObject({ host: '' })
     vi.stubEnv('PROBE_HOST', '')
     expect(await run('')).toMatchObject({ host: 'here' })
+  })
+})
+
+describe("oclif's declarations", () => {
+  class Declared extends GoCommand {
+    static override strict = true
+    static override args = { count: Args.integer({ default: 3 }) }
+    static override flags = {
+      name: Flags.string({ required: true }),
+      mode: Flags.string({ options: ['a', 'b'], default: async () => 'b' }),
+      tags: Flags.string({ multiple: true, delimiter: ',' }),
+      size: Flags.integer({ max: 9 }),
+      dry: Flags.boolean({ env: 'PROBE_DRY' }),
+      wet: Flags.boolean({ exclusive: ['size'] }),
+      color: Flags.boolean({ allowNo: true, default: true }),
+    }
+
+    async run() {
+      const { flags, args } = await this.parse(Declared)
+      return { ...flags, ...args }
+    }
+  }
+  const run = (line: string) => runCommand(Declared, line.split(' '), program)
+
+  it.each([
+    ['-name x', { name: 'x', mode: 'b', count: 3, dry: true, wet: false, color: true }],
+    ['-name x 7 -tags -a,b -tags c', { count: 7, tags: ['-a', 'b', 'c'] }],
+    ['-name x -no-color -dry=false', { color: false, dry: false }],
+  ])('give values for %s', async (line, values) => {
+    vi.stubEnv('PROBE_DRY', 'true')
+    expect(await run(line)).toMatchObject(values)
+  })
+
+  it.each([
+    ['-dry', 'Missing required flag name'],
+    ['-name x -mode c', 'Expected --mode=c to be one of: a, b'],
+    ['-name x -wet -size 1', 'cannot also be provided when using --wet'],
+    ['-name x -size 10', 'invalid value "10" for flag -size: Expected an integer less than or equal to 9'],
+    ['-name x 1 2', 'Unexpected argument: 2'],
+  ])('reject %s', async (line, text) => {
+    await expect(run(line)).rejects.toMatchObject({ name: 'FlagError', message: expect.stringContaining(text) })
+  })
+
+  it('keep the exit code of a failure that is printed as JSON', async () => {
+    class Json extends Declared {
+      static override enableJsonFlag = true
+      protected override logJson(): void {}
+    }
+    await expect(runCommand(Json, ['--json'], program)).rejects.toMatchObject({ name: 'PluginExit', exitCode: 1 })
   })
 })

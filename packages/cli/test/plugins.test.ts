@@ -1,25 +1,26 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir, userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
+  dispatch,
   Flags,
   GoCommand,
   HelpRequested,
   homeFolder,
   type PluginHost,
   type Program,
+  pluginCommands,
   pluginFolder,
   programHelp,
   readProgramLine,
   runCommand,
   UnknownCommand,
-  UsageError,
   withPlugins,
 } from '../src/index.ts'
-import { install } from '../src/npm.ts'
+import { withRollback } from '../src/rollback.ts'
 
 class Own extends GoCommand {
   static override summary = 'of the program'
@@ -97,7 +98,7 @@ class Words extends Command {
 class End extends Command { async run() { await this.parse(End); this.exit(7) } }
 export const ALL = { two: Two, 'two:words': Words, 'two:end': End }`,
       'init.js': hook("'init ' + options.id"),
-      'prerun.js': hook("'prerun ' + options.Command.name"),
+      'prerun.js': hook("'prerun ' + options.Command.id"),
       'postrun.js': hook("'postrun ' + options.result"),
       'finally.js': hook("'finally ' + options.id"),
     },
@@ -160,7 +161,7 @@ describe('plugin commands', () => {
     Reflect.set(globalThis, 'seenByHooks', seen)
     onTestFinished(() => void Reflect.deleteProperty(globalThis, 'seenByHooks'))
     await run(['pin', 'add'], plainHost())
-    expect(seen).toEqual(['init pin:add', 'prerun Own', 'postrun own', 'finally pin:add'])
+    expect(seen).toEqual(['init pin:add', 'prerun pin:add', 'postrun own', 'finally pin:add'])
   })
 
   it('never override built-in commands', async () => {
@@ -211,12 +212,47 @@ describe('plugin commands', () => {
   })
 })
 
+it('a hook handles an unknown command, and can run a built-in one', async () => {
+  const host = hostWith({
+    one: {
+      'package.json': '{"type":"module","oclif":{"hooks":{"command_not_found":"./hook.js"}}}',
+      'hook.js': "export default async ({ id, argv, config }) => [id, ...argv, await config.runCommand('pin:add')]",
+    },
+  })
+  const read = await readProgramLine(['pin', 'typo', '-x'], program, () => withPlugins(program, host, expect.fail))
+  if (read.asked.type !== 'command') expect.unreachable()
+  expect(await dispatch(read.program, read.asked.id, read.asked.words)).toEqual(['pin:typo', '-x', 'own'])
+})
+
 it('installing a plugin without npm fails with a clear error', async () => {
-  vi.stubEnv('PATH', '/nonexistent')
+  const host = hostWith({})
+  // The stubs also undo what the installation sets.
+  for (const name of ['PATH', 'TOOL_DATA_DIR', 'npm_config_legacy_peer_deps', 'npm_config_install_links'])
+    vi.stubEnv(name, '/nonexistent')
   onTestFinished(() => void vi.unstubAllEnvs())
-  await expect(install(program, hostWith({}), 'some-plugin')).rejects.toThrow(
-    new UsageError('cannot run npm: spawn npm ENOENT'),
-  )
+  const install = pluginCommands(() => host, {})['plugins:install']
+  await expect(runCommand(install, [host.folder], pjson)).rejects.toThrow('not found: npm. Fix: install npm')
+})
+
+describe('a change of the plugins', () => {
+  const interrupted = (pid: string) => {
+    const { folder } = hostWith({})
+    mkdirSync(join(folder, '.change/backup'), { recursive: true })
+    writeFileSync(join(folder, '.change/backup/package.json'), 'before')
+    writeFileSync(join(folder, '.change/pid'), pid)
+    return folder
+  }
+
+  it('is undone by the next one if it was killed', async () => {
+    const folder = interrupted(String(2 ** 30))
+    await withRollback(folder, async () => {})
+    expect(readFileSync(join(folder, 'package.json'), 'utf8')).toBe('before')
+  })
+
+  it('is refused while another one runs', async () => {
+    const change = withRollback(interrupted(String(process.ppid)), async () => {})
+    await expect(change).rejects.toThrow(`process ${process.ppid} is changing the plugins`)
+  })
 })
 
 it('an empty HOME counts as unset, not as the working directory', () => {

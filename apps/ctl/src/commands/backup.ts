@@ -2,8 +2,6 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { Args } from '@cluster/cli'
 import { type BackupTrailer, errorText, isClusterError } from '@cluster/interface'
-import { checked } from '@cluster/runtime/backup'
-import { writeStream } from '@cluster/runtime/files'
 import { ClientError } from '../client-error.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -22,6 +20,8 @@ A backup does not include the content, which stays in IPFS.
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Backup)
+    const { checked } = await import('@cluster/runtime/backup')
+    const { writeStream } = await import('@cluster/runtime/files')
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file, or - for the standard output')
     const { client, out } = await this.session(flags)

@@ -35,7 +35,7 @@ import { Undo } from './undo.ts'
 import { Verify } from './verify.ts'
 import { Version } from './version.ts'
 
-/** All commands by id. The CLI framework, oclif, finds the commands here (its `explicit` discovery strategy). */
+/** All commands by id. Every run loads these modules, so they import slow dependencies only in `run`. */
 export const COMMANDS = {
   id: Id,
   'peers:ls': PeersLs,

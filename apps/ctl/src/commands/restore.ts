@@ -1,8 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
-import { checkBackup } from '@cluster/runtime/backup'
-import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
+import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
@@ -54,6 +53,8 @@ override the replication factors.`
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Restore)
+    const { checkBackup } = await import('@cluster/runtime/backup')
+    const { openRereadable } = await import('@cluster/runtime/rereadable')
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)

@@ -16,7 +16,7 @@ import { Status } from './status.ts'
 import { UpgradeCheck } from './upgrade-check.ts'
 import { Version } from './version.ts'
 
-/** All commands by id, for oclif's `explicit` command discovery strategy. */
+/** All commands by id. Every run loads these modules, so they import their implementation only in `run`. */
 export const COMMANDS = {
   init: Init,
   daemon: Daemon,
