@@ -31,7 +31,9 @@ export class Target {
     const consistent = !this.#isCaughtUp || this.#recent.has(cid)
     const pin = await this.#read(cid, consistent).catch((err: unknown) => {
       // A Go leader does not support consistent reads, so retry with an ordinary read.
-      if (consistent && err instanceof RestError && err.code === 'NO_CONSISTENT_READ') return this.#read(cid, false)
+      const code = err instanceof RestError ? err.code : undefined
+      if (consistent && (code === 'NO_CONSISTENT_READ' || code === 'CONSENSUS_UNSUPPORTED'))
+        return this.#read(cid, false)
       throw err
     })
     this.#isCaughtUp = true

@@ -26,8 +26,8 @@ export function assertWritable({ settings, consensus }: WritableDeps): void {
 }
 
 /**
- * Resolves when the local pinset includes every write acknowledged before the call. If the provider has no read barrier,
- * that holds only for the writes from before this peer started. If the leader is a Go peer, resolves immediately.
+ * Resolves when the local pinset includes every write acknowledged before the call. If the provider has no read
+ * barrier, that holds only for the writes from before this peer started. With a Go leader, resolves immediately.
  */
 export async function catchUp({ consensus }: { readonly consensus: Reads }, options: AbortOptions): Promise<void> {
   try {

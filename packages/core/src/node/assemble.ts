@@ -24,7 +24,7 @@ import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
 import { type Services, servicesOf } from './services.ts'
 import { Tasks } from './tasks.ts'
 
-/** An assembled peer. Even before `startTasks` is called, it replicates the pinset and serves the requests that it can. */
+/** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
   readonly session: Session
   /** For tests of this package. Not a public interface. */

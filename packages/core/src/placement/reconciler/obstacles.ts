@@ -31,8 +31,8 @@ export function obstacleOf(
 
 /**
  * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The consensus provider
- * makes the final decision. This earlier check avoids moving pins for a removal that will fail, and
- * also protects clusters whose leader does not check, such as a Go leader.
+ * makes the final decision. This earlier check avoids moving pins for a removal that will fail, and also protects
+ * clusters whose leader does not check, such as a Go leader.
  */
 export function removalRefusal(
   peerSet: Pick<PeerSet, 'removalRefusal'>,
