@@ -22,10 +22,7 @@ export const run = async (folder: string, print: (line: string) => void): Promis
     }),
   )
   // Across machines, these addresses would come from your configuration.
-  for (const [i, host] of hosts.entries())
-    for (const other of hosts.slice(i + 1)) await host.dial(other.getMultiaddrs())
-
-  const initPeerset = hosts.map(({ peerId }) => peerId.toString())
+  const initPeerset = hosts.flatMap((host) => host.getMultiaddrs().map(String))
   const peers = await Promise.all(
     hosts.map((libp2p, i) => {
       const own = join(folder, `peer${i}`)
@@ -37,8 +34,6 @@ export const run = async (folder: string, print: (line: string) => void): Promis
   const cluster = peers[0]?.cluster
   if (cluster === undefined) throw new Error('no peer has started')
 
-  // Pins are allocated by free space, so wait until every peer has reported it.
-  while ((await cluster.metrics('freespace')).length < peers.length) await setTimeout(50)
   await cluster.pin(pinOf(CID, { replicationFactorMin: 2, replicationFactorMax: 2 }))
   const replicas = async () =>
     [...(await cluster.status(CID)).peerMap.values()].filter(({ status }) => status === TrackerStatus.pinned).length
