@@ -1,6 +1,6 @@
 /**
  * A cluster peer: the pinset, consensus, allocation, pin tracking and the cluster operations. `createPeer` starts a
- * complete peer; `composePeer` assembles one from your own adapters.
+ * complete peer.
  *
  * @example
  * ```ts

@@ -85,8 +85,8 @@ export const ROUTES = {
   peers: route('GET /peers', 'List all peers. Unreachable peers are listed with an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster, once other peers hold its pins.', nothing),
-  // The next three DELETE routes do not exist in Go. They must precede Go's last DELETE route, because route order
-  // decides whether a request with a wrong method gets 404 or 405.
+  // Go has no equivalent of the next three routes. Declare them before the last DELETE route that Go has: as in Go's
+  // router, the order of the routes decides whether a request with the wrong method gets 404 or 405.
   undrain: route(
     'DELETE /peers/:peer/drain',
     'Make a drained peer eligible for new pins again. Also cancels a pending removal.',
