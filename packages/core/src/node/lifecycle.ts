@@ -37,7 +37,7 @@ export class Lifecycle {
   readonly #deps: LifecycleDeps
   readonly #stopping = new AbortController()
   readonly #stopped = Promise.withResolvers<void>()
-  #isReady = false
+  #hasBeenReady = false
   #wasRemoved = false
   #ending: Promise<void> | undefined
 
@@ -63,12 +63,16 @@ export class Lifecycle {
 
   readonly fail = (cause: unknown): void => this.#end(cause)
 
+  /** The provider may report readiness to clients a moment before `whenReady` resolves. */
+  get #isReady(): boolean {
+    return this.#hasBeenReady || this.#deps.peer.session.status().ready
+  }
+
   async #becomeReady(): Promise<void> {
     const { self, peer, logger } = this.#deps
     const { session } = peer
     await session.whenReady(this.#stopping)
-    // From now on the peer counts as ready, and `leaveOnShutdown` takes effect.
-    this.#isReady = true
+    this.#hasBeenReady = true
     await peer.startTasks()
     const { leader } = session.status()
     if (leader !== undefined) logger.child('raft').info(`Current Raft Leader: ${leader}`)
