@@ -24,7 +24,7 @@ const missing = [
 ]
 const REQUIREMENTS = needs(missing.join(', '), missing.length === 0)
 
-describe('the archive, in a root file system with only libc', REQUIREMENTS, async () => {
+describe('the archive, in a root file system with only libc and a shell', REQUIREMENTS, async () => {
   const root = await mkdtemp(join(tmpdir(), 'bare-'))
   afterAll(() => rm(root, { recursive: true, force: true }))
   const add = async (file: string, from = file) => {
@@ -48,7 +48,7 @@ describe('the archive, in a root file system with only libc', REQUIREMENTS, asyn
   beforeAll(async () => {
     installNodes(['linux-x64'])
     await layOut(ROOT, join(root, 'usr/local'), 'linux-x64')
-    for (const file of LIBC) await add(file)
+    for (const file of [...LIBC, '/bin/sh']) await add(file)
     await mkdir(join(root, 'proc'))
     await chmod(root, 0o755)
   })
@@ -68,8 +68,7 @@ describe('the archive, in a root file system with only libc', REQUIREMENTS, asyn
       expect(notices).toContain(name)
   })
 
-  it('runs a peer like the image does, given a shell: unprivileged, configured by environment variables, until SIGTERM', async () => {
-    await add('/bin/sh')
+  it('runs a peer like the image does: unprivileged, configured by environment variables, until SIGTERM', async () => {
     await add('/usr/local/bin/entrypoint.sh', join(ROOT, 'tools/container/entrypoint.sh'))
     await mkdir(join(root, 'data/ipfs-cluster'), { recursive: true })
     await chown(join(root, 'data/ipfs-cluster'), USER, USER)

@@ -1,15 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { NOTICES, noticeOf } from '../build/notices.ts'
 import { PROGRAMS } from '../docs/cli.ts'
-import { writeExecutable } from './executable.ts'
 import { copyLibraries } from './libraries.ts'
 import { manPage } from './man-page.ts'
 import { copyPrograms, packagesOf } from './packages.ts'
 import { nodeOf, type Platform } from './platforms.ts'
-import { writeScript } from './script.ts'
+import { writeScripts } from './script.ts'
 
 /** Location of the programs and their dependencies. The layout also works when unpacked into `/usr/local`. */
 const HOME = 'lib/ipfs-cluster'
@@ -43,11 +42,8 @@ export async function layOut(root: string, target: string, platform: Platform): 
   )
   const notices = [...(await Promise.all(bundled)), ...(await noticesIn(home)), await noticeOf(nodeOf(platform))]
   await mkdir(join(target, 'bin'))
-  if (platform.startsWith('linux-')) {
-    notices.push(...(await copyLibraries(platform, home)))
-    await writeExecutable(join(nodeOf(platform), 'bin/node'), join(target, 'bin'), platform)
-  } else await writeScript(join(nodeOf(platform), 'bin/node'), target, HOME)
-  await symlink('ipfs-cluster-service', join(target, 'bin/ipfs-cluster-ctl'))
+  if (platform.startsWith('linux-')) notices.push(...(await copyLibraries(platform, join(home, 'lib'))))
+  await writeScripts(join(nodeOf(platform), 'bin/node'), target, HOME)
   await writeFile(join(target, NOTICES), notices.join(`\n\n${'-'.repeat(80)}\n\n`))
   for (const file of ['LICENSE', 'CHANGELOG.md']) await copyFile(join(root, file), join(target, file))
   await copyFile(join(root, 'docs/operations/installing.md'), join(target, 'README.md'))

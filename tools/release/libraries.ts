@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { copyFile, readFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** The shared libraries that Node needs on Linux, besides libc. */
@@ -35,6 +35,7 @@ export async function copyLibraries(platform: string, to: string): Promise<reado
     return []
   }
   const [folder, name] = found
+  await mkdir(to)
   for (const file of NAMES) await copyFile(join(folder, file), join(to, file))
   const texts = [`/usr/share/doc/${name}/copyright`, '/usr/share/common-licenses/GPL-3'].map((path) =>
     readFile(path, 'utf8'),

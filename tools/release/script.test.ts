@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { nodeFlags } from './node-flags.ts'
-import { writeScript } from './script.ts'
+import { writeScripts } from './script.ts'
 
 it('runs the program matching its invoked name with the bundled Node, even through symlinks', async () => {
   const place = mkdtempSync(join(tmpdir(), 'with spaces '))
@@ -13,15 +13,14 @@ it('runs the program matching its invoked name with the bundled Node, even throu
   writeFileSync(join(place, 'node'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 })
   await mkdir(join(place, 'bin'))
   await mkdir(join(place, 'elsewhere'))
-  await writeScript(join(place, 'node'), place, 'lib/ipfs-cluster')
-  symlinkSync('ipfs-cluster-service', join(place, 'bin/ipfs-cluster-ctl'))
+  await writeScripts(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
-  for (const [file, program, flags = ''] of [
-    ['bin/ipfs-cluster-service', 'service', `${(await nodeFlags()).join(' ')} `],
+  for (const [file, program] of [
+    ['bin/ipfs-cluster-service', 'service'],
     ['bin/ipfs-cluster-ctl', 'ctl'],
     ['elsewhere/ipfs-cluster-ctl', 'ctl'],
   ] as const)
     expect(execFileSync(join(place, file), ['a b'], { encoding: 'utf8' })).toBe(
-      `${flags}${place}/bin/../lib/ipfs-cluster/apps/${program}/bin/ipfs-cluster-${program}.cjs a b\n`,
+      `${await nodeFlags(program)} ${place}/bin/../lib/ipfs-cluster/apps/${program}/bin/ipfs-cluster-${program}.cjs a b\n`,
     )
 })

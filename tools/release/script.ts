@@ -1,13 +1,16 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { nodeFlags } from './node-flags.ts'
 
 /**
  * A launcher script that runs the bundled Node. The name that the script is invoked with selects the program. The
  * script avoids `uname`, which reports the wrong architecture in a shell running under Rosetta.
  */
-const script = (home: string, node: string, flags: readonly string[]): string => `#!/bin/sh
-name=\${0##*/}
+const script = async (home: string): Promise<string> => `#!/bin/sh
+case \${0##*/} in
+  ipfs-cluster-ctl) program=ctl flags='${await nodeFlags('ctl')}' ;;
+  *) program=service flags='${await nodeFlags('service')}' ;;
+esac
 file=$0
 while [ -L "$file" ]; do
   target=$(readlink "$file")
@@ -17,18 +20,22 @@ while [ -L "$file" ]; do
   esac
 done
 home=\${file%/*}/../${home}
-flags=
-[ "$name" = ipfs-cluster-service ] && flags='${flags.join(' ')}'
-exec "$home/${node}" $flags "$home/apps/\${name#ipfs-cluster-}/bin/$name.cjs" "$@"
+# Use the bundled libstdc++ only if the system has none, because the bundled one may need a newer libc.
+libraries=$home/lib
+for library in /usr/lib/*-linux-gnu/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do
+  [ -e "$library" ] && libraries=
+done
+[ -d "$libraries" ] && export LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries"
+exec "$home/bin/node" $flags "$home/apps/$program/bin/ipfs-cluster-$program.cjs" "$@"
 `
 
 /**
- * Writes one launcher script that serves both programs. It is used instead of an executable on platforms where a
- * modified Node binary would have to be signed again.
+ * Copies Node to `home`, and writes the launchers of both programs. They are identical, so copying them over an
+ * installation in which one is a symlink to the other does no harm.
  */
-export async function writeScript(node: string, target: string, home: string): Promise<void> {
-  const to = 'bin/node'
-  await mkdir(dirname(join(target, home, to)), { recursive: true })
-  await copyFile(node, join(target, home, to))
-  await writeFile(join(target, 'bin/ipfs-cluster-service'), script(home, to, await nodeFlags()), { mode: 0o755 })
+export async function writeScripts(node: string, target: string, home: string): Promise<void> {
+  await mkdir(join(target, home, 'bin'), { recursive: true })
+  await copyFile(node, join(target, home, 'bin/node'))
+  for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl'])
+    await writeFile(join(target, 'bin', name), await script(home), { mode: 0o755 })
 }
