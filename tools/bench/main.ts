@@ -8,7 +8,7 @@ import { join } from 'node:path'
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
   compare: ['tests/e2e/bench/compare.ts', 'tests/e2e/bench/starvation.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],
-  loop: ['tests/e2e/bench/loop.ts'],
+  latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],
   history: ['tests/e2e/bench/history.ts'],
   raft: ['packages/raft/bench/main.ts'],

@@ -13,9 +13,10 @@ export interface LoadOptions {
   readonly url: string
   readonly method?: 'GET' | 'POST'
   readonly connections: number
-  /** The load stops after this time or after `count` requests. */
+  /** The load stops after this time, after `count` requests, or when `signal` aborts. */
   readonly seconds?: number
   readonly count?: number
+  readonly signal?: AbortSignal
   /** Path and query of the nth request. */
   path(n: number): string
 }
@@ -32,7 +33,7 @@ export async function load(options: LoadOptions): Promise<Load> {
   let next = 0
   const from = performance.now()
   const { seconds: limit = Number.POSITIVE_INFINITY, count = Number.POSITIVE_INFINITY } = options
-  const isDone = () => performance.now() > from + limit * 1000 || next >= count
+  const isDone = () => performance.now() > from + limit * 1000 || next >= count || options.signal?.aborted === true
   const exchange = async () => {
     const { hostname, port } = new URL(options.url)
     const socket = connect(Number(port), hostname).setNoDelay()

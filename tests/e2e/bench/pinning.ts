@@ -5,7 +5,6 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { postAll } from './load.ts'
-import { loopDelays, watched } from './loop-delays.ts'
 import { cpuMs, seconds, timed } from './process-stats.ts'
 
 /**
@@ -63,14 +62,13 @@ async function run(concurrent: number): Promise<void> {
   using fakes = await startFakeKubos(PEERS)
   await using cluster = await TestCluster.create()
   for (const api of fakes.apis) {
-    const peer = await cluster.addPeer({ ipfs: { kubo: api }, env: watched })
+    const peer = await cluster.addPeer({ ipfs: { kubo: api } })
     await peer.configure({ 'pin_tracker.stateless.concurrent_pins': concurrent })
   }
   await cluster.startFixed()
   const leader = await leaderOf(cluster.peers)
   const urls = Array.from({ length: PINS }, (_, n) => `${leader.restUrl}/pins/${cidOf(`pin ${n}`)}`)
   const cpu = cluster.peers.map(cpuMs)
-  await loopDelays(cluster.peers)
   const from = performance.now()
   await postAll(urls, CLIENTS)
   const acknowledged = performance.now() - from
@@ -85,7 +83,7 @@ async function run(concurrent: number): Promise<void> {
   if (listed.value !== PINS) throw new Error(`${listed.value} of ${PINS} are PINNED on ${PEERS} peers`)
   console.log(
     `${PINS} pins, ${PEERS} peers, concurrent_pins ${concurrent}: acknowledged after ${seconds(acknowledged)}, ` +
-      `PINNED everywhere after ${seconds(all)}, and listed in ${seconds(listed.ms)}; CPU us per pin on each peer: ${each.join(', ')}; ${await loopDelays(cluster.peers)}`,
+      `PINNED everywhere after ${seconds(all)}, and listed in ${seconds(listed.ms)}; CPU us per pin on each peer: ${each.join(', ')}`,
   )
 }
 

@@ -7,7 +7,6 @@ import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { postAll } from './load.ts'
-import { loopDelays, watched } from './loop-delays.ts'
 import { seconds, timed } from './process-stats.ts'
 
 /**
@@ -54,7 +53,6 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
   // Also measure named pins: the cluster names its pins, which costs Kubo five disk writes per pin instead of four.
   const named = await byKubo('&name=bench')
   const byCluster = (await localContent(kubo, count)).map((cid) => `${peer.restUrl}/pins/${cid}`)
-  await loopDelays([peer])
   const cluster = await timed(async () => {
     await postAll(byCluster, CLIENTS * 4)
     const left = async () => (await fetch(`${peer.restUrl}/pins?filter=queued,pinning,pin_error`)).text()
@@ -63,7 +61,7 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
   console.log(
     `${count} pins of content that Kubo has: PINNED after ${seconds(cluster.ms)}; ` +
       `Kubo alone, ${CLIENTS} at a time: ${seconds(alone.ms)}; ${(alone.ms / cluster.ms).toFixed(2)} of its rate, and ` +
-      `${(named.ms / cluster.ms).toFixed(2)} of that for pins with a name; ${await loopDelays([peer])}`,
+      `${(named.ms / cluster.ms).toFixed(2)} of that for pins with a name`,
   )
 }
 
@@ -83,7 +81,6 @@ async function settle(folder: string): Promise<void> {
 /** Alternates `ipfs add` and `ctl add`, each with fresh content from `make`. */
 async function adds(what: string, kubo: Kubo, peer: Peer, make: (name: string) => Promise<string>): Promise<void> {
   const rounds: { ctl: number; ipfs: number; ratio: number }[] = []
-  await loopDelays([peer])
   for (let round = 0; round < ADD_ROUNDS; round++) {
     const [first, second] = [await make(`${round}a`), await make(`${round}b`)]
     await settle(peer.setup.folder)
@@ -97,7 +94,7 @@ async function adds(what: string, kubo: Kubo, peer: Peer, make: (name: string) =
   const { ctl, ipfs, ratio } = rounds[ADD_ROUNDS >> 1] ?? { ctl: 0, ipfs: 0, ratio: 0 }
   console.log(
     `add of ${what}: ${ratio.toFixed(2)} of the ipfs add rate (goal: at least 0.7), median of ${ADD_ROUNDS}, ` +
-      `ctl ${seconds(ctl)}, ipfs ${seconds(ipfs)}; all: ${rounds.map((each) => each.ratio.toFixed(2)).join(', ')}; ${await loopDelays([peer])}`,
+      `ctl ${seconds(ctl)}, ipfs ${seconds(ipfs)}; all: ${rounds.map((each) => each.ratio.toFixed(2)).join(', ')}`,
   )
 }
 
@@ -107,7 +104,7 @@ if (missing !== undefined) {
 } else {
   await using kubo = await Kubo.start()
   await using cluster = await TestCluster.create()
-  const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api }, env: watched })
+  const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
   await cluster.startFixed()
   await pins(kubo, peer)
   await adds(`${MEGABYTES} MiB`, kubo, peer, async (name) => {
