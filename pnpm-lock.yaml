@@ -43,9 +43,6 @@ importers:
       pnpm:
         specifier: 12.21.0
         version: 12.21.0
-      postject:
-        specifier: 1.0.0-alpha.6
-        version: 1.0.0-alpha.6
       rollup:
         specifier: 4.71.1
         version: 4.71.1
@@ -617,6 +614,9 @@ importers:
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime
+      '@ipld/car':
+        specifier: ^5.4.7
+        version: 5.4.7
       '@ipld/dag-cbor':
         specifier: ^10.0.2
         version: 10.0.2
@@ -695,13 +695,25 @@ importers:
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
+      crc-32:
+        specifier: ^1.2.2
+        version: 1.2.2
       memory-level:
         specifier: ^3.1.0
         version: 3.1.0
+      protons-runtime:
+        specifier: ^7.1.2
+        version: 7.1.2
+      snappyjs:
+        specifier: ^0.7.0
+        version: 0.7.0
     devDependencies:
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@types/snappyjs':
+        specifier: 0.7.1
+        version: 0.7.1
       multiformats:
         specifier: 14.0.5
         version: 14.0.5
@@ -1889,6 +1901,9 @@ packages:
   '@types/node@26.6.6':
     resolution: {integrity: sha512-MzQj+8Kx3XI40OmUAE6Qoh58ZMNstNNMwn2nfd3qWsfe7nDNSqJNzes4njhz6AHwrSHOffSLwXU6yb474Q4aog==}
 
+  '@types/snappyjs@0.7.1':
+    resolution: {integrity: sha512-OxjzJ6cQZstysMh6PEwZWmK9qlKZyezHJKOkcUkZDooSFuog2votUEKkxMaTq51UQF3cJkXKQ+XGlj4FSl8JQQ==}
+
   '@types/xsalsa20@1.1.3':
     resolution: {integrity: sha512-xNOKuZozJMimlaO9FYNtDWxdCvH+pyBqpCdnEBmEGXF/wf8+jSsCqLb8ge5TeA8wZy1vRbaKCWWAZHXXWXcK8w==}
 
@@ -2224,16 +2239,17 @@ packages:
   commander@2.20.3:
     resolution: {integrity: sha512-GpVkmM8vF2vQUkj2LvZmD35JxeJOLCwJ9cUkugyk2nuhbv3+mJvpLYYt+0+USMxE+oj+ey/lJEnhZw75x/OMcQ==}
 
-  commander@9.5.0:
-    resolution: {integrity: sha512-KRs7WVDKg86PWiuAqhDrAQnTXZKraVcCc6vFdL14qrZ/DcWwuRo7VoiYXalXO7S5GKpqYiVEwCbgFDfxNHKJBQ==}
-    engines: {node: ^12.20.0 || >=14}
-
   convert-source-map@2.0.0:
     resolution: {integrity: sha512-Kvp459HrV2FEJ1CAsi1Ku+MY3kasH19TFykTz2xWmMeq6bk2NU3XXvfJ+Q61m0xktWwt+1HSYf3JZsTms3aRJg==}
 
   cookie@2.0.2:
     resolution: {integrity: sha512-SL0cVuEdETEp7pN0FuZb01toc3vnODEfVUCooxG1SJN0yIirh7JMb9X9bvfCFf0vzzbT68RdbKDHYTiWy7a7iw==}
     engines: {node: '>=22'}
+
+  crc-32@1.2.2:
+    resolution: {integrity: sha512-ROmzCKrTnOwybPcJApAA6WBWij23HVfGVNKqqrZpuyZOHqK2CwHSvpGuyt/UNNvaIjEd8X5IFGp4Mh+Ie1IHJQ==}
+    engines: {node: '>=0.8'}
+    hasBin: true
 
   csv-parse@7.0.3:
     resolution: {integrity: sha512-YFd3QM/yo17vH91L1IOZuvl09zM0zEEtdfTcOCKWcMdM++MNaQSyp09slXyFCLaPXvHstQFx/xC8myiFHSMUvw==}
@@ -2781,11 +2797,6 @@ packages:
     resolution: {integrity: sha512-RVHEU9/Pp1Fnjr/MpAJsZoADukCKhfIi15OunEYiGktIkYLkPVvC1sioWolGDS7XByMTx9m/IGbro0Js13zhnQ==}
     engines: {node: ^10 || ^12 || >=14}
 
-  postject@1.0.0-alpha.6:
-    resolution: {integrity: sha512-b9Eb8h2eVqNE8edvKdwqkrY6O7kAwmI8kcnBv1NScolYJbo59XUF0noFq+lxbC1yN20bmC0WBEbDC5H/7ASb0A==}
-    engines: {node: '>=14.0.0'}
-    hasBin: true
-
   powershell-utils@0.1.0:
     resolution: {integrity: sha512-dM0jVuXJPsDN6DvRpea484tCUaMiXWjuCn++HGTqUWzGDjv5tZkEZldAJ/UMlqRYGFrD/etByo4/xOuC/snX2A==}
     engines: {node: '>=20'}
@@ -2909,6 +2920,9 @@ packages:
   sisteransi@2.0.0:
     resolution: {integrity: sha512-2WCqLdt12eN6ehLI50S2/ZxoowXU3DD1KVPRyVP0WEsFahrGZZmCdq1K59qjJljMRIDTwx1D9YaRK+hDneBUMg==}
     engines: {node: '>=20'}
+
+  snappyjs@0.7.0:
+    resolution: {integrity: sha512-u5iEEXkMe2EInQio6Wv9LWHOQYRDbD2O9hzS27GpT/lwfIQhTCnHCTqedqHIHe9ZcvQo+9au6vngQayipz1NYw==}
 
   sodium-native@5.1.0:
     resolution: {integrity: sha512-3RxgyWyJlhTsABPnJVpCI5CoTDANZTqqFrEPqr+kjfnRaBihpVtMUE3yTF40ukdoB1APXeoBNKF3MzZAIHg39g==}
@@ -4270,6 +4284,8 @@ snapshots:
     dependencies:
       undici-types: 8.9.0
 
+  '@types/snappyjs@0.7.1': {}
+
   '@types/xsalsa20@1.1.3':
     dependencies:
       '@types/node': 26.6.6
@@ -4510,11 +4526,11 @@ snapshots:
   commander@2.20.3:
     optional: true
 
-  commander@9.5.0: {}
-
   convert-source-map@2.0.0: {}
 
   cookie@2.0.2: {}
+
+  crc-32@1.2.2: {}
 
   csv-parse@7.0.3: {}
 
@@ -5114,10 +5130,6 @@ snapshots:
       picocolors: 1.1.1
       source-map-js: 1.2.4
 
-  postject@1.0.0-alpha.6:
-    dependencies:
-      commander: 9.5.0
-
   powershell-utils@0.1.0: {}
 
   preact@11.3.0: {}
@@ -5264,6 +5276,8 @@ snapshots:
   shell-quote@1.12.0: {}
 
   sisteransi@2.0.0: {}
+
+  snappyjs@0.7.0: {}
 
   sodium-native@5.1.0(bare-events@2.9.2):
     dependencies:

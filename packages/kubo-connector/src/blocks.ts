@@ -5,21 +5,19 @@ import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
-import { carOf, type Holder, holderOf, holdersOf, RootFinder, sectionStart } from './hold.ts'
+import { carOf, type Holder, holderOf, holdersOf, RootFinder, sectionOf } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const PATH = 'dag/import?allow-big-block=true&fast-provide-root=false&stats=true'
 /** Without `mhtype`, Kubo would use the hash function from its `Import.HashFunction` setting. */
 const PIN_PATH = 'block/put?cid-codec=dag-cbor&mhtype=sha2-256&pin=true'
 const BOUNDARY = 'cluster-block-boundary'
-/** A CARv1 header: the length, followed by `{ roots: [], version: 1 }` in DAG-CBOR. */
-const CAR_HEADER = Buffer.from('11a265726f6f7473806776657273696f6e01', 'hex')
 const PART_HEADER = `--${BOUNDARY}\r\nContent-Disposition: file; filename=""\r\nContent-Type: application/octet-stream\r\n\r\n`
-const HEAD = Buffer.concat([Buffer.from(PART_HEADER), CAR_HEADER])
+const HEAD = Buffer.concat([Buffer.from(PART_HEADER), carOf([])])
 const FOOT = Buffer.from(`\r\n--${BOUNDARY}--\r\n`)
 /** Small blocks are copied into buffers of this size, because one write per block would dominate the cost. */
 const PACK_BYTES = 64 * 1024
-/** Blocks above this size are sent without copying. */
+/** Sections above this size are sent on their own. */
 const COPIED_BYTES = PACK_BYTES / 4
 /** Maximum bytes buffered for the connection. */
 const HIGH_WATER = 256 * 1024
@@ -179,6 +177,7 @@ async function* bodyOf(
 ) {
   yield HEAD
   yield first
+  await yieldToEventLoop()
   try {
     yield* others
     yield* hold
@@ -204,8 +203,7 @@ async function* sectionsOf(
     counts.sent++
     counts.bytes += data.length
     await counts.roots?.add(cid, data)
-    yield sectionStart(cid, data)
-    yield data
+    yield sectionOf(cid, data)
   }
 }
 

@@ -3,8 +3,8 @@ import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connec
 import type { HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
-import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 
@@ -94,19 +94,18 @@ export const holdersOf = (roots: readonly CID[]): Promise<Holder[]> => {
 
 /** Encodes a CAR with these nodes as its roots. */
 export function carOf(holders: readonly Holder[]): Uint8Array {
-  const blocks = holders.map(({ cid, data }) => ({ cid: parseCid(cid), data }))
-  const header = dagCbor.encode({ roots: blocks.map(({ cid }) => cid), version: 1 })
-  const sections = blocks.flatMap(({ cid, data }) => [sectionStart(cid, data), data])
-  return Buffer.concat([lengthOf(header.length), header, ...sections])
+  const blocks = holders.map(({ cid, data }) => ({ cid: parseCid(cid), bytes: data }))
+  const roots = blocks.map(({ cid }) => cid)
+  const length = blocks.reduce((sum, block) => sum + blockLength(block), headerLength({ roots }))
+  const writer = createWriter(new ArrayBuffer(length), { roots })
+  for (const block of blocks) writer.write(block)
+  return writer.close()
 }
 
-const lengthOf = (length: number): Uint8Array => varint.encodeTo(length, new Uint8Array(varint.encodingLength(length)))
-
-/** Encodes the prefix of a block's CAR section: the length and the CID. */
-export function sectionStart(cid: CID, data: Uint8Array): Uint8Array {
-  const length = cid.bytes.length + data.length
-  const start = new Uint8Array(varint.encodingLength(length) + cid.bytes.length)
-  varint.encodeTo(length, start)
-  start.set(cid.bytes, start.length - cid.bytes.length)
-  return start
+/** Encodes a block as a CAR section, without the header that precedes the first section. */
+export function sectionOf(cid: CID, bytes: Uint8Array): Uint8Array {
+  const section = Buffer.allocUnsafe(blockLength({ cid, bytes }))
+  const { buffer, byteOffset, byteLength } = section
+  createWriter(buffer, { byteOffset, byteLength, headerSize: 0 }).write({ cid, bytes })
+  return section
 }

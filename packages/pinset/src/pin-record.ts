@@ -7,13 +7,14 @@ import {
   peerFromBytes,
   peerToBytes,
 } from '@cluster/interface/forms'
-import { ProtoReader, ProtoWriter } from './protobuf.ts'
+import { type Reader, reader, type Writer, writer } from 'protons-runtime'
 
-/** Go's storage format for pins (docs/go/raft.md#pin-records). A custom codec, since the bytes must match exactly. */
+/** Go's storage format for pins (docs/go/raft.md#pin-records). The bytes must match Go's exactly. */
 
 const NANOS = 1_000_000_000n
 const VARINT = 0
 const BYTES = 2
+const GROUP = 3
 const tag = (field: number, wireType: number): number => (field << 3) | wireType
 
 const FIELD = {
@@ -65,72 +66,65 @@ export const asStored = (pin: Pin): Pin => ({
   timestamp: pin.timestamp === undefined ? undefined : nanosOf(secondsOf(pin.timestamp)),
 })
 
-const out = new ProtoWriter()
-
 /** Encodes a pin in Go's protobuf storage format. Throws if a CID, peer ID or origin is invalid. */
 export const encodePinRecord = (pin: Pin): Uint8Array => {
-  out.reset()
-  writeBytes(FIELD.cid, cidToBytes(pin.cid))
-  writeUint(FIELD.type, TYPES.indexOf(pin.type))
-  for (const peer of pin.allocations) writeBytes(FIELD.allocations, peerToBytes(peer))
-  writeSint(FIELD.maxDepth, pin.maxDepth)
-  if (pin.reference !== undefined) writeBytes(FIELD.reference, cidToBytes(pin.reference))
-  out.uint(FIELD.options)
-  out.message(() => writeOptions(pin))
-  writeTime(FIELD.timestamp, pin.timestamp)
-  return out.take()
+  const out = writer()
+  writeBytes(out, FIELD.cid, cidToBytes(pin.cid))
+  writeUint(out, FIELD.type, TYPES.indexOf(pin.type))
+  for (const peer of pin.allocations) writeBytes(out, FIELD.allocations, peerToBytes(peer))
+  writeSint(out, FIELD.maxDepth, pin.maxDepth)
+  if (pin.reference !== undefined) writeBytes(out, FIELD.reference, cidToBytes(pin.reference))
+  out.uint32(FIELD.options).fork()
+  writeOptions(out, pin)
+  out.ldelim()
+  writeTime(out, FIELD.timestamp, pin.timestamp)
+  return out.finish()
 }
 
-const writeOptions = (pin: Pin): void => {
-  writeSint(OPTION.replicationFactorMin, pin.replicationFactorMin)
-  writeSint(OPTION.replicationFactorMax, pin.replicationFactorMax)
-  writeText(OPTION.name, pin.name)
-  writeUint64(OPTION.shardSize, pin.shardSize)
-  if (pin.pinUpdate !== undefined) writeBytes(OPTION.pinUpdate, cidToBytes(pin.pinUpdate))
-  writeTime(OPTION.expireAt, pin.expireAt)
-  for (const origin of pin.origins) writeBytes(OPTION.origins, multiaddrToBytes(origin))
+const writeOptions = (out: Writer, pin: Pin): void => {
+  writeSint(out, OPTION.replicationFactorMin, pin.replicationFactorMin)
+  writeSint(out, OPTION.replicationFactorMax, pin.replicationFactorMax)
+  writeText(out, OPTION.name, pin.name)
+  writeUint64(out, OPTION.shardSize, pin.shardSize)
+  if (pin.pinUpdate !== undefined) writeBytes(out, OPTION.pinUpdate, cidToBytes(pin.pinUpdate))
+  writeTime(out, OPTION.expireAt, pin.expireAt)
+  for (const origin of pin.origins) writeBytes(out, OPTION.origins, multiaddrToBytes(origin))
   for (const [key, value] of Object.entries(pin.metadata).sort(byUtf8)) {
-    out.uint(OPTION.metadata)
-    out.message(() => {
-      writeText(KEY, key)
-      writeText(VALUE, value)
-    })
+    out.uint32(OPTION.metadata).fork()
+    writeText(out, KEY, key)
+    writeText(out, VALUE, value)
+    out.ldelim()
   }
 }
 
-const writeBytes = (field: number, value: Uint8Array): void => {
-  out.uint(field)
-  out.bytes(value)
+const writeBytes = (out: Writer, field: number, value: Uint8Array): void => {
+  out.uint32(field).bytes(value)
 }
 
 // As proto3 requires, fields with their default value are omitted.
 
-const writeUint = (field: number, value: number): void => {
-  if (value <= 0) return
-  out.uint(field)
-  out.uint(value)
+const writeUint = (out: Writer, field: number, value: number): void => {
+  if (value > 0) out.uint32(field).uint32(value)
 }
 
-const writeSint = (field: number, value: number): void => {
-  if (value === 0) return
-  out.uint(field)
-  out.sint32(value)
+const writeSint = (out: Writer, field: number, value: number): void => {
+  if (value !== 0) out.uint32(field).sint32(value)
 }
 
-const writeUint64 = (field: number, value: bigint): void => {
+const writeUint64 = (out: Writer, field: number, value: bigint): void => {
   if (value === 0n) return
-  out.uint(field)
-  out.uint64(value)
+  // In protons-runtime 7.1.2 and 8.0.1, `uint64` corrupts values from 2^31 to 2^32 - 1, such as dates after 2038.
+  if (value < 2n ** 32n) out.uint32(field).uint32(Number(value))
+  else out.uint32(field).uint64(value)
 }
 
-const writeText = (field: number, value: string): void => {
-  if (value === '') return
-  out.uint(field)
-  out.text(value)
+const writeText = (out: Writer, field: number, value: string): void => {
+  // The library would encode a lone surrogate as invalid UTF-8, which Go rejects.
+  if (value !== '') out.uint32(field).string(value.toWellFormed())
 }
 
-const writeTime = (field: number, nanos: UnixNanos | undefined): void => {
-  if (nanos !== undefined) writeUint64(field, BigInt.asUintN(64, secondsOf(nanos)))
+const writeTime = (out: Writer, field: number, nanos: UnixNanos | undefined): void => {
+  if (nanos !== undefined) writeUint64(out, field, BigInt.asUintN(64, secondsOf(nanos)))
 }
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
@@ -164,7 +158,7 @@ const emptyDraft = (cid: CidText): Draft => ({
  * These bytes are the record's key in the store.
  */
 export const keyOfRecord = (record: Uint8Array): Uint8Array => {
-  const input = new ProtoReader(record)
+  const input = reader(record)
   if (input.uint32() !== FIELD.cid) throw new TypeError('the record does not start with its CID')
   return input.bytes()
 }
@@ -199,13 +193,13 @@ export const timeOfRecord = (record: Uint8Array): number => {
  */
 export const decodePinRecord = (bytes: Uint8Array, cid: CidText = cidFromBytes(keyOfRecord(bytes))): Pin => {
   const pin = emptyDraft(cid)
-  const input = new ProtoReader(bytes)
-  while (input.more) readField(input, pin)
+  const input = reader(bytes)
+  while (input.pos < input.len) readField(input, pin)
   pin.mode = modeOfDepth(pin.maxDepth)
   return pin
 }
 
-const readField = (input: ProtoReader, pin: Draft): void => {
+const readField = (input: Reader, pin: Draft): void => {
   const field = input.uint32()
   switch (field) {
     case FIELD.type:
@@ -221,17 +215,17 @@ const readField = (input: ProtoReader, pin: Draft): void => {
       pin.reference = cidOrUndefined(input.bytes())
       break
     case FIELD.options:
-      input.message((option) => readOption(input, option, pin))
+      readMessage(input, (option) => readOption(input, option, pin))
       break
     case FIELD.timestamp:
-      pin.timestamp = nanosOf(input.uint64())
+      pin.timestamp = nanosOf(readUint64(input))
       break
     default:
-      input.skip(field)
+      skip(input, field)
   }
 }
 
-const readOption = (input: ProtoReader, option: number, pin: Draft): void => {
+const readOption = (input: Reader, option: number, pin: Draft): void => {
   switch (option) {
     case OPTION.replicationFactorMin:
       pin.replicationFactorMin = input.sint32()
@@ -240,16 +234,16 @@ const readOption = (input: ProtoReader, option: number, pin: Draft): void => {
       pin.replicationFactorMax = input.sint32()
       break
     case OPTION.name:
-      pin.name = input.text()
+      pin.name = readText(input)
       break
     case OPTION.shardSize:
-      pin.shardSize = input.uint64()
+      pin.shardSize = readUint64(input)
       break
     case OPTION.pinUpdate:
       pin.pinUpdate = cidOrUndefined(input.bytes())
       break
     case OPTION.expireAt:
-      pin.expireAt = nanosOf(input.uint64())
+      pin.expireAt = nanosOf(readUint64(input))
       break
     case OPTION.origins:
       pin.origins.push(multiaddrFromBytes(input.bytes()))
@@ -259,20 +253,44 @@ const readOption = (input: ProtoReader, option: number, pin: Draft): void => {
       readMetadata(input, pin.metadata)
       break
     default:
-      input.skip(option)
+      skip(input, option)
   }
 }
 
-const readMetadata = (input: ProtoReader, metadata: Record<string, string>): void => {
+const readMetadata = (input: Reader, metadata: Record<string, string>): void => {
   let key = ''
   let value = ''
-  input.message((field) => {
-    if (field === KEY) key = input.text()
-    else if (field === VALUE) value = input.text()
-    else input.skip(field)
+  readMessage(input, (field) => {
+    if (field === KEY) key = readText(input)
+    else if (field === VALUE) value = readText(input)
+    else skip(input, field)
   })
   // A plain assignment would lose the key `__proto__`.
   Object.defineProperty(metadata, key, { value, enumerable: true, configurable: true, writable: true })
+}
+
+/** Reads a nested message, calling `readField` with the tag of each field. */
+const readMessage = (input: Reader, readField: (tag: number) => void): void => {
+  const end = input.uint32() + input.pos
+  while (input.pos < end) readField(input.uint32())
+  if (input.pos > end) throw new RangeError('a field extends past the end of its message')
+}
+
+/** Decodes invalid UTF-8 to replacement characters, which the library's `string` does not. */
+const readText = (input: Reader): string => utf8.decode(input.bytes())
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
+
+const readUint64 = (input: Reader): bigint => {
+  const value = input.uint64()
+  // The library's `uint64` can read one byte past the end of its input.
+  if (input.pos > input.len) throw new RangeError('the record ends in the middle of a field')
+  return value
+}
+
+/** Skips an unknown field. Groups are rejected, because the library would recurse into them without a limit. */
+const skip = (input: Reader, field: number): void => {
+  if ((field & 7) === GROUP) throw new RangeError(`unknown wire type ${GROUP}`)
+  input.skipType(field & 7)
 }
 
 const cidOrUndefined = (bytes: Uint8Array): CidText | undefined => {

@@ -1,74 +1,57 @@
+import { pinOf } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import { decodePinRecord } from '../src/pin-record.ts'
-import { ProtoReader, ProtoWriter } from '../src/protobuf.ts'
+import { decodePinRecord, encodePinRecord } from '../src/pin-record.ts'
 import { cidOf } from './samples.ts'
 
-const written = (write: (out: ProtoWriter) => void): Uint8Array => {
-  const out = new ProtoWriter()
-  write(out)
-  return out.take()
-}
+const varintOf = (value: bigint): number[] =>
+  value < 0x80n ? [Number(value)] : [Number(value & 0x7fn) | 0x80, ...varintOf(value >> 7n)]
 
-describe('the protobuf wire format', () => {
-  test.each([0, 1, 127, 128, 300, 2 ** 31, 2 ** 32, 2 ** 49, Number.MAX_SAFE_INTEGER])('%i round-trips', (value) => {
-    const bytes = written((out) => out.uint(value))
-    expect(new ProtoReader(bytes).uint64()).toBe(BigInt(value))
-  })
+const decode = (...bytes: number[]) => decodePinRecord(Uint8Array.from(bytes), cidOf(1))
 
-  test.each([0, 1, -1, 63, -64, 2_147_483_647, -2_147_483_648])('%i round-trips as a signed integer', (value) => {
-    expect(new ProtoReader(written((out) => out.sint32(value))).sint32()).toBe(value)
-  })
-
-  test('messages of any length are length-prefixed, and can be nested', () => {
-    for (const length of [0, 1, 126, 127, 128, 129, 16_383, 16_384, 100_000]) {
-      const bytes = written((out) => {
-        out.uint(10)
-        out.message(() => {
-          out.uint(18)
-          out.message(() => out.text('x'.repeat(length)))
-        })
-        out.uint(7)
-      })
-      const input = new ProtoReader(bytes)
-      let text = ''
-      expect(input.uint32()).toBe(10)
-      input.message((outer) => {
-        expect(outer).toBe(18)
-        input.message((size) => {
-          expect(size).toBe(length)
-          for (let i = 0; i < length; i++) text += String.fromCharCode(input.uint32())
-        })
-      })
-      expect(text).toBe('x'.repeat(length))
-      expect(input.uint32()).toBe(7)
-      expect(input.more).toBe(false)
+describe('the protobuf wire format of a pin record', () => {
+  test('64-bit integers are exact around every power of two', () => {
+    for (let bits = 1n; bits <= 64n; bits++) {
+      for (const shardSize of [2n ** bits - 1n, 2n ** (bits - 1n), 2n ** (bits - 1n) + 1n]) {
+        const record = encodePinRecord({ ...pinOf(cidOf(1)), shardSize, timestamp: undefined })
+        const field = [0x20, ...varintOf(shardSize)]
+        expect([...record.subarray(-field.length)]).toEqual(field)
+        expect(decodePinRecord(record).shardSize).toBe(shardSize)
+      }
     }
   })
 
-  test('a small record does not retain the buffer of a preceding large one', () => {
-    const out = new ProtoWriter()
-    out.text('x'.repeat(1_000_000))
-    expect(out.take()).toHaveLength(1_000_003)
-    out.reset()
-    out.text('x')
-    expect(out.take().buffer.byteLength).toBeLessThan(100_000)
+  test.each([0, 1, -1, 63, -64, 2_147_483_647, -2_147_483_648])('%i round-trips as a signed integer', (maxDepth) => {
+    expect(decodePinRecord(encodePinRecord({ ...pinOf(cidOf(1)), maxDepth })).maxDepth).toBe(maxDepth)
+  })
+
+  test('nested messages of any length round-trip', () => {
+    for (const length of [0, 1, 126, 127, 128, 129, 16_383, 16_384, 100_000]) {
+      const metadata = { key: '\ufeffé😀'.padEnd(length, 'x') }
+      expect(decodePinRecord(encodePinRecord(pinOf(cidOf(1), { metadata }))).metadata).toEqual(metadata)
+    }
+  })
+
+  test('a lone surrogate is written, and invalid UTF-8 is read, as a replacement character', () => {
+    const named = (name: string) => encodePinRecord({ ...pinOf(cidOf(1), { name }), timestamp: undefined })
+    expect(named('a\ud800')).toEqual(named('a\ufffd'))
+    expect(decode(0x32, 4, 0x1a, 2, 0xff, 0x61).name).toBe('\ufffda')
   })
 
   test('skips unknown fields and rejects groups', () => {
-    const unknown = Uint8Array.of(0x60, 0x96, 0x01, 0x61, 1, 2, 3, 4, 5, 6, 7, 8, 0x62, 2, 9, 9, 0x65, 1, 2, 3, 4)
-    const input = new ProtoReader(unknown)
-    while (input.more) input.skip(input.uint32())
-    const group = new ProtoReader(Uint8Array.of(0x63, 0x64))
-    expect(() => group.skip(group.uint32())).toThrow('unknown wire type 3')
+    const unknown = [0x60, 0x96, 0x01, 0x61, 1, 2, 3, 4, 5, 6, 7, 8, 0x62, 2, 9, 9, 0x65, 1, 2, 3, 4]
+    expect(decode(...unknown, 0x20, 2).maxDepth).toBe(1)
+    expect(() => decode(0x63, 0x64)).toThrow('unknown wire type 3')
   })
 
-  test('rejects unterminated varints and out-of-bounds lengths', () => {
-    const endless = new Uint8Array(11).fill(0x80)
-    expect(() => new ProtoReader(endless).uint32()).toThrow(RangeError)
-    expect(() => new ProtoReader(endless).uint64()).toThrow(RangeError)
-    expect(() => new ProtoReader(Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f)).bytes()).toThrow(RangeError)
-    expect(() => new ProtoReader(Uint8Array.of(5, 1, 2)).text()).toThrow(RangeError)
+  test.each([
+    ['an unterminated 32-bit varint', [0x20, 0x80]],
+    ['an unterminated 64-bit varint', [0x38, 0x80, 0x80, 0x80]],
+    ['a field longer than the record', [0x1a, 0xff, 0xff, 0xff, 0xff, 0x0f]],
+    ['a message longer than the record', [0x32, 5, 0x08, 2]],
+    ['a field longer than its message', [0x32, 2, 0x1a, 1, 0x61]],
+  ])('rejects %s', (_, bytes) => {
+    expect(() => decode(...bytes)).toThrow(RangeError)
   })
 
   test('arbitrary bytes either decode to a pin or throw', () => {

@@ -1,12 +1,14 @@
+import { uncompress } from 'snappyjs'
 import { isIntact } from './checksum.ts'
 import { Cursor } from './cursor.ts'
-import { unsnappy } from './snappy.ts'
 
 const FOOTER = 48
 const MAGIC = 0xdb4775248b80fb57n
 /** Bytes after each block: its compression type and checksum. */
 const TRAILER = 5
 const SNAPPY = 1
+/** In Snappy, three bytes expand to at most 64. A larger declared length is rejected before it is allocated. */
+const EXPANSION_MAX = 32
 
 /**
  * Verifies each block of a LevelDB table file, and yields its size. The blocks are contiguous: data blocks, filter,
@@ -50,7 +52,7 @@ const handleAt = (cursor: Cursor): Handle => ({ from: cursor.varint(), size: cur
  */
 function* listed(bytes: Buffer, { from, size }: Handle): Generator<Handle> {
   const stored = bytes.subarray(from, from + size)
-  const list = bytes[from + size] === SNAPPY ? unsnappy(stored) : stored
+  const list = bytes[from + size] === SNAPPY ? uncompress(stored, EXPANSION_MAX * size) : stored
   const restarts = list.readUInt32LE(list.length - 4)
   const cursor = new Cursor(list.subarray(0, list.length - 4 * (1 + restarts)))
   while (!cursor.isAtEnd) {
