@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Reads the Node flags from a program's regular launcher script, so that the archives use the same ones. */
-export async function nodeFlags(program: 'service' | 'ctl'): Promise<string> {
-  const launcher = join(import.meta.dirname, `../../apps/${program}/bin/ipfs-cluster-${program}`)
-  const [, flags] = /^flags='(.*)'$/m.exec(await readFile(launcher, 'utf8')) ?? []
-  if (flags === undefined) throw new Error(`${launcher} has no flags='…' line`)
-  return flags
+const START_SCRIPT = join(import.meta.dirname, '../../apps/service/bin/ipfs-cluster-service')
+
+/** Reads the Node flags from the regular launcher script, so that releases use the same ones. */
+export async function nodeFlags(): Promise<readonly string[]> {
+  const [, flags] = /^flags='(.*)'$/m.exec(await readFile(START_SCRIPT, 'utf8')) ?? []
+  if (flags === undefined) throw new Error(`${START_SCRIPT} has no flags='…' line`)
+  return flags.split(' ')
 }

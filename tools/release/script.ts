@@ -8,8 +8,8 @@ import { nodeFlags } from './node-flags.ts'
  */
 const script = async (home: string): Promise<string> => `#!/bin/sh
 case \${0##*/} in
-  ipfs-cluster-ctl) program=ctl flags='${await nodeFlags('ctl')}' ;;
-  *) program=service flags='${await nodeFlags('service')}' ;;
+  ipfs-cluster-ctl) program=ctl flags= ;;
+  *) program=service flags='${(await nodeFlags()).join(' ')}' ;;
 esac
 file=$0
 while [ -L "$file" ]; do

@@ -5,11 +5,11 @@ import { delimiter, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
 /**
- * A script that imitates a newer Node version. It fails if it is given `--no-parallel-scavenge`, and otherwise prints
- * its arguments.
+ * A script that imitates a newer Node version. It fails if it is given one of the flags, and otherwise prints its
+ * arguments.
  */
 const NODE = `#!/bin/sh
-case "$*" in *--no-parallel-scavenge*) exit 9 ;; esac
+case "$*" in *--no-allocation-site-pretenuring*) exit 9 ;; esac
 echo "$@"
 `
 
@@ -21,6 +21,7 @@ it('the system Node only gets the flags that it supports', () => {
   writeFileSync(join(folder, 'node'), NODE, { mode: 0o755 })
   const env = { PATH: `${folder}${delimiter}${process.env.PATH}` }
   const words = execFileSync('sh', [script, 'daemon'], { env, encoding: 'utf8' }).trim().split(' ')
-  expect(words).toContain('--max-semi-space-size=16')
+  expect(words).toContain('--scavenger-max-new-space-capacity-mb=4')
+  expect(words).not.toContain('--no-allocation-site-pretenuring')
   expect(words.slice(-2)).toEqual([`${script}.cjs`, 'daemon'])
 })

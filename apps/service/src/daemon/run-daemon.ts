@@ -13,7 +13,6 @@ import { parsePeers } from '../init/peers.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
-import { keepTicksFast } from './fast-ticks.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
 import { runtimeEnvironmentOf, startWarnings, warningLine } from './start-warnings.ts'
@@ -36,7 +35,6 @@ type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 
 /** Runs a peer until it stops, holding the lock on its configuration directory. */
 export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promise<void> {
-  keepTicksFast()
   const { session, say } = options
   const bootstrap = parsePeers(options.bootstrap ?? '', '--bootstrap').map(({ address }) => address)
   const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
