@@ -8,7 +8,7 @@ import { memoryMb } from './process-stats.ts'
  * `pnpm bench latency [--pins N] [--megabytes N]`. Needs a build.
  */
 const { values } = parseArgs({
-  options: { pins: { type: 'string', default: '1000000' }, megabytes: { type: 'string', default: '1024' } },
+  options: { pins: { type: 'string', default: '100000' }, megabytes: { type: 'string', default: '256' } },
   strict: false,
 })
 

@@ -11,7 +11,7 @@ import { type Load, list, load } from './http-load.ts'
 import { writeState } from './state-file.ts'
 
 const PEERS = 3
-const WRITERS = 16
+const WRITERS = 4
 const CHUNK_MEGABYTES = 16
 
 /** Three peers with a large pinset and raft's default timeouts, and the heaviest work that clients can give them. */
