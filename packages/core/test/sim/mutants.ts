@@ -71,7 +71,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'everywhere-not-awaited': {
     bug: 'a removal does not wait for pins with factor -1',
     violates: ['removal', 'durability'],
-    seed: 39,
+    seed: 38,
     edits: [
       {
         file: 'placement/reconciler/departure.ts',
@@ -83,7 +83,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'counts-allocations': {
     bug: 'allocations to live peers count as replicas',
     violates: ['health'],
-    seed: 1,
+    seed: 2,
     edits: [
       {
         file: 'replicas/observed.ts',
@@ -96,7 +96,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'stays-on-full-peer': {
     bug: 'a pin that does not fit stays on the full peer',
     violates: ['convergence'],
-    seed: 2,
+    seed: 16,
     edits: [{ file: 'placement/reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
   },
   'trusts-cut-list': {
@@ -114,7 +114,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'no-grace-period': {
     bug: 'the content of a bulk removal is freed at once',
     violates: ['undo'],
-    seed: 1,
+    seed: 4,
     edits: [{ file: 'pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
   },
   'ignores-checksum': {
