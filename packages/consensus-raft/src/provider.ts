@@ -50,6 +50,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   #entry: Entry | undefined
   #clusterId: string | undefined
   #savingClusterId = Promise.resolve()
+  #savingMembers = Promise.resolve()
   /** The latest peerset in the log. Still valid after raft has stopped. */
   #members: readonly PeerId[] = []
 
@@ -157,7 +158,9 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       this.#members = members
       if (!hasChanged || members.length === 0) return
       network.connections.keep(members)
-      network.book.setMembers(members).catch((err: unknown) => logger.child('pstoremgr').error(errorText(err)))
+      this.#savingMembers = network.book
+        .setMembers(members)
+        .catch((err: unknown) => logger.child('pstoremgr').error(errorText(err)))
     }
     raft.onChange(update)
     const { configuration, group = admission?.target.clusterId } = raft.status()
@@ -191,6 +194,8 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       whenReady: async (options = {}) => {
         const signal = AbortSignal.any([stopping.signal, ...(options.signal ? [options.signal] : [])])
         await becomeReady({ ...this.#deps, signal }, session, entry)
+        // Until the peerstore file is written, only the join record has the addresses of the cluster.
+        await this.#savingMembers
         await folder.forgetJoin()
         await folder.rememberLog()
         // `unnotifiedRemoval` only rejects when the peer is stopping, so there is nothing to do.

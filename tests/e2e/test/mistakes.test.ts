@@ -258,7 +258,7 @@ describe('peers are discovered', () => {
     const name = a.address.replace('/ip4/127.0.0.1/', '/dns4/localhost/')
     b.start({ args: ['--bootstrap', name] })
     await b.ready()
-    expect(await b.readPeerstore()).toContain(name)
+    await expect.poll(() => b.readPeerstore(), { timeout: 20_000 }).toContain(name)
     await expectGoodStart(cluster.peers)
   })
 
