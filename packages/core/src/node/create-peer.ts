@@ -19,6 +19,9 @@ export function createPeer(options: PeerOptions): Promise<RaftPeer>
 export async function createPeer(
   options: PeerOptions & { readonly consensus?: ConsensusFactory<ConsensusSession> },
 ): Promise<Peer | RaftPeer> {
+  // Check this first: a join is recorded on disk, and every later start would resume it.
+  if (options.bootstrap?.length && options.libp2p === undefined && options.network === undefined)
+    invalidOption('bootstrap: a peer without a network cannot join a cluster; also pass `libp2p`')
   if (options.consensus !== undefined) return startPeer(options, options.consensus)
   const peer = await startPeer(options, (context) => raftProvider(options, context))
   return { ...peer, ...raftComponentsOf(peer.session) }
@@ -30,7 +33,11 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
   const { raftFolder = folder === undefined ? new MemoryFolder() : join(folder, 'raft') } = options
   // The log check is an RPC, which a transport that only carries raft's messages cannot make.
   const skipsLogCheck = options.raftTransport !== undefined
-  const listed = initPeerset?.map((entry) => initPeerOf(entry)?.peer ?? invalidPeer(entry))
+  const listed = initPeerset?.map(
+    (entry) =>
+      initPeerOf(entry)?.peer ??
+      invalidOption(`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`),
+  )
   if (skipsLogCheck && listed !== undefined && listed.length > 1)
     logger.warn('with `raftTransport`, the loss of one disk can lose pins: use `libp2p` or `network` instead')
   return new RaftProvider({
@@ -47,7 +54,6 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
   })
 }
 
-function invalidPeer(entry: string): never {
-  const problems = [`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`]
-  throw new ClusterError('CONFIG_INVALID', { file: 'the options of createPeer', problems })
+function invalidOption(problem: string): never {
+  throw new ClusterError('CONFIG_INVALID', { file: 'the options of createPeer', problems: [problem] })
 }

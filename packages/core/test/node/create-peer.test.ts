@@ -114,3 +114,9 @@ it('peers that only share a raft transport still bootstrap a cluster', async () 
   onTestFinished(async () => void (await Promise.all(peers.map((peer) => peer.stop()))))
   for (const { membership } of peers) expect(membership.voters()).toHaveLength(3)
 })
+
+it('a peer without a network refuses to join, and its folder stays usable', async () => {
+  const { folder, address } = await LibraryPeer.create()
+  await expect(createPeer({ ipfs: new FakeIpfs(), folder, bootstrap: [address] })).rejects.toThrow('libp2p')
+  await (await createPeer({ ipfs: new FakeIpfs(), folder })).stop()
+})
