@@ -4,12 +4,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BulkChange, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
+import { type BulkLine, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { escapeStrings } from '../src/format/escape.ts'
+import { pinText } from '../src/format/text.ts'
 import { runProgram } from './run-program.ts'
-import { startCluster } from './server.ts'
+import { OTHER, startCluster } from './server.ts'
 import { fakeTerminal } from './terminal.ts'
 
 const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
@@ -110,12 +112,46 @@ describe('--mirror removes nothing', () => {
   it.each([
     ['within a CID', `${A}\n${B.slice(0, 30)}`, 'some items are unreadable'],
     ['within a name', `${A},first\n${B},sec`, 'no line break'],
+    ['after a page', `{"files":[{"cid":"${A}"}],"next_page_token":"x"}`, 'points to a further page'],
     ['within an object', listOf([A, B]).slice(0, -5), 'some items are unreadable'],
     ['between the objects of an array', `[{"cid":"${A}"},{"cid":"${B}"}`, 'array is not terminated'],
   ])('if a file is truncated %s', async (_, text, why) => {
     const { mirror, pinned } = await startTarget([A, B, C])
     expect(await mirror(fileWith(text))).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
     expect(pinned()).toEqual([A, B, C])
+  })
+
+  it.each([
+    ['an ignored column', `cid,thumbnail\n${A},${B}\n`, `line 2, ${B}: not pinned`],
+    ['a line that may be a comment', `${A}\n#1 Heron ${B}\n`, `line 2, ${B}: not pinned`],
+    ["the saved listing of a peer's Kubo", `${A} recursive ipfs-cluster\n`, 'belongs to a cluster'],
+    ['a listing of indirect pins', `${A} indirect\n`, 'only indirect pins'],
+  ])('if a CID is passed over in %s', async (_, text, why) => {
+    const { mirror, pinned } = await startTarget([A, B, C])
+    expect(await mirror(fileWith(text))).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
+    expect(pinned()).toEqual([A, B, C])
+  })
+
+  it('but those that are commented out, with a warning', async () => {
+    const { mirror, pinned } = await startTarget([A, B, C])
+    const { code, stderr } = await mirror(fileWith(`${A}\n# ${B}\n${C}\n`))
+    expect({ code, pinned: pinned() }).toEqual({ code: 0, pinned: [A, C] })
+    expect(stderr).toContain(`line 2: not pinning ${B}`)
+  })
+
+  it('that the metadata of a row mentions', async () => {
+    const { mirror, pinned } = await startTarget([A, B, C])
+    const { code, stderr } = await mirror(fileWith(`cid,metadata.thumbnail\n${A},${B}\n`))
+    expect({ code, pinned: pinned() }).toEqual({ code: 0, pinned: [A, B] })
+    expect(stderr).toContain('stored as text, and not pinned')
+  })
+
+  it('that Kubo lists as an indirect pin', async () => {
+    const { mirror, pinned } = await startTarget([A, B])
+    expect((await mirror(fileWith(`${A} recursive\n${B} indirect\n${C} indirect\n`))).stdout).toBe(
+      'format: ipfs pin ls; columns: cid, mode, name\n3 read: 0 pinned, 1 unchanged, 2 indirect, 0 failed\n',
+    )
+    expect(pinned()).toEqual([A, B])
   })
 
   it('and pins nothing if a backup fails its checksum', async () => {
@@ -152,7 +188,7 @@ it.each([
   const { api, mirror, pinned } = await startTarget([B, C])
   expect(await mirror(`--from=${from}`, await start())).toEqual({
     code: 0,
-    stdout: '2 read: 1 pinned, 1 unchanged, 1 unpinned, 0 failed\n',
+    stdout: expect.stringContaining('2 read: 1 pinned, 1 unchanged, 1 unpinned, 0 failed'),
     stderr: expect.stringMatching(/^warning: .*no undo.*\n$/),
   })
   expect(pinned()).toEqual([B, A])
@@ -169,9 +205,29 @@ it('--mirror keeps sharded content whose cluster DAG a Kubo lists, since Kubo ne
   expect(pinned()).toEqual([A, C])
 })
 
+it('--mirror keeps what the text of `pin ls` does not show', async () => {
+  const { api, mirror } = await startTarget([])
+  const pin = {
+    ...pinOf(A),
+    ...ONE,
+    name: 'a\tb',
+    metadata: { k: 'v' },
+    origins: [`/ip4/192.0.2.1/tcp/1/p2p/${OTHER}`],
+  }
+  api.pinset.set(A, pin)
+  expect((await mirror(fileWith(`${pinText(escapeStrings(pin))}\n`))).stdout).toContain('1 unchanged, 0 failed')
+  expect(api.pinset.get(A)).toEqual(pin)
+})
+
+it('--mirror does not take a name in brackets for JSON', async () => {
+  const { mirror, pinned } = await startTarget([A, B])
+  expect(await mirror(fileWith(`[draft] map,${A}\n`))).toMatchObject({ code: 0 })
+  expect(pinned()).toEqual([A])
+})
+
 it('--mirror sends its plan as one operation, and prints how to undo it', async () => {
   const { api, mirror } = await startTarget([B, C])
-  const got: { changes?: readonly BulkChange[]; options?: unknown } = {}
+  const got: { changes?: readonly BulkLine[]; options?: unknown } = {}
   const history: HistoryApi = {
     operations: async () => [],
     async *bulk(changes, options) {
@@ -190,7 +246,7 @@ it('--mirror sends its plan as one operation, and prints how to undo it', async 
   Object.assign(api, history)
   expect(await mirror('--purge', fileWith(`${A},new\n${B},renamed\n`))).toEqual({
     code: 0,
-    stdout: '2 read: 1 pinned, 0 unchanged, 1 changed, 1 unpinned, 0 failed\n',
+    stdout: expect.stringContaining('2 read: 1 pinned, 0 unchanged, 1 changed, 1 unpinned, 0 failed'),
     stderr: 'To restore the removed and changed pins: ipfs-cluster-ctl undo op7\n',
   })
   expect(got).toMatchObject({

@@ -4,10 +4,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import timers from 'node:timers/promises'
 import { type Pin, pinOf } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { FAKE_PEER_ID, FakeKubo, fakePeer } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { kuboId } from '../src/import/kubo-pins.ts'
 import { RemoteSource } from '../src/import/remote-source.ts'
 import { servicePins } from '../src/import/service-pins.ts'
 import { startPinningService } from './pinning-service.ts'
@@ -168,6 +170,44 @@ describe('pin import --from kubo', () => {
     ])
   })
 
+  it.each([[[]], [['--mirror']]])('leaves pins with the mark of a cluster as they are %j', async (flags) => {
+    await using kubo = await FakeKubo.start()
+    kubo.repo.pins.set(A, 'recursive').set(B, 'recursive').set(C, 'recursive')
+    kubo.repo.pinNames.set(A, 'ipfs-cluster').set(B, 'ipfs-cluster').set(C, 'ipfs-cluster, over the direct pin mine')
+    const { api, run } = await startTarget()
+    const before = { ...pinOf(A), ...ONE, name: 'ours', metadata: { a: '1' }, expireAt: SOON }
+    api.pinset.set(A, before)
+    expect(await run('--from=kubo', ...flags, kubo.api)).toMatchObject({ code: 0 })
+    expect([A, B, C].map((cid) => api.pinset.get(cid))).toMatchObject([before, { name: '' }, { name: 'mine' }])
+  })
+
+  it("neither changes nor removes pins when it reads the cluster's own Kubo", async () => {
+    await using kubo = await FakeKubo.start()
+    kubo.repo.pins.set(A, 'recursive').set(C, 'recursive')
+    const { api, run } = await startTarget()
+    const peer = fakePeer(FAKE_PEER_ID, 'peer')
+    api.members = [{ ...peer, ipfs: { ...peer.ipfs, id: await kuboId(new RemoteSource(kubo.api, undefined)) } }]
+    const before = [A, B].map((cid) => ({ ...pinOf(cid), ...ONE, name: 'ours', expireAt: SOON }))
+    for (const pin of before) api.pinset.set(pin.cid, pin)
+    expect(await run('--from=kubo', kubo.api)).toMatchObject({ code: 0 })
+    expect((await run('--from=kubo', '--mirror', kubo.api)).stderr).toContain('this Kubo belongs to the cluster')
+    expect([...api.pinset.values()]).toMatchObject([...before, { cid: C }])
+  })
+
+  it('neither changes nor removes pins if the Kubo may be that of a stopped peer', async () => {
+    await using kubo = await FakeKubo.start()
+    kubo.repo.pins.set(A, 'recursive').set(C, 'recursive')
+    const { api, run } = await startTarget()
+    const peer = fakePeer(OTHER, 'stopped')
+    api.members = [{ ...peer, error: 'unreachable', ipfs: { ...peer.ipfs, id: undefined } }]
+    const before = [A, B].map((cid) => ({ ...pinOf(cid), ...ONE, name: 'ours', expireAt: SOON }))
+    for (const pin of before) api.pinset.set(pin.cid, pin)
+    const stderr = expect.stringContaining(`may belong to peer ${OTHER}`)
+    expect(await run('--from=kubo', kubo.api)).toMatchObject({ code: 0, stderr })
+    expect(await run('--from=kubo', '--mirror', kubo.api)).toMatchObject({ code: 1, stderr })
+    expect([...api.pinset.values()]).toMatchObject([...before, { cid: C }])
+  })
+
   it('reports a listing that Kubo aborts as incomplete', async () => {
     await using kubo = await FakeKubo.start()
     kubo.repo.pins.set(A, 'recursive').set(B, 'recursive')
@@ -202,6 +242,38 @@ describe('pin import --from service', () => {
       code: 1,
       stderr: expect.stringContaining('no such token'),
     })
+  })
+
+  /** Reads a service that first gives these responses, and records the waits instead of waiting. */
+  async function readLimited(refusals: (readonly [status: number, retryAfter?: string])[]) {
+    const server = createServer((_, response) => {
+      const [status = 200, after] = refusals.shift() ?? []
+      const pin = { cid: A, meta: { n: 1, none: null } }
+      response.writeHead(status, after ? { 'retry-after': after } : {})
+      response.end(JSON.stringify({ count: 1, results: [{ requestid: 'r', pin }] }))
+    }).listen(0, '127.0.0.1')
+    const wait = vi.spyOn(timers, 'setTimeout').mockResolvedValue(undefined)
+    onTestFinished(() => {
+      wait.mockRestore()
+      server.close()
+    })
+    await once(server, 'listening')
+    const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    const found = await Array.fromAsync(servicePins(new RemoteSource(address, undefined)))
+    return { found, waits: wait.mock.calls.map(([ms]) => ms) }
+  }
+
+  it('waits for a rate limit, and converts metadata to text', async () => {
+    const date = new Date(Date.now() + 600_000).toUTCString()
+    expect(await readLimited([[429, '15'], [429], [503, date]])).toMatchObject({
+      found: [{ value: { cid: A, metadata: { n: '1', none: 'null' } } }],
+      waits: [15_000, 2_000, expect.closeTo(600_000, -5)],
+    })
+  })
+
+  it('gives up on a rate limit that does not end', async () => {
+    await expect(readLimited([[429, '86400']])).rejects.toThrow('try again in 86400 s')
+    await expect(readLimited(Array.from({ length: 11 }, () => [429, '1']))).rejects.toThrow('limiting requests')
   })
 
   it('paginates, even if many pins have the same timestamp', async () => {

@@ -52,7 +52,7 @@ describe('pin import', () => {
     const pin = vi.spyOn(api, 'pin')
     expect(await run()).toEqual({
       code: 0,
-      stdout: '2 read: 2 pinned, 0 unchanged, 0 failed\n',
+      stdout: expect.stringContaining('2 read: 2 pinned, 0 unchanged, 0 failed'),
       stderr: '',
     })
     expect(api.pinset.get(A)).toMatchObject(known)
@@ -71,7 +71,7 @@ describe('pin import', () => {
     )
     await run()
     api.calls.length = 0
-    expect((await run()).stdout).toBe('2 read: 0 pinned, 2 unchanged, 0 failed\n')
+    expect((await run()).stdout).toMatch(/^format: JSON; columns: cid, .*\n2 read: 0 pinned, 2 unchanged, 0 failed$/m)
     expect(api.calls.filter((call) => call.startsWith('pin '))).toEqual([])
   })
 
@@ -158,19 +158,19 @@ describe('pin import', () => {
     const lines = [
       lineOf(A),
       'words',
-      `{"cid":"${B}","nmae":"x"}`,
+      `{"cid":"${B}","mode":"x"}`,
       '{"cid":"nothing"}',
       lineOf(C).slice(0, 60),
       lineOf(C),
     ]
     const { code, stdout, stderr } = await run(lines.join('\n'))
     expect(code).toBe(1)
-    expect(stdout).toBe('6 read: 1 pinned, 0 unchanged, 5 failed\n')
+    expect(stdout).toMatch(/^format: JSON; columns: cid, .*\n6 read: 1 pinned, 0 unchanged, 5 failed$/m)
     const errors = stderr.trimEnd().split('\n').sort()
     expect(errors).toEqual([
       `error on line 1, ${A}: not this one`,
       expect.stringMatching(/^error on line 2: invalid JSON: the input does not start with \{$/),
-      `error on line 3, ${B}: unknown key "nmae"`,
+      `error on line 3, ${B}: mode: expected the pin mode recursive or direct, got "x"`,
       expect.stringMatching(/^error on line 4, nothing: cid: "nothing": invalid cid: /),
       expect.stringMatching(/^error on line 5: .*JSON/),
     ])
@@ -239,7 +239,11 @@ describe('pin import', () => {
     expect(code).toBe(2)
     expect(stdout).toContain('follower mode')
     const closed = await runProgram(['-l', '/ip4/127.0.0.1/tcp/1', 'pin', 'import', path])
-    expect(closed).toMatchObject({ code: 1, stderr: '', stdout: expect.stringContaining('Code: 0') })
+    expect(closed).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^No peer is listening .*\n$/),
+      stdout: expect.stringContaining('Code: 0'),
+    })
   })
 
   it('drops the allocations to fit large metadata, and names the limit if it still does not fit', async () => {
@@ -278,7 +282,7 @@ describe('pin import', () => {
     const { code, stdout, stderr } = await run()
     expect({ code, stdout }).toEqual({
       code: 1,
-      stdout: '3 read: 0 pinned, 0 unchanged, 2 parts of sharded content, 1 failed\n',
+      stdout: expect.stringContaining('3 read: 0 pinned, 0 unchanged, 2 parts of sharded content, 1 failed'),
     })
     expect(stderr).toMatch(new RegExp(`^error on line 1, ${A}: "films" is sharded.* pin add ${A}\``))
     api.pinset.set(A, { ...pinOf(A), replicationFactorMin: 1, replicationFactorMax: 1 })
@@ -291,11 +295,13 @@ describe('pin import', () => {
     api.pinset.set(B, { ...pinOf(B), replicationFactorMin: 1, replicationFactorMax: 1 })
     const { code, stdout } = await run()
     expect(code).toBe(0)
-    const [pin, summary] = stdout.split('\n')
+    const [pin, ...summary] = stdout.split('\n')
     expect(pin).toMatch(
       new RegExp(`^\\+ ${A} \\| planned \\| PIN \\| Repl\\. Factor: 1--1 \\| Allocations: \\[${FAKE_PEER_ID}\\]`),
     )
-    expect(summary).toBe('2 read: 1 to be pinned, 1 unchanged, 0 failed')
+    expect(summary.join('\n')).toMatch(
+      /^format: JSON; columns: cid, .*\n2 read: 1 to be pinned, 1 unchanged, 0 failed$/m,
+    )
     expect([...api.pinset.keys()]).toEqual([B])
   })
 
@@ -303,6 +309,7 @@ describe('pin import', () => {
     const { run } = await importing(lineOf(A), '--enc=json')
     expect(JSON.parse((await run()).stdout)).toEqual({
       ...{ read: 1, pinned: 1, improved: 0, unchanged: 0, expired: 0, sharded: 0, failed: 0, unpinned: 0 },
+      ...{ indirect: 0, format: 'JSON', columns: expect.arrayContaining(['cid', 'name']) },
     })
   })
 })

@@ -1,22 +1,9 @@
 import type { CidText } from '@cluster/interface'
-import { RestError } from '@cluster/rest-api/client'
+import { affectsAllPins, RestError } from '@cluster/rest-api/client'
 import type { Progress } from './progress.ts'
 
-/**
- * Maximum number of concurrent pin requests. Concurrency speeds up an import, because the leader commits concurrent
- * requests in a single write.
- */
+/** Maximum number of pins that are imported at a time. Those that are ready to be written form one bulk request. */
 const CONCURRENCY = 64
-
-/**
- * The codes of API errors that are not specific to one pin. After such an error, every later pin request would fail
- * too.
- */
-const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
-  ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP'],
-])
-/** Whether an error would also fail all later pins: a fatal code, no response (status 0), or an unknown route (404). */
-const isFatal = ({ status, code }: RestError): boolean => status === 0 || status === 404 || FATAL_CODES.has(code)
 
 /** Processes items concurrently. Rejects with the first error, once all workers have finished. */
 export async function inParallel<T>(
@@ -48,7 +35,7 @@ export async function guarded(
   try {
     return await work()
   } catch (err) {
-    if (!(err instanceof RestError) || isFatal(err)) throw err
+    if (!(err instanceof RestError) || affectsAllPins(err)) throw err
     return progress.fail(at, cid, err.message)
   }
 }

@@ -1,9 +1,25 @@
-import { backupTrailerOf, errorText, ObjectReader, type Pin, pinReader } from '@cluster/interface'
+import { backupTrailerOf, errorText, isObject, ObjectReader, type Pin, pinReader } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { cidArgument, peerArgument } from '../arguments.ts'
 
+/** What a source knows about the origin of a pin. */
+interface Provenance {
+  /** Kubo holds the CID only as a part of another pin. It is neither pinned nor unpinned. */
+  isIndirect?: boolean
+  /** A cluster may have made this pin in Kubo, which knows none of its options. An existing pin stays as it is. */
+  keepsExisting?: boolean
+  /** Other CIDs in the name or metadata of a row. They are neither pinned nor unpinned. */
+  mentions?: readonly string[]
+  /** The pin shows that its source lists only a part of the pinset, for this reason. Nothing is unpinned. */
+  whyPartial?: string
+  /** The pin is from the text of `pin ls`, which omits metadata and origins, and escapes names. */
+  isPrinted?: boolean
+}
+
 /** An item read from a source, or the reason why it is invalid. `at` is its location, such as `line 3`. */
-export type Read<T> = { at: string; value: T } | { at: string; cid: string | undefined; why: string }
+export type Read<T> = ({ at: string; value: T } & Provenance) | { at: string; cid: string | undefined; why: string }
+
+export type ReadPin = Extract<Read<Pin>, { value: Pin }>
 
 export const toPin = pinReader({
   cid: (text) => canonicalCid(cidArgument(text)),
@@ -13,6 +29,17 @@ export const toPin = pinReader({
     if (!text.startsWith('/')) throw new TypeError('a multiaddress must start with /')
   },
 })
+
+/** Converts the values of metadata to text, because services also store numbers, `null` and objects. */
+export const textValues = (metadata: unknown): unknown =>
+  isObject(metadata)
+    ? Object.fromEntries(
+        Object.entries(metadata).map(([key, value]) => [
+          key,
+          typeof value === 'string' ? value : JSON.stringify(value),
+        ]),
+      )
+    : metadata
 
 const cidIn = (value: unknown): string | undefined =>
   typeof value === 'object' && value !== null && 'cid' in value && typeof value.cid === 'string' ? value.cid : undefined

@@ -1,60 +1,83 @@
 import { createReadStream } from 'node:fs'
 import { errorText, type Pin, Utf8Stream } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
-import { exportedPins, type Read } from './exported-pins.ts'
+import { mentionsCid } from './cid-search.ts'
+import type { Read, ReadPin } from './exported-pins.ts'
+import { jsonPins } from './json-pins.ts'
+import { withoutMark } from './kubo-pins.ts'
+import { type Layout, SAMPLE } from './layout.ts'
 import { listedCids } from './listed-cids.ts'
 import { THE_SOURCE } from './progress.ts'
 import { TruncationCheck } from './truncation-check.ts'
 
+/** A list can start with a bracket too, in a name such as `[draft] map`. */
+const JSON_START = /^(?:\{\s*["'}]|\[\s*[[{"\]])/
+/** If this many items at the start have no CID, the input is taken for something other than a list of pins. */
+const LEADING_ERRORS_MAX = 1_000
+
 /**
- * Yields the pins in a file, or in stdin if `file` is `-`. The input is either a pinset export or a list of CIDs.
- * Throws ClientError if the input is unreadable or empty, or if its first item is not a pin. With `mustBeComplete`,
- * also throws if the input is a corrupt backup.
+ * Yields the pins in a file, or in stdin if `file` is `-`. Throws ClientError if the input is unreadable or has no
+ * CIDs. With `mustBeComplete`, also throws if the input is a corrupt backup.
  */
-export async function* filePins(
-  file: string,
-  warn: (text: string) => void,
-  mustBeComplete = false,
-): AsyncGenerator<Read<Pin>> {
+export async function* filePins(file: string, layout: Layout, mustBeComplete = false): AsyncGenerator<Read<Pin>> {
   const fail = (why: string) => new ClientError(`reading ${file}`, why)
-  let isEmpty = true
+  const leading: Exclude<Read<Pin>, ReadPin>[] = []
+  let hasCids = false
   try {
     const text = textOf(file === '-' ? process.stdin : createReadStream(file))
     const end = mustBeComplete ? new TruncationCheck() : undefined
-    for await (const next of pinsIn(end?.watch(text) ?? text, warn)) {
-      if (isEmpty && 'why' in next) throw fail(`${next.at}: ${next.why}. This is not a list of pins`)
-      isEmpty = false
-      yield next
+    for await (const next of pinsIn(end?.watch(text) ?? text, layout)) {
+      if (hasCids || 'value' in next || mentionsCid(next.cid ?? '')) {
+        hasCids = true
+        yield* leading.splice(0)
+        yield next
+      } else if (leading.push(next) === LEADING_ERRORS_MAX) break
     }
-    const why = isEmpty ? undefined : end?.verify()
+    const why = hasCids ? end?.verify(layout) : undefined
     if (why !== undefined) yield { at: THE_SOURCE, cid: undefined, why }
   } catch (err) {
-    throw err instanceof ClientError ? err : fail(errorText(err))
+    throw err instanceof ClientError ? err : fail(errorText(err).replaceAll(/\s+/g, ' '))
   }
-  if (isEmpty) throw fail('no pins found')
+  const [first] = leading
+  if (!hasCids) throw fail(first ? `${first.at}: ${first.why}. This is not a list of pins` : 'no pins found')
 }
 
-async function* pinsIn(
+/** Detects the format of UTF-8 input, and yields its pins. */
+export async function* pinsIn(
   chunks: AsyncGenerator<Uint8Array, undefined>,
-  warn: (text: string) => void,
+  layout: Layout,
 ): AsyncGenerator<Read<Pin>> {
   const buffered: Uint8Array[] = []
-  let start = ''
-  while (start === '') {
+  for (let size = 0; size < SAMPLE; ) {
     const { value, done } = await chunks.next()
-    if (done) return
+    if (done) break
     buffered.push(value)
-    start = Buffer.from(value).toString().trim()
+    size += value.length
   }
+  const sample = withoutPreamble(Buffer.concat(buffered), layout)
+  const start = sample.toString().trimStart()
   const all = async function* () {
-    yield* buffered
+    yield sample
     yield* chunks
   }
-  yield* /^[[{]/.test(start) ? exportedPins(all()) : listedCids(all(), start, warn)
+  const read = JSON_START.test(start) ? jsonPins : listedCids
+  for await (const next of read(all(), start, layout)) yield withoutMark(next)
+}
+
+/** Blanks the lines before JSON, such as a comment or a warning saved by `2>&1`. They would make it pass for a list. */
+function withoutPreamble(sample: Buffer, layout: Layout): Buffer {
+  // In Latin-1, indexes are byte offsets.
+  const text = sample.toString('latin1')
+  const at = text.search(/^[[{](?:.*[[\]{},])?[ \t]*$/m)
+  if (at <= 0 || !JSON_START.test(text.slice(at))) return sample
+  const preamble = sample.toString('utf8', 0, at)
+  if (preamble.trim() === '' || /^\s*[[{]/.test(preamble) || mentionsCid(preamble)) return sample
+  layout.warn(`ignoring the text before the JSON: ${JSON.stringify(preamble.trim().slice(0, 100))}`)
+  return Buffer.concat([Buffer.from(preamble.replaceAll(/[^\n]/g, '')), sample.subarray(at)])
 }
 
 /** Transcodes UTF-16 input to UTF-8. */
-async function* textOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
+export async function* textOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
   const input = new Utf8Stream()
   for await (const chunk of chunks) yield input.push(chunk)
   yield input.end()

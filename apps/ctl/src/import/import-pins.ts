@@ -1,6 +1,6 @@
 import { type CidText, type Pin, PinType } from '@cluster/interface'
 import { guarded, inParallel } from './calls.ts'
-import type { Read } from './exported-pins.ts'
+import type { Read, ReadPin } from './exported-pins.ts'
 import { mergedOptions, optionsOf } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 import { Target, type TargetClient } from './target.ts'
@@ -48,8 +48,7 @@ export class Importer {
     try {
       await inParallel(this.#deps.source.pins(), async (next) => {
         if (next.at !== THE_SOURCE) progress.count('read')
-        if ('value' in next)
-          await this.#serialized(next.value.cid, () => this.#importPin(progress, next.at, next.value))
+        if ('value' in next) await this.#serialized(next.value.cid, () => this.#importPin(progress, next))
         else progress.fail(next.at, next.cid, next.why)
       })
     } catch (err) {
@@ -70,20 +69,22 @@ export class Importer {
     }
   }
 
-  async #importPin(progress: Progress, at: string, pin: Pin): Promise<void> {
+  async #importPin(progress: Progress, item: ReadPin): Promise<void> {
+    const { at, value: pin } = item
     const { isFollowing } = this.#deps
     const digest = isFollowing ? digestOf(pin) : undefined
     const isKnown = digest !== undefined && this.#seenBefore.get(pin.cid) === digest
-    const skipped = isKnown ? 'unchanged' : skipReason(pin, this.#deps.now())
+    const skipped = isKnown ? 'unchanged' : skipReason(item, this.#deps.now())
     if (skipped) progress.count(skipped)
-    const isDone = skipped !== undefined || (await guarded(progress, at, pin.cid, () => this.#pin(progress, at, pin)))
+    const isDone = skipped !== undefined || (await guarded(progress, at, pin.cid, () => this.#pin(progress, item)))
     if (isFollowing) this.#seen.set(pin.cid, isDone ? digest : undefined)
   }
 
-  async #pin(progress: Progress, at: string, pin: Pin): Promise<boolean> {
+  async #pin(progress: Progress, { at, value: pin, keepsExisting }: ReadPin): Promise<boolean> {
     const { cid, type } = pin
     const before = await this.#target.get(cid)
-    const options = before === undefined ? optionsOf(pin) : mergedOptions(before, pin)
+    const merge = keepsExisting ? () => undefined : mergedOptions
+    const options = before === undefined ? optionsOf(pin) : merge(before, pin)
     if (options === undefined) progress.count('unchanged')
     else if (type !== PinType.data && before === undefined) return progress.fail(at, cid, unsupportedReason(pin))
     else {

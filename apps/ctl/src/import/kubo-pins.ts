@@ -5,6 +5,22 @@ import { fieldsOf, HttpStatusError, type RemoteSource } from './remote-source.ts
 const MODES = ['recursive', 'direct']
 const PIN_LS = '/api/v0/pin/ls?stream=true&names=true&type='
 
+/** The name that a cluster gives its pins in Kubo. It may be followed by the name of a user's pin that it replaced. */
+const MARK = /^ipfs-cluster(?:$|, over the direct pin ?)/
+
+const HAS_MARKS = 'pins named ipfs-cluster show that this Kubo belongs to a cluster and holds only the pins of its peer'
+
+/** Keeps the mark of a cluster from becoming the name of a pin. */
+export const withoutMark = (next: Read<Pin>): Read<Pin> =>
+  'value' in next && MARK.test(next.value.name)
+    ? {
+        ...next,
+        value: { ...next.value, name: next.value.name.replace(MARK, '') },
+        keepsExisting: true,
+        whyPartial: HAS_MARKS,
+      }
+    : next
+
 export const kuboId = async (kubo: RemoteSource): Promise<PeerId> =>
   String(fieldsOf(await kubo.json('POST', '/api/v0/id')).ID)
 
@@ -30,9 +46,10 @@ export async function* kuboPins(kubo: RemoteSource): AsyncGenerator<Read<Pin>> {
   for (const mode of MODES) {
     // Read the whole list before yielding any pin, because Kubo cannot pin anything while it is streaming a listing.
     const chunks = await Array.fromAsync(kubo.read('POST', PIN_LS + mode))
-    yield* jsonObjects(chunks, (value) => {
+    const pins = jsonObjects(chunks, (value) => {
       const { Cid: cid, Name: name } = fieldsOf(value)
       return toPin({ cid, name, mode, allocations })
     })
+    for await (const next of pins) yield withoutMark(next)
   }
 }

@@ -1,104 +1,201 @@
+import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
-import { cidTypoHint, errorText, notUtf8, type Pin } from '@cluster/interface'
+import { stripVTControlCharacters } from 'node:util'
+import type { Pin } from '@cluster/interface'
 import { parse } from 'csv-parse'
-import { cidArgument } from '../arguments.ts'
-import { type Read, toPin } from './exported-pins.ts'
+import { cidsIn, mentionsCid } from './cid-search.ts'
+import type { Read } from './exported-pins.ts'
+import { type Layout, SAMPLE } from './layout.ts'
+import {
+  cellPins,
+  hasKuboMode,
+  hasRemoteStatus,
+  isProgramOutput,
+  type LineStyle,
+  linePins,
+  PROGRESS_BAR,
+  unquoted,
+} from './line-pins.ts'
+import { type Field, holdsCid, keyOf, passedOver, recordPins } from './record-pins.ts'
 
 /** Maximum row length. Without it, an unmatched quote would turn the rest of the file into one cell. */
 const ROW_MAX = 64 * 1024
-const METADATA = 'metadata.'
-const STRING_COLUMNS = ['cid', 'name', 'mode', 'expire_at']
-const NUMBER_COLUMNS = ['replication_factor_min', 'replication_factor_max']
-/** What `ipfs pin ls` prints after a CID. */
-const KINDS = ['recursive', 'direct', 'indirect']
+const DELIMITERS = { '\t': 'tabs', ';': 'semicolons', ',': 'commas', '|': 'bars' } as const
+type Delimiter = keyof typeof DELIMITERS
+const IN_COMMENT = 'not pinned, because it is in a comment: remove the # or the CID'
+/** The line below the titles in Markdown, and in the tables that PowerShell and databases print. */
+const RULE = /^(?=.*--)[\s|:+-]+$/
+/** No title is such a long word. It may be a CID that has lost its first characters. */
+const LONG_WORD = /^[A-Za-z0-9]{40,}(?:\s|$)/
 
-export const isCid = (cell: string): boolean => {
-  try {
-    return cidArgument(cell) !== ''
-  } catch {
-    return false
-  }
-}
+const isCidCell = (cell: string): boolean => holdsCid(['', cell])
+const hasCidTitle = (row: readonly string[]): boolean => row.some((cell) => keyOf(cell) === 'cid')
 
-/** Whether a row describes a pin. A row with a mistyped CID counts too, so that it is not mistaken for a header. */
-const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || cidTypoHint(cell) !== undefined)
+/** Undoes the colours of a terminal, and the no-break spaces that replace all spaces in text from a web page. */
+const plain = (line: string): string =>
+  stripVTControlCharacters(line.includes(' ') ? line : line.replaceAll('\u00a0', ' '))
 
-/** Detects the cell delimiter, which depends on the locale in spreadsheet exports, and is a space in `ipfs pin ls`. */
-function delimiterOf(start: string): string {
-  const lines = start.split(/\r?\n|\r/)
-  const first = lines.find((line) => isPin(line.split(/[\s,;"]+/))) ?? ''
-  return /[,;\t]/.exec(first.replaceAll(/"[^"]*"/g, ''))?.[0] ?? ' '
-}
-
-const headerOf = (cell: string): string => cell.toLowerCase().replaceAll(/[\s-]+/g, '_')
+/** Splits a line roughly, for detection only. */
+const cellsOf = (line: string, delimiter: string): readonly string[] =>
+  line
+    .replaceAll(/"(?:[^"]|"")*"/g, (quoted) => quoted.replaceAll(delimiter, ' '))
+    .split(delimiter)
+    .map((cell) => unquoted(cell.trim()).trim())
 
 /**
- * Yields the pins in a table or in a list with one CID per line. `start` is the beginning of the input. Ignored columns
- * are reported to `warn`.
+ * Detects the delimiter, which in spreadsheet exports depends on the locale. Names may contain the other delimiters, so
+ * it is the one that sets the title `cid` apart, or else a CID. Returns undefined if the input is not CSV.
  */
-export async function* listedCids(
+function delimiterOf(lines: readonly string[], data: readonly string[]): Delimiter | undefined {
+  const isolating = (line: string, test: (row: readonly string[]) => boolean) =>
+    (['\t', ';', ',', '|'] as const).find((mark) => cellsOf(line, mark).length > 1 && test(cellsOf(line, mark)))
+  const titles = lines.slice(0, data[0] === undefined ? undefined : lines.indexOf(data[0]))
+  for (const line of titles) {
+    const mark = isolating(line, hasCidTitle)
+    if (mark !== undefined) return mark
+  }
+  // Programs do not quote names, so a CSV parser would misread those that contain quotes.
+  if (data.some((line) => isProgramOutput(unquoted(line)))) return undefined
+  if (data.every((line) => /^\w+\t/.test(line) && hasRemoteStatus(line))) return undefined
+  for (const line of data) {
+    const mark = isolating(line, (row) => row.some(isCidCell))
+    if (mark !== undefined) return mark
+  }
+  return undefined
+}
+
+/** Yields the pins in a table, a list, or the saved output of a program. `start` is the beginning of the input. */
+export function listedCids(
   chunks: AsyncIterable<Uint8Array>,
   start: string,
-  warn: (text: string) => void,
+  layout: Layout,
 ): AsyncGenerator<Read<Pin>> {
-  const parser = parse({
-    ...{ bom: true, comment: '#', comment_no_infix: true, delimiter: delimiterOf(start), info: true },
-    ...{ max_record_size: ROW_MAX, record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true },
-    ...{ relax_quotes: true, skip_empty_lines: true, skip_records_with_empty_values: true, trim: true },
-  })
-  let headers: readonly string[] = []
-  let isTable: boolean | undefined
-  for await (const { record, info } of Readable.from(chunks, { objectMode: false }).compose(parser)) {
-    const row: readonly string[] = record
-    if (isTable === undefined) {
-      if (!isPin(row)) {
-        // The file may have titles or notes before or after its header row. Take the row with a `cid` column as the
-        // header. If there is no such row, take the last row before the first pin.
-        if (!headers.includes('cid')) headers = row.map(headerOf)
-        continue
-      }
-      isTable = headers.length > 0
-      const ignored = headers.filter((header, i) => !isKnownColumn(header) && !isCid(row[i] ?? ''))
-      if (ignored.length > 0) warn(`ignoring unknown columns: ${ignored.join(', ')}`)
+  const lines = start.split(/\r\n?|\n/).map((line) => plain(line).replaceAll(/^ +| +$/g, ''))
+  const data = lines.filter((line) => !/^#\s/.test(line) && mentionsCid(line))
+  // The last line of a full sample may be cut off.
+  const cut = Buffer.byteLength(start) > SAMPLE / 2 ? lines.at(-1) : undefined
+  const all = (test: (line: string) => boolean) =>
+    data.length > 0 && data.every((line, i) => test(line) || (i > 0 && line === cut))
+  const hasStatus = all(hasRemoteStatus)
+  const delimiter = delimiterOf(lines, data)
+  const input = Readable.from(withoutNul(chunks), { objectMode: false })
+  if (delimiter !== undefined) return csvPins(input, delimiter, hasStatus, layout)
+  return listPins(input, { hasStatus, hasMode: all(hasKuboMode) }, layout)
+}
+
+/** NUL bytes would hide the CIDs between them. */
+async function* withoutNul(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    if (chunk.includes(0))
+      throw new Error(
+        'the input has NUL bytes. This is not a list of pins, or UTF-16 was appended to it, as by >> in PowerShell: save all of it as UTF-8',
+      )
+    yield chunk
+  }
+}
+
+async function* listPins(input: Readable, style: LineStyle, layout: Layout): AsyncGenerator<Read<Pin>> {
+  let titles: readonly string[] | undefined
+  let [number, hasStarted] = [0, false]
+  for await (const raw of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
+    const [line, at] = [unquoted(plain(raw).trim()).trim().replace(PROGRESS_BAR, ''), `line ${++number}`]
+    if (line === '' || RULE.test(line)) continue
+    if (line.startsWith('#')) {
+      yield* commentPins(at, line, layout, /^#+\s/.test(line))
+      continue
     }
-    if (row[1] !== 'indirect') yield pinOf(row, isTable ? headers : undefined, `line ${info.lines}`)
+    hasStarted ||= mentionsCid(line) || LONG_WORD.test(line)
+    if (keyOf(line) === 'cid') {
+      hasStarted = true
+      continue
+    }
+    if (hasStarted && titles === undefined) yield* linePins(at, line, style, layout)
+    else {
+      const words = (line.match(/"(?:[^"]|"")*"|\S+/g) ?? []).map(unquoted)
+      if (titles !== undefined) yield* alignedPins(at, words, titles, layout)
+      else if (hasCidTitle(words) && words.filter(keyOf).length > 1) titles = words
+    }
   }
 }
 
-const isKnownColumn = (header: string): boolean =>
-  header === '' || STRING_COLUMNS.includes(header) || NUMBER_COLUMNS.includes(header) || header.startsWith(METADATA)
+/** Reads a row of a table that is separated by spaces. Surplus words belong to the name. */
+function* alignedPins(at: string, words: readonly string[], titles: readonly string[], layout: Layout) {
+  layout.formats.add('table separated by spaces')
+  const name = titles.findIndex((title) => keyOf(title) === 'name')
+  const length = words.length - titles.length + 1
+  if (name < 0 || length < 2) return yield* tablePins(at, words, titles, layout)
+  const text = words.slice(name, name + length).join(' ')
+  yield* tablePins(at, words.toSpliced(name, length, text), titles, layout)
+}
 
-function pinOf(row: readonly string[], headers: readonly string[] | undefined, at: string): Read<Pin> {
-  const named = headers?.indexOf('cid') ?? -1
-  const cid = row[named < 0 ? Math.max(row.findIndex(isCid), 0) : named]
-  try {
-    if (row.some((cell) => cell.includes('\ufffd'))) throw notUtf8()
-    const fields = headers === undefined ? plainFields(row) : fieldsByHeader(row, headers)
-    return { at, value: toPin({ ...fields, cid }) }
-  } catch (err) {
-    return { at, cid, why: errorText(err) }
+function* tablePins(at: string, row: readonly string[], titles: readonly string[], layout: Layout) {
+  const length = Math.max(row.length, titles.length)
+  const fields = Array.from({ length }, (_, i): Field => [titles[i] || `column ${i + 1}`, row[i] ?? ''])
+  const items = [...recordPins(at, fields, layout)]
+  yield* items
+  // Names and metadata may mention CIDs, but these may also be rows that a stray quote or delimiter has absorbed.
+  const accounted = items.map((item) => ('value' in item ? item.value.cid : (item.cid ?? '')))
+  const absorbed = row.filter((cell) => /[\r\n]/.test(cell)).join(' ')
+  yield* passedOver(at, absorbed, accounted, 'not pinned, because it is in a cell of several lines: check the quotes')
+}
+
+async function* csvPins(input: Readable, delimiter: Delimiter, hasStatus: boolean, layout: Layout) {
+  const parser = parse({
+    ...{
+      bom: true,
+      trim: true,
+      delimiter,
+      info: true,
+      max_record_size: ROW_MAX,
+      record_delimiter: ['\r\n', '\n', '\r'],
+    },
+    ...{ relax_column_count: true, relax_quotes: true, skip_empty_lines: true, skip_records_with_empty_values: true },
+  })
+  const separated = `separated by ${DELIMITERS[delimiter]}`
+  let titles: readonly string[] = []
+  let hasStarted = false
+  for await (const { record, info } of input.compose(parser)) {
+    const row: readonly string[] = record
+    const [at, text] = [`line ${info.lines}`, row.join(' ')]
+    if (row.join() === titles.join() || RULE.test(text)) continue
+    if (!hasStarted && !mentionsCid(text) && !row.some((cell) => isCidCell(cell) || LONG_WORD.test(cell))) {
+      // Notes may stand around the titles. Take the row with a `cid` column, or else the last one before the first pin.
+      const cid = row[titles.findIndex((title) => keyOf(title) === 'cid')]
+      if (cid && !text.startsWith('#')) yield* tablePins(at, row, titles, layout)
+      else if (!hasCidTitle(titles) && isTitleRow(row, titles)) titles = row
+    } else if (isComment(row, titles)) yield* commentPins(at, text, layout, false)
+    else {
+      hasStarted = true
+      if (titles.length > 0) layout.formats.add(`table ${separated}`)
+      yield* titles.length > 0 ? tablePins(at, row, titles, layout) : untitled(at, row, hasStatus, layout, separated)
+    }
   }
 }
 
-/**
- * Reads a row of a list that has no header. Normally, the cell after the CID is the name of the pin. In the output of
- * `ipfs pin ls`, the CID is followed by the pin type and then the name.
- */
-function plainFields(row: readonly string[]): Record<string, unknown> {
-  const [kind = '', ...rest] = row.slice(row.findIndex(isCid) + 1)
-  return KINDS.includes(kind) ? { mode: kind, name: rest.join(' ') } : { name: kind }
+/** A CID that is commented out gets a warning. Where the # could also begin a name, the CID counts as failed. */
+function commentPins(at: string, text: string, layout: Layout, isCertain: boolean): readonly Read<Pin>[] {
+  const [first] = cidsIn(text)
+  if (first === undefined) return []
+  if (!isCertain && !text.replace(/^#+\s*/, '').startsWith(first)) return passedOver(at, text, [], IN_COMMENT)
+  layout.warn(`${at}: not pinning ${cidsIn(text).join(', ')}, because the line is a comment`)
+  return []
 }
 
-/** Reads a row of a table with a header. Its column names are the JSON keys used by `state export`. */
-function fieldsByHeader(row: readonly string[], headers: readonly string[]): Record<string, unknown> {
-  const cells = headers.flatMap((header, i): [string, string][] => (row[i] ? [[header, row[i]]] : []))
-  const metadata = cells.filter(([header]) => header.startsWith(METADATA))
-  const numberOf = (text: string) => (/^-?\d+$/.test(text) ? Number(text) : text)
-  return {
-    ...Object.fromEntries(cells.filter(([header]) => STRING_COLUMNS.includes(header))),
-    ...Object.fromEntries(
-      cells.filter(([key]) => NUMBER_COLUMNS.includes(key)).map(([key, text]) => [key, numberOf(text)]),
-    ),
-    metadata: Object.fromEntries(metadata.map(([header, text]) => [header.slice(METADATA.length), text])),
-  }
+function isTitleRow(row: readonly string[], earlier: readonly string[]): boolean {
+  if (hasCidTitle(row)) return true
+  // Below titles such as `Name,Hash`, a row without a CID is data.
+  if (earlier.some(keyOf) && !/hash|cid|ipfs|url|link/i.test(row.join())) return false
+  return row.length > 1 && !/^(?:#.|sep=)/.test(row[0] ?? '')
 }
+
+/** A name such as `#1 Heron` starts with # too. It is a name if a CID follows in a cell of its own. */
+const isComment = (row: readonly string[], titles: readonly string[]): boolean => {
+  const [first = '', ...rest] = row
+  if (!first.startsWith('#')) return false
+  return cidsIn(first).length > 0 || !rest.some(isCidCell) || (titles.length === 0 && /^#\s/.test(first))
+}
+
+const untitled = (at: string, row: readonly string[], hasStatus: boolean, layout: Layout, separated: string) =>
+  row.some(isCidCell)
+    ? cellPins(at, row, hasStatus, layout, `list ${separated}`)
+    : linePins(at, row.join(' ').trim(), {}, layout)

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isUnsetTime, modeOfDepth, type Pin, type PinOptions, PinType, type UnixNanos } from '@cluster/interface'
+import { escapeForTerminal } from '../format/escape.ts'
 
 /** The pinset stores times in whole seconds. */
 const wholeSeconds = (time: UnixNanos): UnixNanos => time - (time % 1_000_000_000n)
@@ -46,6 +47,14 @@ export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
     replicationFactorMax: wanted.replicationFactorMax || ours.replicationFactorMax,
   })
 }
+
+/** Restores what the text of `pin ls` does not show of a pin, from the cluster's pin (`known`). */
+export const unabridged = (printed: Pin, known: Pin): Pin => ({
+  ...printed,
+  name: escapeForTerminal(known.name).trim() === printed.name.trim() ? known.name : printed.name,
+  metadata: known.metadata,
+  origins: known.origins,
+})
 
 /**
  * Merges the cluster's pin (`known`) with the source's pin (`theirs`). The result has the later expiry, the greater

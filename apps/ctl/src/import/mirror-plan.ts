@@ -1,6 +1,6 @@
 import { type BulkChange, type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
-import type { Read } from './exported-pins.ts'
-import { mergedOptions, optionsOf, replacement } from './merge.ts'
+import type { Read, ReadPin } from './exported-pins.ts'
+import { mergedOptions, optionsOf, replacement, unabridged } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 
 /** Maximum concurrent lookups in the target cluster (`TARGET_LOOKUPS`) and in the source (`SOURCE_LOOKUPS`). */
@@ -62,24 +62,29 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
   const { source, target, progress, settled } = deps
   const pins = new Map<CidText, PlannedPin>()
   const listed = new Map<CidText, string | undefined>()
+  const mentioned = new Set<string>()
   let isReadable = true
+  let whyPartial: string | undefined
 
   const lookUp = async (item: Read<Pin>) => {
     if (!('value' in item)) return { item }
+    whyPartial ??= item.whyPartial
+    for (const cid of item.mentions ?? []) mentioned.add(cid)
     const digest = settled && digestOf(item.value)
     const isSettled = digest !== undefined && settled?.get(item.value.cid) === digest
-    const skipped = isSettled ? ('unchanged' as const) : skipReason(item.value, deps.now())
+    const skipped = isSettled ? ('unchanged' as const) : skipReason(item, deps.now())
     return { item, digest, skipped, known: skipped ? undefined : await target.get(item.value.cid) }
   }
 
   /** Returns false if the pin cannot be imported. */
-  const plan = (at: string, pin: Pin, known: Pin | undefined): boolean => {
+  const plan = ({ at, value: pin, keepsExisting, isPrinted }: ReadPin, known: Pin | undefined): boolean => {
     const earlier = pins.get(pin.cid)
     const before = earlier === undefined ? known : pinOf(pin.cid, earlier.options)
     if (before === undefined && pin.type !== PinType.data) return progress.fail(at, pin.cid, unsupportedReason(pin))
     // If the source lists a CID twice, merge the two entries.
     const merge = listed.has(pin.cid) ? mergedOptions : replacement
-    const options = before === undefined ? optionsOf(pin) : merge(before, pin)
+    const update = (ours: Pin) => (keepsExisting ? undefined : merge(ours, isPrinted ? unabridged(pin, ours) : pin))
+    const options = before === undefined ? optionsOf(pin) : update(before)
     if (options === undefined) progress.count('unchanged')
     else pins.set(pin.cid, { at, options, isNew: known === undefined, merged: earlier ? earlier.merged + 1 : 0 })
     return true
@@ -90,24 +95,34 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
       if (item.at !== THE_SOURCE) progress.count('read')
       if ('value' in item) {
         if (skipped) progress.count(skipped)
-        const isPlanned = skipped !== undefined || plan(item.at, item.value, known)
+        const isPlanned = skipped !== undefined || plan(item, known)
         listed.set(item.value.cid, isPlanned ? digest : undefined)
       } else isReadable = progress.fail(item.at, item.cid, item.why)
     }
   }
 
-  const keepAll = (why: string): MirrorPlan => {
-    progress.fail(THE_SOURCE, undefined, why)
-    return { pins, removals: [], listed }
-  }
+  const removals = await removalsOf(deps, listed, { isReadable, whyPartial })
+  if (typeof removals !== 'string') return { pins, removals: removals.filter(({ cid }) => !mentioned.has(cid)), listed }
+  progress.fail(THE_SOURCE, undefined, `${removals}, so no pins are removed`)
+  return { pins, removals: [], listed }
+}
+
+/** Returns the pins that the source lacks, or the reason why none may be removed. */
+async function removalsOf(
+  { source, target, progress }: PlanDeps,
+  listed: ReadonlyMap<CidText, unknown>,
+  { isReadable, whyPartial }: { isReadable: boolean; whyPartial: string | undefined },
+): Promise<readonly Pin[] | string> {
   // Do not trust an empty listing: the source may have just started and not have loaded its pins yet.
-  if (listed.size === 0) return keepAll('the listing is empty, so no pins are removed')
-  if (!isReadable) return keepAll('some items are unreadable, so no pins are removed')
+  if (listed.size === 0) return 'the listing is empty'
+  if (progress.tally.indirect === progress.tally.read) return 'the listing has only indirect pins'
+  if (!isReadable) return 'some items are unreadable'
   // Keep a sharded pin if the source lists its cluster DAG (`reference`). A Kubo source lists the cluster DAG and the
   // shards of sharded content, but never its root CID.
   const removals = (await Array.fromAsync(target.others(listed))).filter(({ reference = '' }) => !listed.has(reference))
-  const mismatch = removals.length > 0 && source.has ? await contradiction(source.has, removals, listed) : undefined
-  return mismatch === undefined ? { pins, removals, listed } : keepAll(`${mismatch}, so no pins are removed`)
+  if (removals.length === 0) return removals
+  if (whyPartial !== undefined) return whyPartial
+  return (source.has && (await contradiction(source.has, removals, listed))) ?? removals
 }
 
 /**

@@ -18,7 +18,7 @@ const EXAMPLES = 10
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
 export interface MirrorDeps {
-  readonly client: TargetClient & Pick<RestClient, 'bulk' | 'operations'>
+  readonly client: TargetClient & Pick<RestClient, 'operations'>
   readonly source: MirrorSource
   readonly dryRun: boolean
   readonly purges: boolean
@@ -112,35 +112,22 @@ export class Mirror {
     const { client, purges, log } = this.#deps
     const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
     let operation: string | undefined
-    let [steps, pinSteps, unheld] = [0, 0, 0]
+    let unheld = 0
     try {
       for await (const { cid, change, error, ...step } of client.bulk(changesOf(plan), options)) {
         const planned = plan.pins.get(cid)
-        steps++
         if (change === 'remove' && step.what === 'no grace period') unheld++
-        if (planned !== undefined) pinSteps += 1 + planned.merged
         if (error !== '') progress.fail(planned?.at ?? THE_CLUSTER, cid, error)
-        else if (change === 'keep') progress.count('expired')
-        else if (planned === undefined) progress.count('unpinned')
-        else onPinned(cid, planned)
+        else if (planned !== undefined) onPinned(cid, planned)
+        else if (change === 'remove') progress.count('unpinned')
         if (error === '' && (change === 'remove' || change === 'change')) operation ??= step.operation
         this.#target.remember(cid)
       }
-    } catch (err) {
-      if (steps > 0 || !(err instanceof RestError) || err.status !== 400) throw err
-      // One invalid pin makes the server reject the whole plan. Fall back to one request per pin, which identifies the
-      // invalid pin and still applies the others.
-      const { failed } = progress.tally
-      await this.#applyOneByOne({ ...plan, removals: [] }, progress, onPinned)
-      if (progress.tally.failed === failed) throw err
-      return void withoutRemovals(plan, progress)
     } finally {
       if (operation !== undefined) log(undoHint(operation))
       else if (progress.tally.unpinned > 0) log(NOT_RECORDED)
       if (unheld > 0) log(unheldWarning(unheld))
     }
-    // The server does not report pins that needed no change, so count all unreported pins as unchanged.
-    progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)
   }
 
   async #applyOneByOne(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
+import type { ReadPin } from './exported-pins.ts'
 import { optionsOf } from './merge.ts'
 
 /** The location (`at`) reported for a failure that concerns the whole source rather than one item. */
@@ -19,6 +20,8 @@ export interface Tally {
    * content is not included.
    */
   sharded: number
+  /** The number of CIDs that Kubo lists as indirect pins, which other pins contain. */
+  indirect: number
   failed: number
   /** The number of pins that were unpinned because they are not in the mirrored source. */
   unpinned: number
@@ -35,7 +38,7 @@ export interface Observer {
 /** Counts the outcomes of one pass over a source. */
 export class Progress {
   readonly tally: Tally = {
-    ...{ read: 0, pinned: 0, improved: 0, unchanged: 0, expired: 0, sharded: 0, failed: 0, unpinned: 0 },
+    ...{ read: 0, pinned: 0, improved: 0, unchanged: 0, expired: 0, sharded: 0, indirect: 0, failed: 0, unpinned: 0 },
   }
   readonly observer: Observer
 
@@ -64,7 +67,9 @@ export const digestOf = (pin: Pin): string =>
   )
 
 /** Why a pin is skipped, if it is. `now` is in Unix milliseconds. */
-export function skipReason({ expireAt = 0n, type }: Pin, now: number): 'expired' | 'sharded' | undefined {
+export function skipReason(item: ReadPin, now: number): 'expired' | 'sharded' | 'indirect' | undefined {
+  const { expireAt = 0n, type } = item.value
+  if (item.isIndirect) return 'indirect'
   if (expireAt !== 0n && expireAt <= nanosOf(now)) return 'expired'
   return type === PinType.clusterDag || type === PinType.shard ? 'sharded' : undefined
 }

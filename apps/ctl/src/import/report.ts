@@ -3,9 +3,12 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { pinText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import { StatusLine } from '../status-line.ts'
+import type { Layout } from './layout.ts'
 import type { Observer, Tally } from './progress.ts'
 
 const SHOW_EVERY_MS = 100
+/** In a JSON object that maps file names to CIDs, every name counts as a column. */
+const COLUMNS_MAX = 20
 const SIGNS = { added: '+', changed: '~', removed: '-' } as const
 
 /** Prints the progress and results of an import. */
@@ -48,19 +51,27 @@ export class Report implements Observer {
   }
 
   /** Call this after each pass. The first summary is always printed, later ones only if something changed. */
-  end(tally: Readonly<Tally>, isFirst: boolean): void {
+  end(tally: Readonly<Tally>, isFirst: boolean, layout?: Layout): void {
     this.#line.clear()
     this.#loggedBefore = this.#logged
     this.#logged = new Set()
     const { read, pinned, improved, unpinned } = tally
     if (isFirst ? read === 0 : pinned + improved + unpinned === 0) return
-    if (this.#out.isJson) this.#out.json(JSON.stringify(tally))
-    else this.#out.line(summary(tally, this.#dryRun))
+    const input = layout && { format: layout.format, columns: [...layout.columns] }
+    // The counts stay in a line of their own, which scripts parse.
+    const heading = input ? `format: ${input.format}; columns: ${columnsText(input.columns)}\n` : ''
+    if (this.#out.isJson) this.#out.json(JSON.stringify({ ...tally, ...input }))
+    else this.#out.line(heading + summary(tally, this.#dryRun))
   }
 }
 
+const columnsText = (columns: readonly string[]): string =>
+  columns.length > COLUMNS_MAX
+    ? `${columns.slice(0, COLUMNS_MAX).join(', ')} and ${columns.length - COLUMNS_MAX} more`
+    : columns.join(', ') || 'none'
+
 function summary(tally: Readonly<Tally>, dryRun: boolean): string {
-  const { read, pinned, improved, unchanged, expired, sharded, failed, unpinned } = tally
+  const { read, pinned, improved, unchanged, expired, sharded, indirect, failed, unpinned } = tally
   const optional = (count: number, what: string) => (count === 0 ? [] : [`${count} ${what}`])
   const toBe = dryRun ? 'to be ' : ''
   return `${read} read: ${[
@@ -70,6 +81,7 @@ function summary(tally: Readonly<Tally>, dryRun: boolean): string {
     ...optional(unpinned, `${toBe}unpinned`),
     ...optional(expired, 'expired'),
     ...optional(sharded, 'parts of sharded content'),
+    ...optional(indirect, 'indirect'),
     `${failed} failed`,
   ].join(', ')}`
 }

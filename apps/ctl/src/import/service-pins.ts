@@ -1,5 +1,5 @@
 import { type CidText, errorText, type Pin } from '@cluster/interface'
-import { type Read, toPin } from './exported-pins.ts'
+import { type Read, textValues, toPin } from './exported-pins.ts'
 import { THE_SOURCE } from './progress.ts'
 import { fieldsOf, type RemoteSource } from './remote-source.ts'
 
@@ -62,7 +62,7 @@ function endOf(page: readonly Record<string, unknown>[], service: RemoteSource):
 function readPin(value: unknown, at: string): Read<Pin> {
   const { cid, name, origins, meta } = fieldsOf(value)
   try {
-    return { at, value: toPin({ cid, name, origins, metadata: meta }) }
+    return { at, value: toPin({ cid, name, origins, metadata: textValues(meta) }) }
   } catch (err) {
     return { at, cid: String(cid), why: errorText(err) }
   }

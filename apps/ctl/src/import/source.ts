@@ -3,6 +3,7 @@ import { clusterHas, clusterPins, daemonsOf } from './cluster-pins.ts'
 import type { Read } from './exported-pins.ts'
 import { filePins } from './file-pins.ts'
 import { kuboHas, kuboId, kuboPins } from './kubo-pins.ts'
+import { Layout } from './layout.ts'
 import { RemoteSource } from './remote-source.ts'
 import { serviceHas, servicePins } from './service-pins.ts'
 
@@ -11,6 +12,9 @@ export interface PinSource {
   pins(): AsyncGenerator<Read<Pin>>
   /** Checks whether the source has a CID. Not available for files. */
   readonly has?: (cid: CidText) => Promise<boolean>
+  /** How a file was understood. Complete once its pins have been read. */
+  readonly layout?: Layout
+  readonly isKubo?: boolean
   /** Maps the peer IDs in the pins' allocations to the IDs of the IPFS daemons that hold the content. */
   daemons?(): Promise<ReadonlyMap<PeerId, PeerId>>
 }
@@ -21,31 +25,35 @@ interface SourceOptions {
   readonly credentials: string | undefined
   /** If true, a source file is checked for signs of truncation. */
   readonly mustBeComplete: boolean
-  /** Receives warnings about source data that is ignored. */
+  /** Receives warnings about source data that is ignored, and about waiting for a rate limit. */
   warn(text: string): void
 }
 type Open = (options: SourceOptions) => PinSource
 
 const KINDS: Readonly<Record<string, Open>> = {
-  file: ({ location, warn, mustBeComplete }) => ({ pins: () => filePins(location, warn, mustBeComplete) }),
-  cluster: ({ location, credentials }) => {
-    const cluster = new RemoteSource(location, credentials)
+  file: ({ location, warn, mustBeComplete }) => {
+    const layout = new Layout(warn)
+    return { pins: () => filePins(location, layout, mustBeComplete), layout }
+  },
+  cluster: ({ location, credentials, warn }) => {
+    const cluster = new RemoteSource(location, credentials, warn)
     return {
       pins: () => clusterPins(cluster),
       has: (cid) => clusterHas(cluster, cid),
       daemons: () => daemonsOf(cluster),
     }
   },
-  kubo: ({ location, credentials }) => {
-    const kubo = new RemoteSource(location, credentials)
+  kubo: ({ location, credentials, warn }) => {
+    const kubo = new RemoteSource(location, credentials, warn)
     return {
+      isKubo: true,
       pins: () => kuboPins(kubo),
       has: (cid) => kuboHas(kubo, cid),
       daemons: async () => new Map([[await kuboId(kubo), await kuboId(kubo)]]),
     }
   },
-  service: ({ location, credentials }) => {
-    const service = new RemoteSource(location, credentials)
+  service: ({ location, credentials, warn }) => {
+    const service = new RemoteSource(location, credentials, warn)
     return { pins: () => servicePins(service), has: (cid) => serviceHas(service, cid) }
   },
 }
@@ -54,6 +62,17 @@ const KINDS: Readonly<Record<string, Open>> = {
 export const openSource = (kind: string, options: SourceOptions): PinSource | undefined =>
   Object.hasOwn(KINDS, kind) ? KINDS[kind]?.(options) : undefined
 
+/** Explains why a Kubo node is, or may be, one of the cluster's own. Returns undefined if it is not. */
+function ownership([kubo]: readonly PeerId[], members: readonly PeerInfo[], warn: (text: string) => void) {
+  if (members.some(({ ipfs }) => ipfs.id === kubo))
+    return 'this Kubo belongs to the cluster and holds only the pins of its peer'
+  const silent = members.find(({ ipfs }) => !ipfs.id)
+  if (silent === undefined) return undefined
+  const why = `this Kubo may belong to peer ${silent.id}, which does not report its IPFS daemon`
+  warn(`${why}: existing pins stay as they are. To update them, repeat the import when that peer is back`)
+  return why
+}
+
 /**
  * Yields the pins of a source, with their allocations rewritten for the target cluster. Each peer in the allocations is
  * replaced by the peer of the target cluster that uses the same IPFS daemon. That daemon already has the content.
@@ -61,16 +80,21 @@ export const openSource = (kind: string, options: SourceOptions): PinSource | un
 export async function* withLocalAllocations(
   source: PinSource,
   peers: AsyncIterable<PeerInfo>,
+  warn: (text: string) => void,
 ): AsyncGenerator<Read<Pin>> {
   const daemons = await source.daemons?.()
   if (daemons === undefined) return yield* source.pins()
-  const peerOfDaemon = new Map((await Array.fromAsync(peers)).map(({ id, ipfs }) => [ipfs.id, id]))
+  const members = await Array.fromAsync(peers)
+  const peerOfDaemon = new Map(members.map(({ id, ipfs }) => [ipfs.id, id]))
   const placed = (ids: readonly PeerId[]) => ids.flatMap((id) => peerOfDaemon.get(daemons.get(id)) ?? [])
+  // Not every pin of the cluster carries its mark: Go peers and old Kubo versions set no names.
+  const whyPartial = source.isKubo ? ownership([...daemons.keys()], members, warn) : undefined
+  const own = whyPartial === undefined ? {} : { keepsExisting: true, whyPartial }
   for await (const next of source.pins()) {
     if ('value' in next) {
       const { value: pin } = next
       const [allocations, userAllocations] = [placed(pin.allocations), placed(pin.userAllocations)]
-      yield { ...next, value: { ...pin, allocations, userAllocations } }
+      yield { ...next, ...own, value: { ...pin, allocations, userAllocations } }
     } else yield next
   }
 }

@@ -1,5 +1,6 @@
-import { type CidText, type Pin, type PinOptions, PinType } from '@cluster/interface'
+import { type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { PinBatcher } from './pin-batcher.ts'
 
 /**
  * Number of recently pinned CIDs to remember. These CIDs are looked up with a consistent read, in case the contacted
@@ -8,13 +9,14 @@ import { type RestClient, RestError } from '@cluster/rest-api/client'
 const RECENT_MAX = 10_000
 const URL_TOO_LONG = 431
 
-export type TargetClient = Pick<RestClient, 'allocation' | 'allocations' | 'pin' | 'pinDryRun' | 'unpin'>
+export type TargetClient = Pick<RestClient, 'allocation' | 'allocations' | 'bulk' | 'pinDryRun' | 'unpin'>
 
 const isMissing = (err: unknown): boolean => err instanceof RestError && err.code === 'PIN_NOT_FOUND'
 
 /** The cluster that pins are imported into. A dry run leaves it unchanged. */
 export class Target {
   readonly #client: TargetClient
+  readonly #batcher: PinBatcher
   readonly #dryRun: boolean
   /** The most recently pinned CIDs. If the contacted peer is a follower, it may not have applied them yet. */
   readonly #recent = new Set<CidText>()
@@ -23,6 +25,7 @@ export class Target {
 
   constructor(client: TargetClient, dryRun: boolean) {
     this.#client = client
+    this.#batcher = new PinBatcher(client)
     this.#dryRun = dryRun
   }
 
@@ -40,9 +43,10 @@ export class Target {
     return pin
   }
 
+  /** Resolves to the resulting pin in a dry run, and otherwise to the requested pin once it is committed. */
   async pin(cid: CidText, options: PinOptions): Promise<Pin> {
     try {
-      const pin = await (this.#dryRun ? this.#client.pinDryRun(cid, options) : this.#client.pin(cid, options))
+      const pin = await (this.#dryRun ? this.#client.pinDryRun(cid, options) : this.#batcher.pin(pinOf(cid, options)))
       this.remember(cid)
       return pin
     } catch (err) {

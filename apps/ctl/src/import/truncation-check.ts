@@ -1,6 +1,7 @@
 import { type ClusterError, isClusterError } from '@cluster/interface'
 import { checked } from '@cluster/runtime/backup'
-import { isCid } from './listed-cids.ts'
+import { isCid } from './cid-search.ts'
+import type { Layout } from './layout.ts'
 
 /**
  * Number of bytes to keep from the end of the file. This is far more than the length of a backup's last line (its
@@ -10,7 +11,6 @@ const TAIL = 4_096
 
 /** Watches a UTF-8 file for signs of truncation or corruption. */
 export class TruncationCheck {
-  #start = ''
   #tail: Uint8Array = new Uint8Array()
   #corruption: ClusterError | undefined
 
@@ -38,19 +38,18 @@ export class TruncationCheck {
    * Call this at the end of the file. Returns the reason why the file looks truncated, or undefined if it looks
    * complete. Throws BACKUP_DAMAGED for a corrupt backup.
    */
-  verify(): string | undefined {
+  verify(layout: Layout): string | undefined {
     const tail = Buffer.from(this.#tail).toString()
     if (this.#corruption !== undefined && /^\{"backup":/m.test(tail)) throw this.#corruption
-    if (this.#start === '[') return tail.trimEnd().endsWith(']') ? undefined : 'the JSON array is not terminated'
-    // A truncated JSON object or CID is detected because it fails to parse. A truncated name or number would go
+    if (layout.formats.has('JSON')) return layout.whyPartial
+    // Truncated JSON or a truncated CID fails to parse. A truncated name or number would go
     // unnoticed. Therefore, require a final line break if the file is a table whose last cell is not a CID.
     const lastCell = /[^\s,;"]*(?="?[ \t]*$)/.exec(tail)?.[0] ?? ''
-    if (this.#start === '{' || /[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
+    if (/[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
     return 'the last line has no line break and may be truncated: if the file is complete, add a line break at its end'
   }
 
   #observe(chunk: Uint8Array): Uint8Array {
-    this.#start ||= Buffer.from(chunk).toString().trim().charAt(0)
     this.#tail = Buffer.concat([this.#tail, chunk.subarray(-TAIL)]).subarray(-TAIL)
     return chunk
   }

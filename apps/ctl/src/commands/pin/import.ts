@@ -18,10 +18,17 @@ This command pins every item of a source in the running cluster, with its name,
 metadata, mode, replication factors, origins and expiry, where the source has
 them. Peers whose IPFS daemon already holds an item are preferred for it.
 
-By default the source is a file, or - for standard input. It can be the output of
-"ipfs-cluster-service state export", a list with one CID per line, or a table with
-the columns cid, name, mode, expire_at, replication_factor_min,
-replication_factor_max and metadata.KEY. With --from, the source is an address:
+By default the source is a file, or - for standard input. It can be:
+
+  a list    of CIDs, each with an optional name
+  a table   with the columns cid, name, mode, expire_at, replication_factor_min,
+            replication_factor_max and metadata.KEY
+  JSON      from "ipfs-cluster-service state export", Kubo or a pinning service,
+            or an array of CIDs
+  output    of "pin ls", "ipfs pin ls", "ipfs pin remote ls" or "ipfs add"
+
+Every CID in the file is pinned or reported, and the summary names the format and
+the columns that were read. With --from, the source is an address:
 
   cluster   the REST API of any cluster, Go or TypeScript, in raft or crdt mode
   kubo      the RPC API of a Kubo node
@@ -46,7 +53,11 @@ is safe to interrupt: run it again to resume.`
   static override argsUsage = '<file|-|address>'
   static override args = { source: Args.string() }
   static override flags = {
-    from: Flags.string({ default: 'file', description: 'Type of the source [file, cluster, kubo, service]' }),
+    from: Flags.string({
+      default: 'file',
+      helpValue: ['file', 'cluster', 'kubo', 'service'],
+      description: 'Type of the source [file, cluster, kubo, service]',
+    }),
     'from-auth': Flags.string({
       env: 'IMPORT_CREDENTIALS',
       description:
@@ -61,6 +72,7 @@ is safe to interrupt: run it again to resume.`
     }),
     follow: Flags.boolean({ description: 'Keep importing changes from the source until interrupted' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinImport)
@@ -87,9 +99,10 @@ is safe to interrupt: run it again to resume.`
     if (source === undefined) throw new ClientError('', '--from must be file, cluster, kubo or service')
     const { client, out } = await this.session(flags)
     const report = new Report(out, dryRun)
+    const warnOnce = (text: string) => report.log(`warning: ${text}`)
     const deps = {
       ...{ client, dryRun, isFollowing: follow, now: () => this.now() },
-      source: { pins: () => withLocalAllocations(source, client.peers()), has: source.has },
+      source: { pins: () => withLocalAllocations(source, client.peers(), warnOnce), has: source.has },
     }
     const importer = flags.mirror
       ? new Mirror({
@@ -110,7 +123,7 @@ is safe to interrupt: run it again to resume.`
         if (isFirst) throw err
         report.log(`error${err instanceof ClientError ? ` ${err.doing}` : ''}: ${errorText(err)}`)
       } finally {
-        report.end(progress.tally, isFirst)
+        report.end(progress.tally, isFirst, source.layout)
       }
       if (!follow) {
         if (progress.tally.failed > 0) throw new SilentExit(EXIT.client)

@@ -1,0 +1,41 @@
+import { isCommonCid } from '@cluster/interface'
+import { canonicalCid } from '@cluster/interface/forms'
+import { cidArgument } from '../arguments.ts'
+
+/** Words that start as a CID does in one of the usual bases. Only these are decoded, because decoding is slow. */
+const CANDIDATES = /(?<![A-Za-z0-9])(?:(?:[Qq][Mm]|[Bb][Aa]|[fF]01|[kz])[A-Za-z0-9]{6,}|[mu]A[\w+/-]{4,})/g
+/** A CID at the end of a word, as when files without a final line break are concatenated. */
+const JOINED = /(?<=[A-Za-z0-9])(?:Qm\w{44}|baf[a-z2-7]{56})(?![A-Za-z0-9])/g
+const MISTYPED = /^[^\w,;|]*(?:qm|baf)[a-z0-9]{17}[^\s,;|]*$/i
+/** A URL or path that names content without a CID. */
+const IPNS = /^\S*\bipns[/:]\S+$/
+
+/** The canonical CID, if the whole text is a CID or its URL. */
+export function cidOf(text: string): string | undefined {
+  if (isCommonCid(text)) return text
+  try {
+    return canonicalCid(cidArgument(text))
+  } catch {
+    return undefined
+  }
+}
+
+export const isCid = (text: string): boolean => cidOf(text) !== undefined
+
+/** Whether a text is meant as a CID, although it may be mistyped. A file name such as `CID.car` is not. */
+export const isCidLike = (text: string): boolean =>
+  (MISTYPED.test(text) && !/\.\w+$/.test(text)) || IPNS.test(text) || (text.search(CANDIDATES) >= 0 && isCid(text))
+
+function* search(text: string): Generator<string> {
+  const plain = text.replaceAll(/%2f|\\[nrt]/gi, ' ')
+  for (const [word] of plain.matchAll(CANDIDATES)) {
+    const cid = cidOf(word)
+    if (cid !== undefined || MISTYPED.test(word)) yield cid ?? word
+  }
+  for (const [word] of plain.matchAll(JOINED)) if (isCommonCid(word)) yield word
+}
+
+/** Every CID anywhere in a text. Mistyped CIDs are returned as they are written. */
+export const cidsIn = (text: string): readonly string[] => [...search(text)]
+
+export const mentionsCid = (text: string): boolean => !search(text).next().done || isCidLike(text)
