@@ -1,7 +1,7 @@
-import { lstatSync, readFileSync, type Stats } from 'node:fs'
+import { fstatSync, lstatSync, readFileSync, type Stats } from 'node:fs'
 import { open, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { type AddSource, errorText } from '@cluster/interface'
+import { type AddSource, decodeFileName, encodeFileName, errorText, publicUrl } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
 import type { Ignores } from './ignore-rules.ts'
@@ -20,12 +20,29 @@ export interface SourceOptions {
 
 export const isUrl = (path: string): boolean => /^https?:\/\//.test(path)
 
+const isStdin = (path: string): boolean => ['-', '/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'].includes(path)
+
+/**
+ * Whether an argument names a stream: the standard input, a named pipe, or a file descriptor, as the shell passes for
+ * `<(command)`. The path of a descriptor is a symbolic link, but the user means the data behind it.
+ */
+export const isStream = (path: string): boolean =>
+  isStdin(path) || /^\/(dev|proc\/self)\/fd\/\d+$/.test(path) || statOf(withoutSlash(path)).isFIFO()
+
+/** The path for system calls. As a string, it would lose the bytes that are not UTF-8. */
+export const nativePath = (path: string): Buffer => Buffer.from(encodeFileName(path))
+
 /**
  * Validates the paths before anything is sent. Throws ClientError for a missing path, or a directory without
  * `--recursive`.
  */
 export async function checkSources(paths: readonly string[], { recursive }: Pick<SourceOptions, 'recursive'>) {
-  for (const path of paths.filter((each) => !isUrl(each))) {
+  const stdins = paths.filter(isStdin)
+  if (stdins.length > 1) throw new ClientError('', `the standard input can be added only once: ${stdins.join(', ')}`)
+  // Node would read a directory as an empty stream.
+  if (stdins.length > 0 && fstatSync(0).isDirectory())
+    throw new ClientError('', 'the standard input is a directory: pass its path, with --recursive')
+  for (const path of paths.filter((each) => !isUrl(each) && !isStdin(each))) {
     const found = statOf(withoutSlash(path))
     if (found.isDirectory() && !recursive)
       throw new ClientError('', `${path} is a directory, but Recursive option is not set`)
@@ -35,7 +52,7 @@ export async function checkSources(paths: readonly string[], { recursive }: Pick
 /** Yields the files at the given paths and URLs. Directory entries are sorted by name, as in `ipfs add`. */
 export async function* sourcesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<AddSource> {
   for (const path of paths) {
-    if (isUrl(path)) yield { type: 'file', path: nameOf(path), content: download(path) }
+    if (isUrl(path) || isStream(path)) yield { type: 'file', path: nameOf(path), content: contentOf(path) }
     else yield* walk(withoutSlash(path), nameOf(path), '', options)
   }
 }
@@ -52,13 +69,15 @@ const withoutSlash = (path: string): string => join(dirname(path), basename(path
  */
 async function* walk(path: string, name: string, below: string, options: SourceOptions): AsyncIterable<AddSource> {
   const found = statOf(path)
-  if (found.isSymbolicLink()) yield { type: 'symlink', path: name, target: await readlink(path) }
+  if (found.isSymbolicLink())
+    yield { type: 'symlink', path: name, target: decodeFileName(await readlink(nativePath(path), 'buffer')) }
   else if (found.isDirectory()) {
     yield { type: 'directory', path: name }
     const { hidden, ignores } = options
-    const entries = (await readdir(path, { withFileTypes: true }))
+    const entries = (await readdir(nativePath(path), { withFileTypes: true, encoding: 'buffer' }))
+      .map((entry) => ({ name: decodeFileName(entry.name), isDirectory: entry.isDirectory() }))
       .filter((entry) => hidden || !entry.name.startsWith('.'))
-      .filter((entry) => !ignores(`${below}${entry.name}${entry.isDirectory() ? '/' : ''}`))
+      .filter((entry) => !ignores(`${below}${entry.name}${entry.isDirectory ? '/' : ''}`))
       .map((entry) => entry.name)
     for (const entry of entries.sort()) yield* walk(join(path, entry), `${name}/${entry}`, `${below}${entry}/`, options)
   } else if (found.isFile())
@@ -66,15 +85,19 @@ async function* walk(path: string, name: string, below: string, options: SourceO
   else throw new ClientError('', `${path} is neither a file, a directory nor a symbolic link`)
 }
 
-/** Reads a file or a URL. */
-export const contentOf = (path: string): AsyncIterable<Uint8Array> => (isUrl(path) ? download(path) : readLarge(path))
+/** Reads a file, a stream or a URL. */
+export function contentOf(path: string): AsyncIterable<Uint8Array> {
+  // Opening `/dev/stdin` fails if the standard input is a socket, as under ssh.
+  if (isStdin(path)) return process.stdin
+  return isUrl(path) ? download(path) : readLarge(path)
+}
 
 /**
  * Reads a file chunk by chunk, reusing one buffer. A stream would allocate a new buffer for each chunk, and those
  * allocations would take half the time of a large upload.
  */
 async function* readLarge(path: string): AsyncIterable<Uint8Array> {
-  await using file = await open(path)
+  await using file = await open(nativePath(path))
   const buffer = Buffer.allocUnsafeSlow(READ_BYTES)
   for (;;) {
     const { bytesRead } = await file.read(buffer)
@@ -84,11 +107,12 @@ async function* readLarge(path: string): AsyncIterable<Uint8Array> {
 }
 
 async function* readWhole(path: string): AsyncIterable<Uint8Array> {
-  yield readFileSync(path)
+  yield readFileSync(nativePath(path))
 }
 
-/** Returns the file name under which a path or a URL is added. */
+/** Returns the file name under which a path or a URL is added. `-` has none, as in `ipfs add`. */
 export const nameOf = (path: string): string => {
+  if (path === '-') return ''
   if (!isUrl(path)) return basename(resolve(path))
   const { pathname, hostname } = new URL(path)
   return decodeURIComponent(basename(pathname)) || hostname
@@ -101,17 +125,23 @@ async function* download(url: string): AsyncIterable<Uint8Array> {
     yield* response.body
   } catch (err) {
     const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
-    throw new RestError(0, `Get "${url}": ${errorText(cause)}`)
+    throw new RestError(
+      0,
+      `Get "${url}": ${errorText(cause)}`.replaceAll(url, () => publicUrl(url)),
+    )
   }
 }
 
 /** Stats a path synchronously, which is ten times faster than the async call for thousands of small files. */
 function statOf(path: string): Stats {
   try {
-    return lstatSync(path)
+    return lstatSync(nativePath(path))
   } catch (err) {
     const isMissing = err instanceof Error && 'code' in err && err.code === 'ENOENT'
     const why = isMissing ? 'no such file or directory' : errorText(err)
-    throw new ClientError('', `lstat ${path}: ${why}`)
+    // Node replaces the bytes of its arguments that are not UTF-8.
+    const fix =
+      isMissing && path.includes('\ufffd') ? '. If the name is not UTF-8, add the directory that holds it' : ''
+    throw new ClientError('', `lstat ${path}: ${why}${fix}`)
   }
 }

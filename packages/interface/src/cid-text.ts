@@ -23,8 +23,8 @@ export const isCommonCid = (text: string): text is CidText =>
 
 /** Whitespace, and invisible characters that come along when text is copied from a web page. */
 const PADDING = /^[\s\u200b-\u200f\u2060]$/
-/** Surrounding quotes: straight ones from `jq`, typographic ones from word processors, and Markdown's `<>`. */
-const QUOTED = /^(?:(["'`])(.*)\1|[<(“„‘‚«](.*)[>)”“’‘»])$/s
+/** Surrounding quotes: straight ones from `jq`, typographic ones (“„‘‚« ”’») from word processors, and Markdown's `<>`. */
+const QUOTED = /^(?:(["'`])(.*)\1|[<(\u201c\u201e\u2018\u201a\u00ab](.*)[>)\u201d\u201c\u2019\u2018\u00bb])$/s
 
 const unquote = (input: string): string => {
   let [start, end] = [0, input.length]

@@ -231,11 +231,32 @@ describe('add', () => {
     ['mode=0644', 'mode is not supported when adding to cluster'],
     ['preserve-mtime=true', 'preserve-mtime is not supported when adding to cluster'],
     ['inline=1', 'inline is not supported when adding to cluster'],
-    ['max-file-links=10', 'max-file-links is not supported when adding to cluster'],
+    ['max-hamt-fanout=16', 'max-hamt-fanout is not supported when adding to cluster'],
     ['pin=false&pin-name=x', 'pin-name cannot be used with pin=false'],
   ])('%s is rejected before anything is added', async (parameters, why) => {
     const { status, body, added } = await add(`?${parameters}`)
     expect([status, JSON.parse(body).Message, added]).toEqual([400, why, undefined])
+  })
+
+  const PROFILE = {
+    ...{ CidVersion: 1, UnixFSRawLeaves: true, UnixFSChunker: 'size-1048576', HashFunction: null },
+    ...{ UnixFSFileMaxLinks: 1024, UnixFSHAMTDirectorySizeEstimation: 'block', UnixFSDAGLayout: 'trickle' },
+  }
+  test.each([
+    ['', 200, PROFILE, { cidVersion: 1, chunker: 'size-1048576', maxFileLinks: 1024, hamtSizeEstimation: 'block' }],
+    ['?w', 200, PROFILE, { rawLeaves: true, hashFunction: 'sha2-256', layout: 'trickle' }],
+    ['?t=false&raw-leaves=0&max-file-links=9', 200, PROFILE, { layout: 'balanced', rawLeaves: false, maxFileLinks: 9 }],
+    ['', 200, { HashFunction: 'blake3' }, { hashFunction: 'blake3', cidVersion: 1, rawLeaves: true }],
+    ['', 200, { UnixFSHAMTDirectorySizeEstimation: 'disabled' }, { hamtSizeEstimation: undefined }],
+    ['', 403, PROFILE, { cidVersion: 0, chunker: 'size-262144' }],
+  ])("takes its defaults from the daemon's Import settings: %j, %i, %j", async (parameters, status, Value, options) => {
+    const proxy = await startProxy((req, res) =>
+      req.url === '/api/v0/config?arg=Import'
+        ? void res.writeHead(status).end(JSON.stringify({ Value }))
+        : ok(req, res),
+    )
+    await proxy.post(`add${parameters}`, fileOf('x'), MULTIPART)
+    expect(proxy.api.adds[0]?.options).toMatchObject(options)
   })
 
   test('omits empty directories with empty-dirs=false', async () => {

@@ -19,14 +19,26 @@ import { waitWithProgress } from './pin/status-after.ts'
 const FORMATS = ['unixfs', 'car'] as const
 const LAYOUTS = ['balanced', 'trickle'] as const
 const DEFAULT_HASH = 'sha2-256'
+/** The import profiles of IPIP-499, under Kubo's names. */
+const PROFILES = {
+  'unixfs-v0-2015': { cidVersion: 0, chunker: 'size-262144' },
+  'unixfs-v1-2025': { cidVersion: 1, chunker: 'size-1048576', maxFileLinks: 1024, hamtSizeEstimation: 'block' },
+} as const satisfies Record<string, Partial<AddOptions>>
+const DEFAULT_PROFILE = 'unixfs-v0-2015'
+
+function profileOf(name: string) {
+  const [, profile] = Object.entries(PROFILES).find(([known]) => known === name) ?? []
+  if (profile !== undefined) return profile
+  throw new ClientError('parsing profile', `${JSON.stringify(name)} is neither ${Object.keys(PROFILES).join(' nor ')}`)
+}
 
 export class Add extends BaseCommand {
   static override summary = 'Add a file or directory to ipfs and pin it in the cluster'
   static override description = `
 Add allows to add and replicate content to several ipfs daemons, performing
 a Cluster Pin operation on success. It takes elements from local paths as
-well as from web URLs (accessed with a GET request). Several arguments are
-wrapped in a directory, as with --wrap-with-directory.
+well as from web URLs (accessed with a GET request), pipes and standard input
+("-"). Several arguments are wrapped in a directory, as with --wrap-with-directory.
 
 The options for DAG layout, chunker and hash function are those of "ipfs add".
 CAR files with a single root are added with --format car; they are imported
@@ -55,8 +67,16 @@ content.`
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     ...addWaitFlags,
     'wrap-with-directory': Flags.boolean({ char: 'w', description: 'Wrap with a directory object' }),
-    format: Flags.string({ default: 'unixfs', description: "'unixfs' (add as unixfs DAG), 'car' (import CAR file)" }),
-    layout: Flags.string({ default: '', description: 'Dag layout to use for dag generation: balanced or trickle' }),
+    format: Flags.string({
+      default: 'unixfs',
+      helpValue: ['unixfs', 'car'],
+      description: "'unixfs' (add as unixfs DAG), 'car' (import CAR file)",
+    }),
+    layout: Flags.string({
+      default: '',
+      helpValue: ['balanced', 'trickle'],
+      description: 'Dag layout to use for dag generation: balanced or trickle',
+    }),
     hidden: Flags.boolean({
       char: 'H',
       description: 'Include files that are hidden.  Only takes effect on recursive add',
@@ -67,13 +87,18 @@ content.`
       description: 'Skip files in added directories that match this .gitignore rule. Can be repeated',
     }),
     'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
+    profile: Flags.string({
+      default: DEFAULT_PROFILE,
+      description: "Build the same DAG as Kubo with this profile: 'unixfs-v0-2015' or 'unixfs-v1-2025'",
+    }),
     chunker: Flags.string({
       char: 's',
-      default: 'size-262144',
-      description: "'size-<size>' or 'rabin-<min>-<avg>-<max>'",
+      description: "'size-<size>' or 'rabin-<min>-<avg>-<max>'. Default: size-262144, or that of --profile",
     }),
     'raw-leaves': Flags.boolean({ description: 'Use raw blocks for leaves' }),
-    'cid-version': Flags.integer({ default: 0, description: 'CID version. Non default implies raw-leaves' }),
+    'cid-version': Flags.integer({
+      description: 'CID version. 1 implies raw-leaves. Default: 0, or that of --profile',
+    }),
     hash: Flags.string({ default: DEFAULT_HASH, description: 'Hash function to use. Implies cid-version=1' }),
     nocopy: Flags.boolean({ description: 'Not supported, and fails with an error: see docs/compatibility.md' }),
   }
@@ -125,10 +150,11 @@ interface AddFlags {
   'no-pin': boolean
   format: string
   layout: string
-  chunker: string
+  profile: string
+  chunker: string | undefined
   'raw-leaves': boolean
   hash: string
-  'cid-version': number
+  'cid-version': number | undefined
 }
 
 /**
@@ -136,8 +162,10 @@ interface AddFlags {
  * return.
  */
 function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
-  const version = flags.hash === DEFAULT_HASH ? flags['cid-version'] : 1
+  const profile = profileOf(flags.profile)
+  const version = flags.hash === DEFAULT_HASH ? (flags['cid-version'] ?? profile.cidVersion) : 1
   return {
+    ...profile,
     replicationFactorMin: flags['replication-min'],
     replicationFactorMax: flags['replication-max'],
     name: flags.name,
@@ -152,7 +180,7 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
     streamChannels: true,
     format: oneOf(FORMATS, flags.format, 'format'),
     layout: oneOf(LAYOUTS, flags.layout || 'balanced', 'layout'),
-    chunker: flags.chunker,
+    chunker: flags.chunker ?? profile.chunker,
     rawLeaves: flags['raw-leaves'] || version !== 0,
     hashFunction: flags.hash,
     cidVersion: oneOf([0, 1] as const, version, 'cid-version'),

@@ -23,6 +23,14 @@ const versionOf = (query: Query): number => {
   return Number(text)
 }
 
+/** As in Kubo, 0 selects the default. */
+const maxFileLinksOf = (query: Query): number | undefined => {
+  const text = query.get('max-file-links') || '0'
+  if (!/^\d{1,10}$/.test(text))
+    throw invalid(`parameter max-file-links invalid: ${JSON.stringify(text)} is not a whole number`)
+  return Number(text) || undefined
+}
+
 /**
  * Parses the expected size of an upload in bytes. Returns undefined for invalid input, so that a bad size hint never
  * fails an add.
@@ -79,6 +87,10 @@ export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
     hashFunction: (query.get('hash') || 'sha2-256').toLowerCase(),
     cidVersion: version === 1 ? 1 : 0,
     noCopy: is('nocopy'),
+    maxFileLinks: maxFileLinksOf(query),
+    hamtSizeEstimation: query.get('hamt-size-estimation')
+      ? choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const)
+      : undefined,
     sizeHint: sizeHintOf(query.get('size-hint')),
   }
   return { options, lateError: lateErrorOf(version, options) }

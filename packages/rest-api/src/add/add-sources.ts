@@ -1,4 +1,4 @@
-import { type AddOptions, type AddSource, ClusterError } from '@cluster/interface'
+import { type AddOptions, type AddSource, ClusterError, decodeFileName } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
 import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
@@ -26,17 +26,16 @@ export const boundaryOf = (contentType: string): string => {
  */
 const pathOf = ({ headers }: Part): string => {
   const name = headerParameters(headers.get('content-disposition') ?? '').get('filename') ?? ''
-  return cleanPath(`/${decodePercent(name.replaceAll('+', ' ')) ?? name}`).slice(1)
+  return cleanPath(`/${decodePercent(name.replaceAll('+', ' '), decodeFileName) ?? name}`).slice(1)
 }
 
 const readLink = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
-  const decoder = new TextDecoder()
-  let target = ''
+  let target = Buffer.alloc(0)
   for await (const chunk of body) {
-    target += decoder.decode(chunk, { stream: true })
+    target = Buffer.concat([target, chunk])
     if (target.length > MAX_LINK) throw badRequest('the target of a symlink is too long')
   }
-  return target + decoder.decode()
+  return decodeFileName(target)
 }
 
 const sourceOf = async (part: Part): Promise<AddSource> => {

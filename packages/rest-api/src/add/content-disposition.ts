@@ -1,9 +1,10 @@
+import { decodeFileName } from '@cluster/interface'
 import { decodePercent } from '../http/query.ts'
 
 /** Decodes a value such as `utf-8''na%C3%AFve` (RFC 8187), which some libraries send for non-ASCII names. */
 const extendedValue = (value: string): string | undefined => {
   const [, encoded] = /^(?:utf-8|us-ascii)'[^']*'(.*)$/i.exec(value) ?? []
-  return encoded === undefined ? undefined : decodePercent(encoded)
+  return encoded === undefined ? undefined : decodePercent(encoded, decodeFileName)
 }
 
 /**

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, decodeFileName } from '@cluster/interface'
 
 /** Maximum total size of the headers of a part, in bytes. */
 const MAX_PART_HEADER = 16 * 1024
@@ -52,7 +52,7 @@ class ByteReader {
       const end = this.#bytes.indexOf(NEWLINE)
       if (end > limit || (end < 0 && this.#bytes.length > limit)) throw malformed('multipart: line too long')
       if (end >= 0) {
-        const text = this.#bytes.toString('utf8', 0, this.#bytes[end - 1] === RETURN ? end - 1 : end)
+        const text = decodeFileName(this.#bytes.subarray(0, this.#bytes[end - 1] === RETURN ? end - 1 : end))
         this.skip(end + 1)
         return text
       }

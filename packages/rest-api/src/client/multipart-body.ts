@@ -1,4 +1,4 @@
-import type { AddSource } from '@cluster/interface'
+import { type AddSource, encodeFileName } from '@cluster/interface'
 import { coalesced } from './coalesce.ts'
 
 const TYPES = {
@@ -9,9 +9,15 @@ const TYPES = {
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
+/** Like `encodeURIComponent`, which throws for a name that is not UTF-8. */
+const percentEncoded = (name: string): string =>
+  name.replace(/[^\w.!~*'()-]+/g, (run) =>
+    Array.from(encodeFileName(run), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(''),
+  )
+
 async function* contentOf(source: AddSource): AsyncIterable<Uint8Array> {
   if (source.type === 'file') yield* source.content
-  else if (source.type === 'symlink') yield bytes(source.target)
+  else if (source.type === 'symlink') yield encodeFileName(source.target)
 }
 
 /**
@@ -28,7 +34,7 @@ async function* parts(
   boundary: string,
 ): AsyncGenerator<Uint8Array> {
   for await (const source of sources) {
-    const name = encodeURIComponent(source.path)
+    const name = percentEncoded(source.path)
     yield bytes(
       `--${boundary}\r\nContent-Disposition: form-data; name="file"; filename="${name}"\r\n` +
         `Content-Type: ${TYPES[source.type]}\r\n\r\n`,

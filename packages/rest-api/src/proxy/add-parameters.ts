@@ -28,7 +28,6 @@ const UNSUPPORTED = [
   'mode',
   'mtime',
   'mtime-nsecs',
-  'max-file-links',
   'max-directory-links',
   'max-hamt-fanout',
   'fast-provide-dag',
@@ -46,13 +45,15 @@ export const ADD_PARAMETERS: readonly string[] = [
 
 /**
  * Translates the parameters of Kubo's `add` to the cluster's add parameters. The cluster's own parameter names are
- * accepted too.
+ * accepted too. `defaults` has the values of the parameters that the request omits.
  */
-export const toClusterQuery = (parameters: Parameters): Query => {
+export const toClusterQuery = (parameters: Parameters, defaults: Query): Query => {
   parameters.rejectAll(UNSUPPORTED, 'is not supported when adding to cluster')
   const query = new Map(parameters.query)
   for (const name of BOOLEANS) if (query.has(name)) query.set(name, String(parameters.is(name)))
   if (parameters.is('trickle')) query.set('layout', 'trickle')
+  else if (query.has('trickle') && !query.get('layout')) query.set('layout', 'balanced')
+  for (const [name, value] of defaults) if (!query.get(name)) query.set(name, value)
   const name = parameters.text('pin-name')
   if (!parameters.is('pin', true)) {
     if (name !== undefined) parameters.reject('pin-name', 'cannot be used with pin=false')
@@ -60,7 +61,7 @@ export const toClusterQuery = (parameters: Parameters): Query => {
   }
   if (name !== undefined) query.set('name', name)
   // CIDv0 only supports sha2-256, so another hash function implies CIDv1.
-  const hash = parameters.text('hash')?.toLowerCase() || 'sha2-256'
+  const hash = query.get('hash')?.toLowerCase() || 'sha2-256'
   if (hash !== 'sha2-256' && !query.get('cid-version')) query.set('cid-version', '1')
   return query
 }

@@ -13,8 +13,9 @@ import { trailerFormat } from '../http/list-format.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { toClusterQuery } from './add-parameters.ts'
 import { cidWriter } from './cid-base.ts'
-import type { Command, CommandDeps } from './commands.ts'
+import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsError } from './exchange.ts'
+import { type ImportSettingsDeps, importDefaultsOf } from './import-settings.ts'
 import type { Parameters } from './parameters.ts'
 
 const withErrorPrefix = <T>(prefix: string, parse: () => T): T => {
@@ -111,12 +112,12 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
  * Handles `add`. The content is added to the cluster, not just to the daemon behind the proxy
  * (docs/go/ipfs-proxy.md#adding).
  */
-export const add: Command = async (exchange, deps) => {
+export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise<void> => {
   const { parameters, res } = exchange
   const { clock } = deps
   const request = new RestRequest(res, clock)
   const boundary = withErrorPrefix('error reading request: ', () => boundaryOf(request.header('content-type')))
-  const query = toClusterQuery(parameters)
+  const query = toClusterQuery(parameters, await importDefaultsOf(exchange, deps))
   const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock))
   const api = addsOf(parameters, deps)
   await respondToAdd({ api, clock, responder: formatOf(exchange) }, { request, res, boundary, parsed })

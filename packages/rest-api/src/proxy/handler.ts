@@ -16,16 +16,17 @@ import type { IpfsProxyConfig } from './config.ts'
 import { type CommandRequest, Exchange } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
+import type { ImportSettingsDeps } from './import-settings.ts'
 import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
 import { Parameters } from './parameters.ts'
 import { createPassThrough } from './pass-through.ts'
 import { pinList } from './pin-list.ts'
-import { blockPut, dagPut, type PutDeps } from './put.ts'
+import { blockPut, dagPut } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
 import { timeoutOf } from './timeout.ts'
 
 interface Intercepted {
-  readonly run: (exchange: Exchange, deps: PutDeps) => Promise<void>
+  readonly run: (exchange: Exchange, deps: ImportSettingsDeps) => Promise<void>
   /** The argument may also be in the path: `/COMMAND/{arg}`. */
   readonly argument?: true
   /** The command is only intercepted with `pin=true`. */
@@ -144,7 +145,13 @@ export const createProxyHandler = (
         throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
       exchange.parameters.check()
       checkEncoding(exchange.parameters)
-      await match.run(exchange, { api, clock, node, limit: { ...timeoutOf(exchange, clock), by: exchange.requester } })
+      await match.run(exchange, {
+        api,
+        clock,
+        logger,
+        node,
+        limit: { ...timeoutOf(exchange, clock), by: exchange.requester },
+      })
     } catch (err) {
       if (isUnexpected(err, res)) logger.warn('request failed', { path: req.url, err })
       if (res.headersSent) res.destroy()

@@ -51,6 +51,7 @@ export class AddHolds implements Startable {
   /** IPFS requests are spread over `CONCURRENCY` sequential lanes. This array has the latest request of each lane. */
   readonly #lanes: Promise<unknown>[] = []
   readonly #stopped = new AbortController()
+  #resuming: Promise<void> | undefined
   #requests = 0
   #checks = 0
 
@@ -74,17 +75,30 @@ export class AddHolds implements Startable {
 
   /**
    * Finds the temporary pins that protected uploads before this peer restarted, and resumes the work of removing those
-   * pins.
+   * pins. The search runs in the background: it reads the whole ledger, which would delay the peer's first metrics by
+   * seconds for each million pins.
    */
   async start(): Promise<void> {
-    for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
-      for (const [cid, mark] of entries)
-        if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
+    this.#resuming = this.#resume()
   }
 
   async stop(): Promise<void> {
     this.#stopped.abort()
+    await this.#resuming
     await Promise.all(this.#held.values())
+  }
+
+  async #resume(): Promise<void> {
+    const { ledger, logger } = this.#deps
+    const { signal } = this.#stopped
+    try {
+      for await (const entries of ledger.list({ signal }))
+        for (const [cid, mark] of entries)
+          if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
+    } catch (err) {
+      if (!signal.aborted)
+        logger.error('cannot find the temporary pins of earlier adds; will retry at the next start', { err })
+    }
   }
 
   /**

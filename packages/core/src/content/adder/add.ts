@@ -23,6 +23,8 @@ import { Sharder } from './sharding.ts'
 
 /** Maximum number of results and progress updates that an add buffers until the client reads them. */
 const OUTPUTS_MAX = 16
+/** With more links, a node of a file could exceed the 2 MiB that Bitswap transfers. */
+const FILE_LINKS_MAX = 16_384
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
@@ -42,7 +44,9 @@ export async function* add(
   options: ChangeOptions = {},
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
-  const { cidVersion } = addOptions
+  const { cidVersion, maxFileLinks: links } = addOptions
+  if (links !== undefined && !(Number.isInteger(links) && links >= 2 && links <= FILE_LINKS_MAX))
+    refuse(`max-file-links is ${links}: it must be between 2 and ${FILE_LINKS_MAX}`)
   const hasher = hasherNamed(addOptions.hashFunction)
   if (cidVersion === 0 && hasher.code !== 0x12)
     refuse(`invalid cid: invalid v0 prefix: with ${addOptions.hashFunction}, cid-version has to be 1`)

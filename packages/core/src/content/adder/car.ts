@@ -11,6 +11,7 @@ const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71])
 
 /** Maximum size of a CAR section, as in Go. A larger section is treated as corrupt rather than read into memory. */
 const SECTION_MAX = 32 * 1024 * 1024
+const ZEROS = new Uint8Array(64 * 1024)
 
 type Reader = ReturnType<typeof asyncIterableReader>
 type Decoder = ReturnType<typeof createDecoder>
@@ -43,13 +44,14 @@ async function importBlocks(
   put: Put,
   { isRootLast }: { readonly isRootLast: boolean },
 ): Promise<Omit<AddedOutput, 'allocations'>> {
-  const decoder = createDecoder(bounded(asyncIterableReader(car)))
+  const reader = bounded(asyncIterableReader(car))
+  const decoder = createDecoder(reader)
   const roots = await rootsOf(decoder)
   const [root] = roots
   if (root === undefined || roots.length > 1) return refuse('only CAR files with a single root are supported')
   let bytes = 0n
   let rootBlock: Uint8Array | undefined
-  for await (const { cid, bytes: block } of checked(decoder)) {
+  for await (const { cid, bytes: block } of checked(decoder, reader)) {
     bytes += BigInt(block.length)
     const isRoot = cid.equals(root)
     if (isRoot) rootBlock = block
@@ -80,16 +82,40 @@ async function rootsOf(decoder: Decoder): Promise<readonly CID[]> {
   }
 }
 
-async function* checked(decoder: Decoder): AsyncIterable<{ cid: CID; bytes: Uint8Array }> {
+async function* checked(decoder: Decoder, reader: Reader): AsyncIterable<{ cid: CID; bytes: Uint8Array }> {
+  const header = await decoder.header()
+  const end = header.version === 2 ? header.dataOffset + header.dataSize : Number.POSITIVE_INFINITY
   const iterator = decoder.blocks()[Symbol.asyncIterator]()
+  const corrupt = (err: unknown) => refuse(`the CAR file is corrupt: ${errorText(err)}`, err)
   for (;;) {
-    const next = await iterator
-      .next()
-      .catch((err: unknown) => refuse(`the CAR file is corrupt: ${errorText(err)}`, err))
-    if (next.done) return
+    const [first] = await reader.upTo(1).catch(corrupt)
+    // No section has the length 0.
+    if (first === 0) {
+      await skipPadding(reader, end).catch(corrupt)
+      break
+    }
+    const next = await iterator.next().catch(corrupt)
+    if (next.done) break
     const { cid, bytes } = next.value
     verify(cid, bytes)
     yield { cid, bytes }
+  }
+  if (header.version === 2 && reader.pos < end)
+    refuse(`the CAR file is cut short: it has ${reader.pos} bytes, but its header declares blocks up to byte ${end}`)
+}
+
+/**
+ * Skips the zeros after the last block, with which Filecoin pads its pieces. `end` is the position at which the blocks
+ * end. Throws if data follows the zeros: they are then a hole in the file, and ignoring the rest would lose blocks.
+ */
+async function skipPadding(reader: Reader, end: number): Promise<void> {
+  const start = reader.pos
+  while (reader.pos < end) {
+    const bytes = await reader.upTo(Math.min(ZEROS.length, end - reader.pos))
+    if (bytes.length === 0) return
+    if (Buffer.compare(bytes, ZEROS.subarray(0, bytes.length)) !== 0)
+      throw new Error(`data follows the zero padding that starts at byte ${start}`)
+    reader.seek(bytes.length)
   }
 }
 

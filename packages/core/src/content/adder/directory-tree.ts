@@ -1,10 +1,14 @@
-import { ClusterError } from '@cluster/interface'
+import { type AddOptions, ClusterError, encodeFileName } from '@cluster/interface'
 import { UnixFS } from 'ipfs-unixfs'
 import { hamtDirectory } from './hamt.ts'
-import type { NamedLink, Node, NodeMaker } from './nodes.ts'
+import { linkBytes, type NamedLink, type Node, type NodeMaker } from './nodes.ts'
 
-/** A directory is encoded as a HAMT if the names and CIDs of its entries add up to more than this many bytes. */
+/** A directory is encoded as a HAMT if its estimated size exceeds this many bytes. */
 const FLAT_MAX = 256 * 1024
+/** The size of the block of an empty directory. */
+const EMPTY_BYTES = 4
+
+type Estimation = AddOptions['hamtSizeEstimation']
 
 class Directory {
   readonly children = new Map<string, Directory | Node>()
@@ -32,7 +36,7 @@ export class DirectoryTree {
   }
 
   /** Builds the nodes of all directories, children first. The last one is the root, with an empty path. */
-  async *close(make: NodeMaker): AsyncIterable<{ path: string; node: Node }> {
+  async *close(make: NodeMaker, estimation?: Estimation): AsyncIterable<{ path: string; node: Node }> {
     const open = [pendingDirectory('', '', this.#root)]
     for (let at = open.at(-1); at !== undefined; at = open.at(-1)) {
       const next = at.below.next()
@@ -42,7 +46,7 @@ export class DirectoryTree {
         continue
       }
       open.pop()
-      const node = await directoryNode(make, at.links)
+      const node = await directoryNode(make, at.links, estimation)
       open.at(-1)?.links.push({ name: at.name, node })
       yield { path: at.path, node }
     }
@@ -84,16 +88,25 @@ function pendingDirectory(name: string, path: string, directory: Directory): Pen
   return { name, path, links, below: sorted(directories).values() }
 }
 
-async function directoryNode(make: NodeMaker, links: readonly NamedLink[]): Promise<Node> {
-  const estimate = links.reduce((sum, { name, node }) => sum + Buffer.byteLength(name) + node.cid.byteLength, 0)
+function needsHamt(links: readonly NamedLink[], estimation: Estimation): boolean {
+  let size = estimation === 'block' ? EMPTY_BYTES : 0
+  for (const link of links) {
+    size +=
+      estimation === 'block' ? linkBytes(link).length : encodeFileName(link.name).length + link.node.cid.byteLength
+    if (size > FLAT_MAX) return true
+  }
+  return false
+}
+
+async function directoryNode(make: NodeMaker, links: readonly NamedLink[], estimation: Estimation): Promise<Node> {
   // A HAMT has its own order, so skip the sort, which would take seconds for a huge directory.
-  if (estimate > FLAT_MAX) return hamtDirectory(make, links)
+  if (needsHamt(links, estimation)) return hamtDirectory(make, links)
   return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links))
 }
 
 /** Sorts by the bytes of the names, as links are sorted in a block. */
 const sorted = <T extends { name: string }>(entries: readonly T[]): readonly T[] =>
   entries
-    .map((entry) => ({ entry, bytes: Buffer.from(entry.name) }))
+    .map((entry) => ({ entry, bytes: encodeFileName(entry.name) }))
     .sort((a, b) => Buffer.compare(a.bytes, b.bytes))
     .map(({ entry }) => entry)

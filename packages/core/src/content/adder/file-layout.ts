@@ -1,13 +1,18 @@
+import type { AddOptions } from '@cluster/interface'
 import { UnixFS } from 'ipfs-unixfs'
 import type { Chunk } from './bytes-reader.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
-/** Maximum links per node: as many as fit into 8 KiB at 47 bytes each. */
+/** The default maximum of links per node: as many as fit into 8 KiB at 47 bytes each. */
 const LINKS_MAX = 174
 /** In a trickle DAG, a node links to this many subtrees of one depth before it moves on to the next depth. */
 const DEPTH_REPEAT = 4
 
-export type Layout = (chunks: AsyncIterable<Chunk>, make: NodeMaker, rawLeaves: boolean) => Promise<Node>
+export type Layout = (
+  chunks: AsyncIterable<Chunk>,
+  make: NodeMaker,
+  options: Pick<AddOptions, 'rawLeaves' | 'maxFileLinks'>,
+) => Promise<Node>
 
 /** Iterates over chunks with one chunk of lookahead. */
 class Chunks implements AsyncDisposable {
@@ -54,11 +59,11 @@ const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
   )
 
 /** The balanced DAG layout, which puts all leaves at the same depth. A file of one chunk is a single leaf. */
-export const balanced: Layout = async (source, make, rawLeaves) => {
+export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
   await using chunks = await Chunks.of(source)
   const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
   const fill = async (depth: number, children: Node[]): Promise<Node> => {
-    while (children.length < LINKS_MAX && !chunks.done)
+    while (children.length < maxFileLinks && !chunks.done)
       children.push(depth === 1 ? await leaf() : await fill(depth - 1, []))
     return parentOf(make, children)
   }
@@ -71,11 +76,11 @@ export const balanced: Layout = async (source, make, rawLeaves) => {
  * The trickle DAG layout, optimized for sequential reads: each node links to leaves first, then to ever deeper
  * subtrees.
  */
-export const trickle: Layout = async (source, make, rawLeaves) => {
+export const trickle: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
   await using chunks = await Chunks.of(source)
   const fill = async (depthMax: number): Promise<Node> => {
     const children: Node[] = []
-    while (children.length < LINKS_MAX && !chunks.done)
+    while (children.length < maxFileLinks && !chunks.done)
       children.push(await leafOf(make, rawLeaves, 'raw', await chunks.take()))
     for (let depth = 1; depth < depthMax && !chunks.done; depth++)
       for (let i = 0; i < DEPTH_REPEAT && !chunks.done; i++) children.push(await fill(depth))

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, encodeFileName } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { murmur3128 } from '@multiformats/murmur3'
 import { UnixFS } from 'ipfs-unixfs'
@@ -27,7 +27,7 @@ export async function hamtDirectory(make: NodeMaker, entries: readonly NamedLink
 
 /** Hashes an entry's name to the first 64 bits of murmur3-128. Each level of the HAMT consumes one byte of the hash. */
 async function hashOf(name: string): Promise<Uint8Array> {
-  const { digest } = await murmur3128.digest(new TextEncoder().encode(name))
+  const { digest } = await murmur3128.digest(encodeFileName(name))
   return digest.subarray(0, 8)
 }
 

@@ -1,4 +1,4 @@
-import { type AddedOutput, type AddOptions, type AddSource, ClusterError } from '@cluster/interface'
+import { type AddedOutput, type AddOptions, type AddSource, ClusterError, encodeFileName } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { UnixFS } from 'ipfs-unixfs'
 import type { Chunker } from './chunkers.ts'
@@ -15,7 +15,7 @@ const LEVELS_MAX = 1_000
 export interface ImportDeps {
   make: NodeMaker
   chunker: Chunker
-  options: Pick<AddOptions, 'wrap' | 'progress' | 'layout' | 'rawLeaves'>
+  options: Pick<AddOptions, 'wrap' | 'progress' | 'layout' | 'rawLeaves' | 'maxFileLinks' | 'hamtSizeEstimation'>
   /**
    * Sends one output (a result or a progress report) to the client. Resolves when there is room for the next output.
    */
@@ -71,8 +71,8 @@ function componentsOf(path: string): readonly string[] {
 }
 
 /** Builds the nodes of the directories in `tree`, and emits a result for each. Returns the node at the path `root`. */
-async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
-  for await (const { path, node } of tree.close(make)) {
+async function closeTree({ make, emit, options }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
+  for await (const { path, node } of tree.close(make, options.hamtSizeEstimation)) {
     const isRoot = path === root
     // The directory with the empty path is reported only if the upload is wrapped in a directory. Otherwise it is an
     // artificial parent of the top-level directories, and not part of the upload.
@@ -91,10 +91,10 @@ function importEntry(
 ): Promise<Node> {
   const { make, chunker, options } = deps
   if (source.type === 'symlink')
-    return make.unixFs(new UnixFS({ type: 'symlink', data: new TextEncoder().encode(source.target) }))
+    return make.unixFs(new UnixFS({ type: 'symlink', data: encodeFileName(source.target) }))
   const content = options.progress ? counted(deps, source.content, below.join('/')) : source.content
   const layout = options.layout === 'trickle' ? trickle : balanced
-  return layout(chunker(content), make, options.rawLeaves)
+  return layout(chunker(content), make, options)
 }
 
 /** Passes `content` through, and reports the number of bytes read so far every `PROGRESS_STEP` bytes and at the end. */

@@ -1,3 +1,4 @@
+import { encodeFileName } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { encode } from '@ipld/dag-pb'
 import type { UnixFS } from 'ipfs-unixfs'
@@ -62,10 +63,7 @@ export class NodeMaker {
     // A DAG-PB block is the concatenation of its links followed by its data, so it can be encoded incrementally.
     const parts: Uint8Array[] = []
     for (let at = 0; at < links.length; at += LINKS_PER_YIELD) {
-      const some = links.slice(at, at + LINKS_PER_YIELD)
-      parts.push(
-        encode({ Links: some.map(({ name, node }) => ({ Hash: node.cid, Name: name, Tsize: Number(node.size) })) }),
-      )
+      parts.push(...links.slice(at, at + LINKS_PER_YIELD).map(linkBytes))
       if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
     const block = Buffer.concat([...parts, encode({ Data: data.marshal(), Links: [] })])
@@ -80,6 +78,16 @@ export class NodeMaker {
     await this.#put(cid, block)
     return cid
   }
+}
+
+/**
+ * Encodes a link of a DAG-PB node, with the fields hash (1), name (2) and size (3). `@ipld/dag-pb` can only write names
+ * that are UTF-8.
+ */
+export const linkBytes = ({ name, node }: NamedLink): Uint8Array => {
+  const field = (tag: number, bytes: ArrayLike<number>) => [tag, ...varintOf(bytes.length), ...Array.from(bytes)]
+  const size = [0x18, ...varintOf(Number(node.size))]
+  return Uint8Array.from(field(0x12, [...field(0x0a, node.cid.bytes), ...field(0x12, encodeFileName(name)), ...size]))
 }
 
 const LEAF_TYPES = { raw: 0, file: 2 } as const

@@ -98,6 +98,20 @@ describe('the temporary pin of an add', () => {
     expect(await isHeld(0)).toBe(false)
   })
 
+  it('is searched for in the background, so that a long ledger does not delay the start', async () => {
+    const { ipfs, ledger, holds, isHeld } = world()
+    const read = Promise.withResolvers<void>()
+    ledger.list = async function* () {
+      await read.promise
+      yield [[node.cid, 'adding']]
+    }
+    ipfs.blocks.set(node.cid, encode({ links: [] }))
+    await holds().start()
+    expect(await isHeld(0)).toBe(true)
+    read.resolve()
+    expect(await isHeld(0)).toBe(false)
+  })
+
   it('is removed once IPFS is reachable again', async () => {
     const { ipfs, ledger, holds, isHeld } = world()
     await holds().begin([node], ENDED)

@@ -36,6 +36,15 @@ const DIR_LINES = [
 ]
 
 describe('the output of an add', () => {
+  it("has Kubo's CID for a name that is not UTF-8", async () => {
+    const outputs = await add({}, file('old/caf\udce9.txt', 'a\n'), file('old/ok', 'b\n'))
+    expect(outputs.at(-1)?.cid).toBe('QmXiETcMC7SFm12FLNoauPw7xrUghzuVogZUNJRkZTUiQA')
+  })
+
+  it.each([1, 2.5, 16_385])('is an error for %d links per node', async (maxFileLinks) => {
+    await expect(add({ maxFileLinks }, hello())).rejects.toThrow('it must be between 2 and 16384')
+  })
+
   it('has one line for a file', async () => {
     expect(said(await add({}, hello()))).toEqual([['hello.txt', 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC', 21n]])
   })

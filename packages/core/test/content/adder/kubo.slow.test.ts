@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import type { AddOptions, AddSource } from '@cluster/interface'
+import { type AddOptions, type AddSource, encodeFileName } from '@cluster/interface'
 import { Kubo, kuboMissing, SeededRandom, skipFor } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseChunker } from '../../../src/content/adder/chunkers.ts'
@@ -43,6 +43,8 @@ const VARIANTS: [string, Partial<AddOptions>, string[]][] = [
   ['small chunks', { chunker: 'size-1000' }, ['--chunker=size-1000']],
   ['small chunks, trickle', { chunker: 'size-1000', layout: 'trickle' }, ['--chunker=size-1000', '--trickle']],
   ['tiny chunks, three levels', { chunker: 'size-50' }, ['--chunker=size-50']],
+  ['1,024 links', { chunker: 'size-1000', maxFileLinks: 1024 }, ['--chunker=size-1000', '--max-file-links=1024']],
+  ['2 links, trickle', { layout: 'trickle', maxFileLinks: 2 }, ['--trickle', '--max-file-links=2']],
   ['rabin', { chunker: 'rabin' }, ['--chunker=rabin']],
   ['rabin with an average', { chunker: 'rabin-50000' }, ['--chunker=rabin-50000']],
   ['rabin with bounds', { chunker: 'rabin-100-1000-10000' }, ['--chunker=rabin-100-1000-10000']],
@@ -149,5 +151,22 @@ describe("the root CID matches Kubo's", skipFor(missing), () => {
     for (const entry of names) await writeFile(join(folder, name, entry), entry)
     const sources = names.map((entry) => file(`${name}/${entry}`, entry))
     expect(await rootOf({}, sources)).toBe(await kuboRoot(join(folder, name), ['-r']))
+  })
+
+  it.each([
+    ['at the limit', 0],
+    ['one byte beyond the limit', 1],
+  ])('for a directory whose block is %s, with names that are not UTF-8', async (_, more) => {
+    // A link takes 44 bytes and its name, and the rest of the block 4: 2,047 * 128 + 124 + 4 is 256 KiB.
+    const names = Array.from({ length: 2_048 }, (_, i) => `\udce9${i}`.padEnd(i === 0 ? 80 + more : 84, 'x'))
+    const name = `block-${more}`
+    await mkdir(join(folder, name))
+    for (const entry of names) await writeFile(Buffer.from(encodeFileName(join(folder, name, entry))), 'a')
+    const options = { cidVersion: 1, rawLeaves: true, hamtSizeEstimation: 'block' } as const
+    await using byBlock = await Kubo.start({ config: { Import: { UnixFSHAMTDirectorySizeEstimation: 'block' } } })
+    const sources = () => names.map((entry) => file(`${name}/${entry}`, 'a'))
+    const root = await rootOf(options, sources())
+    expect(root).toBe((await byBlock.ipfs('add', '-Q', '-n', '-r', '--cid-version=1', join(folder, name))).trim())
+    expect(root === (await rootOf({ ...options, hamtSizeEstimation: 'links' }, sources()))).toBe(more === 0)
   })
 })
