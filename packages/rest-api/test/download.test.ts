@@ -1,4 +1,6 @@
-import type { ContentFile } from '@cluster/interface'
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { ContentDag, ContentFile } from '@cluster/interface'
 import { expect, test } from 'vitest'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -46,4 +48,85 @@ test('an early failure is an error response, and a later one closes the connecti
   expect((await rawRequest(first.port, { path: PATH })).status).toBe(500)
   const later = await serve([four, new Error('nobody has the rest')])
   await expect(fetch(`${later.url}${PATH}`).then((response) => response.text())).rejects.toThrow()
+  expect(later.logger.lines.filter(({ level }) => level === 'warn')).toMatchObject([
+    { fields: { name: 'a.html', err: { message: 'nobody has the rest' } } },
+  ])
+})
+
+const serveDag = async (isFile = true) => {
+  const block = Buffer.from('0123456789')
+  async function* text(value: string) {
+    yield Buffer.from(value)
+  }
+  const read: ContentFile['read'] = (range) => text(block.toString('utf8', range?.start, range?.end))
+  const dag: ContentDag = {
+    ...{ name: 'a', cid: CID, block, size: 99n },
+    file: isFile ? { name: 'a', cid: CID, size: 10n, isFolder: false, read } : undefined,
+    car: (options) => text(JSON.stringify(options)),
+    async *tar() {
+      yield block
+      throw new Error('nobody has the rest')
+    },
+  }
+  const { url, port } = await startServer(Object.assign(fakeApi(), { dagAt: async () => dag }), {})
+  const get = (query = '', headers = {}, method = 'GET') =>
+    fetch(`${url}${PATH}${query}`, { headers: { ...headers, connection: 'close' }, method })
+  return { get, port }
+}
+
+test.each([
+  [{ range: 'bytes=2-4' }, 206, '234', 'bytes 2-4/10'],
+  [{ range: 'bytes=-2' }, 206, '89', 'bytes 8-9/10'],
+  [{ range: 'bytes=8-99', 'if-range': `"${CID}"` }, 206, '89', 'bytes 8-9/10'],
+  [{ range: 'bytes=1-1', accept: 'application/vnd.ipld.raw' }, 206, '1', 'bytes 1-1/10'],
+  [{ range: 'bytes=10-' }, 416, '', 'bytes */10'],
+  [{ range: 'bytes=8-', 'if-range': '"other"' }, 200, '0123456789', null],
+  [{ range: 'bytes=x' }, 200, '0123456789', null],
+  [{ range: 'bytes=0-1,4-5' }, 200, '0123456789', null],
+  [{ 'if-none-match': `"a", W/"${CID}"` }, 304, '', null],
+  [{ 'if-none-match': `"${CID}.raw"` }, 200, '0123456789', null],
+])('%j is answered with %i', async (headers, ...expected) => {
+  const response = await (await serveDag()).get('', headers)
+  expect([response.status, await response.text(), response.headers.get('content-range')]).toEqual(expected)
+})
+
+test('HEAD has the length and the ETag', async () => {
+  const { headers } = await (await serveDag()).get('', {}, 'HEAD')
+  expect([headers.get('content-length'), headers.get('etag')]).toEqual(['10', `"${CID}"`])
+})
+
+test('the query and the Accept header select the blocks of a CAR', async () => {
+  const { get } = await serveDag(false)
+  const response = await get('?entity-bytes=-5:*', {
+    accept: 'application/x-tar;q=0.5, application/vnd.ipld.car; dups=y',
+  })
+  expect(response.headers.get('content-type')).toBe('application/vnd.ipld.car; version=1; order=dfs; dups=y')
+  expect(await response.json()).toEqual({ scope: 'entity', entityBytes: { from: -5 }, hasDuplicates: true })
+  const invalid = ['dag-scope=x', 'entity-bytes=5:1', 'car-version=2'].map((query) => `?format=car&${query}`)
+  for (const query of ['', '?format=zip', ...invalid]) expect((await get(query)).status, query).toBe(400)
+})
+
+test('an archive that is cut short ends in an error, also over HTTP/1.0', async () => {
+  const { get, port } = await serveDag()
+  await expect(get('?format=tar').then((response) => response.text())).rejects.toThrow()
+  const socket = connect(port, '127.0.0.1')
+  socket.write(`GET ${PATH}?format=tar HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n`)
+  await expect(Array.fromAsync(socket)).rejects.toMatchObject({ code: 'ECONNRESET' })
+})
+
+test('an archive in progress ends inside a block, and a shutdown resets its HTTP/1.0 connection', async () => {
+  const block = Buffer.from('block')
+  const rest = Promise.withResolvers<Uint8Array>()
+  async function* car() {
+    yield block
+    yield await rest.promise
+  }
+  const dag: ContentDag = { name: 'a', cid: CID, block, size: 9n, file: undefined, car, tar: car }
+  const { server, port } = await startServer(Object.assign(fakeApi(), { dagAt: async () => dag }))
+  const socket = connect(port, '127.0.0.1')
+  socket.write(`GET ${PATH}?format=car HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n`)
+  expect(String(await once(socket, 'data'))).toMatch(/\r\n\r\nbloc$/)
+  const closed = expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' })
+  await Promise.all([server.stop(), closed])
+  rest.resolve(block)
 })

@@ -1,68 +1,141 @@
+import { isIntact } from '@cluster/connector-kit'
 import {
   type AbortOptions,
+  type ByteRange,
   type Clock,
   ClusterError,
+  type ContentDag,
   type ContentEntry,
   type ContentFile,
   errorText,
   type IpfsConnector,
   isClusterError,
 } from '@cluster/interface'
-import { unlessAborted, within } from '@cluster/runtime'
+import { parseCid } from '@cluster/interface/forms'
+import { Deadline, unlessAborted } from '@cluster/runtime'
 import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
+import { carOf } from './car-export.ts'
+import { tarOf } from './tar-export.ts'
+import { type DagBlock, fileBlocks, type GetBlock, nodeOf } from './unixfs.ts'
 
 /** Timeout for fetching one block. Without it, a request for a block that no IPFS node has would hang. */
 const BLOCK_TIMEOUT_MS = 30_000
-/** Number of blocks to read ahead. */
-const READ_AHEAD = 8
 /** Directory entries per chunk of a listing. */
 const CHUNK = 20
 
 interface Deps {
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve' | 'sourceCount'>
   readonly clock: Clock
 }
 
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
 export async function fileAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
-  const found = await find(deps, path, options)
-  if (!('content' in found)) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
-  return { ...entryOf(found), read: () => withPathInErrors(path, contentOf(deps, found.cid, options)) }
+  const { file } = await dagAt(deps, path, options).catch(asIpfsFailure)
+  if (file === undefined) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
+  return file
 }
 
-/**
- * Streams a file's content. The UnixFS exporter prefetches blocks without handling errors, so a failed prefetch would
- * crash the process with an unhandled rejection. When a block read fails or is aborted, the exporter therefore gets a
- * promise that never settles. The error is thrown directly to the consumer of the stream.
- */
-async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
-  const control = new AbortController()
-  const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
-  const blocks = {
-    async *get(wanted: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-      yield await blockOf(deps, wanted, { signal }).catch((err: unknown) => {
-        control.abort(err)
-        return new Promise<never>(() => {})
-      })
-    },
+/** `fileAt` and `entriesAt` report a missing path as IPFS_FAILED. */
+function asIpfsFailure(cause: unknown): never {
+  if (!isClusterError(cause, 'PATH_NOT_FOUND')) throw cause
+  throw new ClusterError('IPFS_FAILED', { why: errorText(cause) }, { cause })
+}
+
+export async function dagAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
+  /** Runs a read, and cancels the blocks that it has requested ahead when it ends. */
+  async function* stream(read: (get: GetBlock) => AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    const control = new AbortController()
+    const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
+    try {
+      yield* withPathInErrors(
+        path,
+        read((cid) => blockOf(deps, cid, { signal })),
+      )
+    } finally {
+      control.abort()
+    }
   }
   try {
-    const file = await unlessAborted(exporter(cid, blocks), signal)
-    if (!('content' in file)) return
-    const chunks = file.content({ blockReadConcurrency: READ_AHEAD })[Symbol.asyncIterator]()
-    for (;;) {
-      const next = await unlessAborted(chunks.next(), signal)
-      if (next.done) return
-      yield next.value
+    const { cid, name, blocks } = await walk(deps, path, options)
+    const root = nodeOf({ cid, bytes: await blockOf(deps, cid, options) })
+    const read = (range?: ByteRange) =>
+      stream(async function* (get) {
+        for await (const { data } of fileBlocks(get, root, range)) if (data.length > 0) yield data
+      })
+    const names = { name, cid: cid.toString() }
+    const isFile = root.type === 'file' || root.type === 'symlink'
+    return {
+      ...names,
+      block: root.bytes,
+      size: root.links.reduce((sum, { Tsize = 0 }) => sum + BigInt(Tsize), BigInt(root.bytes.length)),
+      file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
+      car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
+      tar: () => stream((get) => tarOf(get, root, new Date(deps.clock.now()))),
     }
-  } finally {
-    control.abort()
+  } catch (err) {
+    throw failed(path, err)
   }
 }
 
-const blockOf = ({ ipfs, clock }: Deps, cid: { readonly bytes: Uint8Array }, options: AbortOptions) =>
-  within(clock, BLOCK_TIMEOUT_MS, options, (to) => ipfs.blockGet(CID.decode(cid.bytes).toString(), to))
+/** Reads a block and checks its hash, which Kubo does not do for the blocks on its disk. */
+async function blockOf({ ipfs, clock }: Deps, cid: CID, options: AbortOptions): Promise<Uint8Array> {
+  if (cid.multihash.code === identity.code) return cid.multihash.digest
+  options.signal?.throwIfAborted()
+  const text = cid.toString()
+  const expired = () =>
+    new ClusterError('IPFS_NO_PROGRESS', { cid: text, afterMs: BLOCK_TIMEOUT_MS, asked: ipfs.sourceCount?.() })
+  using deadline = new Deadline(clock, BLOCK_TIMEOUT_MS, { signal: options.signal, expired })
+  const bytes = await unlessAborted(ipfs.blockGet(text, { signal: deadline.signal }), deadline.signal)
+  if (!isIntact(cid, bytes))
+    throw new Error(`block ${cid} is corrupt on this peer: run "ipfs-cluster-ctl verify --full"`)
+  return bytes
+}
+
+/** A blockstore for the UnixFS exporter, which may use a different copy of the CID class. */
+const blockstoreOf = (get: GetBlock) => ({
+  async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
+    yield await get(CID.decode(cid.bytes))
+  },
+})
+
+/** Resolves a path. `blocks` are the blocks that lead to `cid`. */
+async function walk(deps: Deps, path: string, options: AbortOptions) {
+  const [, namespace, ...rest] = path.split('/')
+  const segments = namespace === 'ipns' ? [await deps.ipfs.resolve(path, options)] : rest.filter((part) => part !== '')
+  const blocks: DagBlock[] = []
+  const store = blockstoreOf(async (cid) => {
+    const bytes = await blockOf(deps, cid, options)
+    blocks.push({ cid, bytes })
+    return bytes
+  })
+  let cid = parseCid(segments[0] ?? '')
+  if (segments.length > 1) {
+    let beyond = 0
+    try {
+      // The UnixFS exporter takes a backslash before a slash for an escape, so the walk starts anew after such a name.
+      const parts = segments
+        .slice(1)
+        .join('/')
+        .split(/(?<=\\)\//)
+      for (const part of parts) {
+        for await (const step of walkPath(`${cid}/${part}`, store, options))
+          [cid, beyond] = [CID.decode(step.cid.bytes), step.remainder.length]
+        if (beyond > 0) break
+      }
+    } catch (cause) {
+      const last = blocks.at(-1)
+      const isBelowFile = last !== undefined && nodeOf(last).type === 'file'
+      const isMissing =
+        isBelowFile || (cause instanceof Error && ['NotFoundError', 'BadPathError'].includes(cause.name))
+      throw isMissing ? new ClusterError('PATH_NOT_FOUND', { path }, { cause }) : cause
+    }
+    // Reject a path that continues after a file. The UnixFS exporter would silently ignore the extra segments.
+    if (beyond > 0) throw new ClusterError('PATH_NOT_FOUND', { path })
+  }
+  return { cid, name: segments.at(-1) ?? '', blocks: blocks.filter((block) => !block.cid.equals(cid)) }
+}
 
 /** Lists the directory at a path. For a file, the only entry is the file itself. */
 export async function* entriesAt(
@@ -100,19 +173,10 @@ const entryOf = (found: UnixFSEntry): ContentEntry => ({
 })
 
 async function find(deps: Deps, path: string, options: AbortOptions): Promise<UnixFSEntry> {
-  const [, namespace, ...rest] = path.split('/')
-  const resolved = namespace === 'ipns' ? await deps.ipfs.resolve(path, options) : rest.join('/')
-  const blocks = {
-    async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-      yield await blockOf(deps, cid, options)
-    },
-  }
   try {
-    let [last, beyond]: [UnixFSEntry['cid'] | undefined, readonly string[]] = [undefined, []]
-    for await (const { cid, remainder } of walkPath(resolved, blocks, options)) [last, beyond] = [cid, remainder]
-    // Reject a path that continues after a file. The UnixFS exporter would silently ignore the extra segments.
-    if (last === undefined || beyond.length > 0) throw new Error(`there is no ${beyond[0]} in ${last}`)
-    return { ...(await exporter(last, blocks, options)), name: resolved.split('/').at(-1) ?? '' }
+    const { cid, name } = await walk(deps, path, options).catch(asIpfsFailure)
+    const store = blockstoreOf((wanted) => blockOf(deps, wanted, options))
+    return { ...(await exporter(cid.toString(), store, options)), name }
   } catch (err) {
     throw failed(path, err)
   }
@@ -127,6 +191,7 @@ async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): Asyn
 }
 
 const failed = (path: string, cause: unknown): unknown =>
-  isClusterError(cause)
+  // The fix for IPFS_NO_PROGRESS is about pins.
+  isClusterError(cause) && cause.code !== 'IPFS_NO_PROGRESS'
     ? cause
     : new ClusterError('IPFS_FAILED', { why: `cannot read ${path}: ${errorText(cause)}` }, { cause })

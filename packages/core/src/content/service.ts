@@ -5,6 +5,7 @@ import type {
   AddSource,
   ChangeOptions,
   CidText,
+  ContentDag,
   ContentEntry,
   ContentFile,
   PinsetCheck,
@@ -14,6 +15,7 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
+import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable } from '../common/consensus.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar } from './adder/add.ts'
@@ -24,7 +26,11 @@ import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
 import { uploadsFinished } from './uploads.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
-export type ContentDeps = AddDeps & GcDeps & VerifyDeps & AuditorDeps & RepoStatDeps
+export type ContentDeps = AddDeps &
+  GcDeps &
+  VerifyDeps &
+  AuditorDeps &
+  RepoStatDeps & { readonly capacity: Pick<Capacity, 'forDownload'> }
 
 /** The blocks in IPFS: adds, reads, verifies and garbage-collects them. */
 export class ContentService {
@@ -59,6 +65,12 @@ export class ContentService {
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Imported lazily, so that only peers that serve content load the UnixFS library.
     return (await import('./files.ts')).fileAt(this.#deps, path, options)
+  }
+
+  async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
+    const { capacity, clock } = this.#deps
+    const ipfs = await capacity.forDownload(options ?? {})
+    return (await import('./files.ts')).dagAt({ ipfs, clock }, path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {

@@ -1,16 +1,32 @@
-import type { Clock, ContentFile } from '@cluster/interface'
+import { addAbortListener } from 'node:events'
+import type { IncomingHttpHeaders } from 'node:http'
+import type { ByteRange, Clock, Logger } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
+import { parse as parseRange } from 'range-parser'
+import { resetConnection } from '../http/list-format.ts'
 import { hijackReply } from '../http/raw-response.ts'
 import { yieldFairly } from '../http/request-scheduler.ts'
 import { writable } from '../http/stream.ts'
 
-const ALLOW_ORIGIN = 'access-control-allow-origin'
+/** One representation of the content at a path. */
+export interface Download {
+  readonly name: string
+  readonly type: string
+  readonly etag: string
+  /** The exact length, if it is known in advance. Only then are ranges served. */
+  readonly size?: number
+  /** Approximates the length of an archive. */
+  readonly dagSize?: bigint
+  read(range?: ByteRange): AsyncIterable<Uint8Array>
+}
+
+/** The bit that `range-parser` sets in its code for a syntax error. */
+const MALFORMED = 1
 
 /**
  * Headers that force browsers to download a file. IPFS content may be HTML, which must never run in the API's origin.
  */
 const DOWNLOAD_HEADERS = {
-  'Content-Type': 'application/octet-stream',
   'Content-Security-Policy': "sandbox; default-src 'none'",
   'X-Content-Type-Options': 'nosniff',
 }
@@ -19,36 +35,95 @@ const DOWNLOAD_HEADERS = {
 const encoded = (name: string): string =>
   encodeURIComponent(name.toWellFormed()).replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
+const isCached = ({ etag }: Download, tags = ''): boolean =>
+  tags.split(',').some((tag) => ['*', etag.replace('W/', '')].includes(tag.trim().replace('W/', '')))
+
+interface Selection {
+  readonly status: 200 | 206 | 304 | 416
+  readonly headers: Readonly<Record<string, string>>
+  readonly range?: ByteRange
+}
+
+/** Applies the conditional and range headers. As RFC 9110 allows, malformed and multiple ranges are ignored. */
+function select(download: Download, request: IncomingHttpHeaders): Selection {
+  const { size, dagSize, etag } = download
+  if (isCached(download, request['if-none-match'])) return { status: 304, headers: {} }
+  const described = {
+    'Content-Type': download.type,
+    'Content-Disposition': `attachment; filename*=UTF-8''${encoded(download.name)}`,
+    'Accept-Ranges': size === undefined ? 'none' : 'bytes',
+    ...(dagSize !== undefined && { 'X-Dag-Size': String(dagSize) }),
+  }
+  if (size === undefined) return { status: 200, headers: described }
+  const whole = { status: 200, headers: { ...described, 'Content-Length': String(size) } } as const
+  if (request.range === undefined || (request['if-range'] ?? etag) !== etag) return whole
+  const { type, code, ranges } = parseRange(size, request.range)
+  if (type !== 'bytes' || code & MALFORMED || ranges.length > 1) return whole
+  const [first] = ranges
+  if (first === undefined)
+    return code === 0 ? whole : { status: 416, headers: { 'Content-Range': `bytes */${size}`, 'Content-Length': '0' } }
+  const range = { start: first.start, end: first.end + 1 }
+  const headers = {
+    ...described,
+    'Content-Range': `bytes ${first.start}-${first.end}/${size}`,
+    'Content-Length': String(range.end - range.start),
+  }
+  return { status: 206, headers, range }
+}
+
 /**
- * Streams a file with backpressure. A failure before the first byte becomes a normal error response. A later one closes
- * the connection, so that the client cannot mistake a partial file for the whole.
+ * Delays the last byte of each chunk, so that an archive that is cut short does not end between two blocks. A CAR has no
+ * end marker: it would be valid for a reader that cannot see the broken connection, such as the next command in a pipe.
  */
-export async function sendFile(
-  reply: FastifyReply,
-  clock: Clock,
-  { name, cid, size, read }: ContentFile,
-): Promise<void> {
-  const chunks = read()[Symbol.asyncIterator]()
-  let next = await chunks.next()
-  // Remove the header `Access-Control-Allow-Origin: *`. That wildcard may let any site read the pinset, but other sites
-  // must not read file content, which may be private.
-  if (reply.getHeader(ALLOW_ORIGIN) === '*') reply.removeHeader(ALLOW_ORIGIN)
+async function* withoutBoundaries(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  let held: Uint8Array = new Uint8Array()
+  for await (const chunk of chunks) {
+    if (chunk.length === 0) continue
+    yield Buffer.concat([held, chunk.subarray(0, -1)])
+    held = chunk.subarray(-1)
+  }
+  yield held
+}
+
+interface DownloadDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Aborts on shutdown. */
+  readonly ended: AbortSignal
+}
+
+/**
+ * Streams a download with backpressure. A failure before the first byte becomes a normal error response. A later one
+ * is logged and breaks the connection, so that the client cannot mistake a part for the whole.
+ */
+export async function sendDownload(reply: FastifyReply, deps: DownloadDeps, download: Download): Promise<void> {
+  const { clock, logger, ended } = deps
+  const { status, headers, range } = select(download, reply.request.headers)
+  const hasBody = status < 300 && reply.request.method !== 'HEAD'
+  const isArchive = download.size === undefined
+  const read = () => (isArchive ? withoutBoundaries(download.read()) : download.read(range))
+  const chunks = hasBody ? read()[Symbol.asyncIterator]() : undefined
+  let next = await chunks?.next()
   const res = hijackReply(reply)
-  const fileName = `filename*=UTF-8''${encoded(name || cid)}`
-  res.writeHead(200, {
-    ...DOWNLOAD_HEADERS,
-    'Content-Length': String(size),
-    'Content-Disposition': `attachment; ${fileName}`,
-  })
+  res.appendHeader('Vary', 'Accept')
+  // Unlike a gateway's content, this may need credentials, so a cache must ask again each time.
+  res.writeHead(status, { ...DOWNLOAD_HEADERS, ...headers, ETag: download.etag, 'Cache-Control': 'private, no-cache' })
+  // In HTTP/1.0, which nginx uses by default, a normal close marks the end of a complete archive. A reset does not.
+  const endsWithClose = isArchive && !res.chunkedEncoding
+  const cutShort = () => (endsWithClose ? resetConnection(res) : res.destroy())
+  // A server that stops closes its remaining connections normally, so reset this one first.
+  using _ = endsWithClose ? addAbortListener(ended, cutShort) : undefined
   try {
-    for (; !next.done && !res.destroyed; next = await chunks.next()) {
-      if (!res.write(next.value)) await writable(res, clock)
+    for (; next?.done === false && !res.destroyed; next = await chunks?.next()) {
+      if (!res.write(next.value)) await writable(res, clock, cutShort)
       await yieldFairly()
     }
     res.end()
-  } catch {
-    res.destroy()
+  } catch (err) {
+    // A client that disconnects cancels the read, which is not a failure.
+    if (!res.destroyed) logger.warn('a download failed after it had started', { name: download.name, err })
+    cutShort()
   } finally {
-    await chunks.return?.()
+    await chunks?.return?.()
   }
 }

@@ -1,0 +1,10 @@
+import { once } from 'node:events'
+import { DownloadError } from '../client-error.ts'
+
+export async function toStdout(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  try {
+    for await (const chunk of chunks) if (!process.stdout.write(chunk)) await once(process.stdout, 'drain')
+  } catch (err) {
+    throw new DownloadError(`reading ${path}`, err)
+  }
+}

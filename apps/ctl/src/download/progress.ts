@@ -1,0 +1,37 @@
+import { humanBytes } from '../format/human.ts'
+import type { StatusLine } from '../status-line.ts'
+
+const EVERY_MS = 100
+const WIDTH = 24
+
+/** The total is an estimate, so the bar stops at 99%. */
+export function progressText(bytes: number, total: number): string {
+  const done = humanBytes(BigInt(bytes))
+  if (!(total > 0)) return done
+  const share = Math.min(bytes / total, 0.99)
+  const bar = '='.repeat(Math.floor(share * WIDTH)).padEnd(WIDTH)
+  return `[${bar}] ${Math.floor(share * 100)}% | ${done} of about ${humanBytes(BigInt(total))}`
+}
+
+/** Shows a progress bar while a download is being read. */
+export async function* withProgress(
+  line: StatusLine,
+  start: (onSize: (bytes: number) => void) => AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  let [bytes, total, shownAt] = [0, 0, 0]
+  const chunks = start((size) => {
+    total = size
+  })
+  try {
+    for await (const chunk of chunks) {
+      bytes += chunk.length
+      if (performance.now() - shownAt >= EVERY_MS) {
+        shownAt = performance.now()
+        line.show(progressText(bytes, total))
+      }
+      yield chunk
+    }
+  } finally {
+    line.clear()
+  }
+}

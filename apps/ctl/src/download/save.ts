@@ -1,0 +1,37 @@
+import { lstatSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+function checkTarget(target: string, isForced: boolean): void {
+  const existing = lstatSync(target, { throwIfNoEntry: false })
+  if (existing === undefined) return
+  if (!existing.isFile()) throw new Error('it already exists: choose a new name with --output')
+  if (!isForced) throw new Error('it already exists: choose a new name with --output, or replace it with --force')
+}
+
+/**
+ * Lets `write` create a file or directory in a temporary directory, and moves it to `target` once it is complete. Only
+ * a regular file is ever replaced, and only if `isForced`.
+ */
+export async function save(target: string, isForced: boolean, write: (path: string) => Promise<void>): Promise<void> {
+  checkTarget(target, isForced)
+  const folder = mkdtempSync(join(dirname(target), '.ipfs-cluster-partial-'))
+  // The retries are for a write that is still running in the thread pool when a signal arrives.
+  const discard = () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
+  const stop = (signal: NodeJS.Signals) => {
+    discard()
+    process.kill(process.pid, signal)
+  }
+  for (const signal of SIGNALS) process.once(signal, stop)
+  try {
+    const staged = join(folder, 'content')
+    await write(staged)
+    // Check again, because the download may have taken hours.
+    checkTarget(target, isForced)
+    renameSync(staged, target)
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, stop)
+    discard()
+  }
+}

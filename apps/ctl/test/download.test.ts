@@ -1,0 +1,142 @@
+import { once } from 'node:events'
+import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type ByteRange, ClusterError, type ContentDag } from '@cluster/interface'
+import { freePort } from '@cluster/testkit'
+import { Header } from 'tar'
+import { expect, it, onTestFinished } from 'vitest'
+import { progressText } from '../src/download/progress.ts'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const END = Buffer.alloc(1024)
+
+function entry(path: string, type: Header['type'], text = ''): Buffer {
+  const isLink = type === 'SymbolicLink' || type === 'Link'
+  const record = Buffer.alloc(text && !isLink ? 1024 : 512)
+  new Header({ path, type, mode: 0o644, ...(isLink ? { linkpath: text, size: 0 } : { size: text.length }) }).encode(
+    record,
+  )
+  if (!isLink) record.write(text, 512, 'latin1')
+  return record
+}
+const TOP = entry('r', 'Directory')
+
+async function serve(...parts: readonly (Buffer | Error)[]) {
+  const folder = mkdtempSync(join(tmpdir(), 'get-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const { api, host } = await startCluster()
+  async function* archive() {
+    for (const part of parts) {
+      if (!(part instanceof Error)) yield part
+      else throw part
+    }
+  }
+  const block = Buffer.from('0123456789')
+  async function* read(range?: ByteRange) {
+    yield block.subarray(range?.start, range?.end)
+  }
+  const file = { name: '', cid: A, size: 10n, isFolder: false, read }
+  const dagAt = async (path: string): Promise<ContentDag> => {
+    if (path !== `/ipfs/${A}`) throw new ClusterError('PATH_NOT_FOUND', { path })
+    return { ...file, block, file, car: archive, tar: archive }
+  }
+  Object.assign(api, { dagAt })
+  const run = (...words: string[]) => runProgram(['-l', host, ...words])
+  const target = join(folder, 'out')
+  return { folder, target, run, get: (...flags: string[]) => run('get', '-o', target, ...flags, A) }
+}
+
+it('cat prints files and ranges, and keeps errors out of them', async () => {
+  const { run } = await serve()
+  expect(await run('cat', A, A)).toMatchObject({ code: 0, stdout: '01234567890123456789' })
+  expect(await run('cat', '--offset', '2', '--length', '3', A)).toMatchObject({ code: 0, stdout: '234' })
+  expect(await run('cat', '--offset', '10', A)).toMatchObject({ code: 0, stdout: '' })
+  expect(await run('cat', `${A}/x`)).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('not exist'),
+  })
+})
+
+it.each(['a ', 'a\n', ' '])('cat and get ask for the name %j as it is', async (name) => {
+  const { run, target } = await serve()
+  for (const words of [['cat'], ['get', '-o', target]])
+    for (const root of [A, `/ipfs/${A}`])
+      expect((await run(...words, `${root}/${name}`)).stderr).toContain(`/ipfs/${A}/${name} does not exist`)
+})
+
+it('cat and get give the connection hints of other commands', async () => {
+  const { target } = await serve()
+  for (const words of [['cat'], ['get', '-o', target]])
+    expect(await runProgram(['-l', '/ip4/127.0.0.1/tcp/1', ...words, A])).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringMatching(/^error .*\nNo peer is listening at /),
+    })
+})
+
+it.each(['<p>Log in</p>', ''])('cat and get do not take the web page %j for content', async (page) => {
+  const { folder, target } = await serve()
+  const server = createServer((_, res) => res.setHeader('content-type', 'text/html').end(page))
+  const port = await freePort()
+  await once(server.listen(port, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  for (const words of [['cat'], ['get', '--format', 'car', '-o', target]])
+    expect(await runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, ...words, A])).toEqual({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining('text/html'),
+    })
+  expect(readdirSync(folder)).toEqual([])
+})
+
+it('get saves a directory with symlinks and any names', async () => {
+  // macOS has no file names that are not UTF-8.
+  const odd = process.platform === 'linux' ? 'd/\xff' : 'd/x'
+  const long = entry('././@LongLink', 'NextFileHasLongPath', `r/${odd}\0`)
+  const link = entry('r/l', 'SymbolicLink', '../x')
+  const { folder, target, get } = await serve(TOP, entry('r/d', 'Directory'), long, entry('_', 'File', 'a'), link, END)
+  expect(await get()).toMatchObject({ code: 0, stdout: `saved ${target}\n` })
+  expect(readFileSync(Buffer.from(`${target}/${odd}`, 'latin1'), 'utf8')).toBe('a')
+  expect([readlinkSync(`${target}/l`), readdirSync(folder)]).toEqual(['../x', ['out']])
+  expect(await get('--force')).toMatchObject({ code: 1, stderr: expect.stringContaining('already exists') })
+})
+
+it.each([
+  ['a parent name', 'unsafe', [entry('r/../../x', 'File', 'a'), END]],
+  ['an absolute name', 'unsafe', [entry('/r/x', 'File', 'a'), END]],
+  ['a second top entry', 'unsafe', [entry('rx', 'File', 'a'), END]],
+  ['a name below a symlink', 'unsafe', [entry('r/l', 'SymbolicLink', '../..'), entry('r/l/x', 'File', 'a'), END]],
+  ['a file over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../../x'), entry('r/l', 'File', 'a'), END]],
+  ['a directory over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../..'), entry('r/l', 'Directory'), END]],
+  ['a duplicate', 'EEXIST', [entry('r/a', 'File', 'a'), entry('r/a', 'File', 'b'), END]],
+  ['a hard link', 'unsupported', [entry('r/a', 'Link', '../x'), END]],
+  ['a missing end marker', 'cut short', [entry('r/a', 'File', 'a')]],
+  ['a broken connection', 'error saving', [entry('r/a', 'File', 'a'), new Error('lost')]],
+])('get fails and leaves nothing behind for %s', async (_, message, parts) => {
+  const { folder, get } = await serve(TOP, ...parts)
+  expect(await get()).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
+  expect(readdirSync(folder)).toEqual([])
+})
+
+it('get replaces a file only with --force and a complete download, and never a symlink', async () => {
+  const { folder, target, get, run } = await serve(Buffer.from('car'))
+  const broken = await serve(Buffer.from('c'), new Error('lost'))
+  writeFileSync(target, 'mine')
+  expect((await get('--format', 'car')).code).toBe(1)
+  expect((await broken.run('get', '--force', '--format', 'car', '-o', target, A)).code).toBe(1)
+  symlinkSync(target, join(folder, 'link'))
+  expect((await run('get', '--force', '--format', 'car', '-o', join(folder, 'link'), A)).code).toBe(1)
+  expect(readFileSync(target, 'utf8')).toBe('mine')
+  expect((await get('--format', 'car', '--force')).code).toBe(0)
+  expect(readFileSync(target, 'utf8')).toBe('car')
+})
+
+it('the progress bar never claims that a download is complete', () => {
+  expect(progressText(50, 100)).toContain('[============            ] 50%')
+  expect(progressText(200, 100)).toContain('99%')
+})

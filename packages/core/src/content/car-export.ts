@@ -1,0 +1,59 @@
+import { linksOf } from '@cluster/connector-kit'
+import type { CarOptions } from '@cluster/interface'
+import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
+import type { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
+import { type DagBlock, directoryBlocks, fileBlocks, type GetBlock, nodeOf, withBlocks } from './unixfs.ts'
+
+/** Streams a CARv1 as the trustless gateway specification defines it. `path` has the blocks that lead to `root`. */
+export async function* carOf(
+  get: GetBlock,
+  root: DagBlock,
+  path: readonly DagBlock[],
+  options: CarOptions = {},
+): AsyncGenerator<Uint8Array> {
+  const roots = [root.cid]
+  const sent = new Set<string>()
+  const isSent = (cid: CID) => sent.has(keyOf(cid))
+  const selected = select(get, root, options, isSent)
+  yield createWriter(new ArrayBuffer(headerLength({ roots })), { roots }).close()
+  for (const blocks of [path, selected]) {
+    for await (const block of blocks) {
+      if (isSent(block.cid)) continue
+      if (!options.hasDuplicates) sent.add(keyOf(block.cid))
+      // The specification leaves out identity blocks, whose data is in their CID.
+      if (block.cid.multihash.code === identity.code) continue
+      const section = new ArrayBuffer(blockLength(block))
+      createWriter(section, { headerSize: 0 }).write(block)
+      yield new Uint8Array(section)
+    }
+  }
+}
+
+/** Takes far less memory than the text of a CID, which is built from many small strings. */
+const keyOf = (cid: CID): string => Buffer.from(cid.bytes).toString('latin1')
+
+function select(
+  get: GetBlock,
+  root: DagBlock,
+  { entityBytes, scope = entityBytes ? 'entity' : 'all' }: CarOptions,
+  isSent: (cid: CID) => boolean,
+): AsyncIterable<DagBlock> | Iterable<DagBlock> {
+  if (scope === 'block') return [root]
+  if (scope === 'all') return depthFirst(get, root, isSent)
+  const node = nodeOf(root)
+  if (node.type === 'directory') return directoryBlocks(get, node)
+  if (node.type !== 'file') return [root]
+  const { from = 0, to = -1 } = entityBytes ?? {}
+  const offsetOf = (at: number) => (at < 0 ? node.size + at : at)
+  return fileBlocks(get, node, { start: offsetOf(from), end: offsetOf(to) + 1 })
+}
+
+async function* depthFirst(get: GetBlock, block: DagBlock, isSent: (cid: CID) => boolean): AsyncGenerator<DagBlock> {
+  yield block
+  function* unsent() {
+    for (const cid of linksOf(block.cid, block.bytes)) if (!isSent(cid)) yield { cid }
+  }
+  // Check again, because a block may have been sent since it was read ahead.
+  for await (const child of withBlocks(get, unsent())) if (!isSent(child.cid)) yield* depthFirst(get, child, isSent)
+}

@@ -1,0 +1,79 @@
+import { cleanPath } from '../contract/clean-path.ts'
+import { CONTENT_TYPES } from '../contract/content-types.ts'
+import type { CallOptions, Exchange } from './exchange.ts'
+import { RestError } from './rest-error.ts'
+import { queryText } from './to-query.ts'
+import type { TransportResponse } from './transport.ts'
+
+export interface CatOptions extends CallOptions {
+  /** The first byte to read. Default: 0. */
+  readonly offset?: number | undefined
+  /** The maximum number of bytes to read. */
+  readonly length?: number | undefined
+}
+
+export interface DownloadOptions extends CallOptions {
+  /** `car` is the DAG with the blocks along the path, `tar` its files, and `raw` its root block. */
+  readonly format: 'car' | 'tar' | 'raw'
+  /** Receives the approximate number of bytes before the first chunk. */
+  readonly onSize?: ((bytes: number) => void) | undefined
+}
+
+/**
+ * Methods that stream content from an IPFS path, such as `/ipfs/CID/a.txt`. The iteration throws if the download is cut
+ * short. Go peers respond with 404.
+ */
+export interface ContentCalls {
+  /** Streams a file, or a part of it. An offset after the end yields nothing. */
+  cat(path: string, options?: CatOptions): AsyncIterable<Uint8Array>
+  /** Streams a file, a directory or any other DAG in the given format. */
+  download(path: string, options: DownloadOptions): AsyncIterable<Uint8Array>
+}
+
+/**
+ * Splits an IPFS path into route parameters. The path is normalized first, because peers would otherwise redirect, for
+ * example on a trailing slash.
+ */
+export const pathParams = (path: string): Record<string, string> => {
+  const [, namespace = '', ...rest] = cleanPath(path).split('/')
+  return { namespace, '*': rest.join('/') }
+}
+
+/** Earlier releases ignore ranges and formats, and send the whole file instead. */
+const unsupported = (what: string) => new RestError(501, `this peer does not serve ${what}: upgrade it, or use another`)
+
+/** Keeps the page of another server, such as the login form of a proxy, from being taken for content. */
+function checkType({ header }: TransportResponse, expected: string): void {
+  const [type = ''] = (header('content-type') ?? '').split(';')
+  if (type.trim() === expected) return
+  const why = `the response has the type ${JSON.stringify(type)} instead of ${expected}`
+  throw new RestError(502, `${why}: check that the address is that of a peer's REST API`)
+}
+
+async function* cat(exchange: Exchange, path: string, { offset = 0, length, signal }: CatOptions = {}) {
+  for (const [name, value] of Object.entries({ offset, length: length ?? 0 }))
+    if (!Number.isSafeInteger(value) || value < 0) throw new TypeError(`${name} is ${value}, but must be 0 or more`)
+  if (length === 0) return
+  const isRange = offset > 0 || length !== undefined
+  const headers = isRange ? { range: `bytes=${offset}-${length === undefined ? '' : offset + length - 1}` } : {}
+  try {
+    yield* exchange.download({ signal, params: pathParams(path), headers }, (response) => {
+      checkType(response, CONTENT_TYPES.file)
+      if (isRange && response.status !== 206) throw unsupported('ranges')
+    })
+  } catch (err) {
+    if (!(err instanceof RestError && err.status === 416)) throw err
+  }
+}
+
+export const contentCalls = (exchange: Exchange): ContentCalls => ({
+  cat: (path, options) => cat(exchange, path, options),
+  download: (path, { format, onSize, signal }) =>
+    exchange.download({ signal, params: pathParams(path), query: queryText([['format', format]]) }, (response) => {
+      const { header } = response
+      if (header('content-type') === CONTENT_TYPES.file) throw unsupported(`the format ${format}`)
+      checkType(response, CONTENT_TYPES[format])
+      const size = header('content-length') ?? header('x-dag-size')
+      if (size !== undefined) onSize?.(Number(size))
+    }),
+})

@@ -1,0 +1,7 @@
+/** The media types of the responses to `GET /content`. */
+export const CONTENT_TYPES = {
+  file: 'application/octet-stream',
+  car: 'application/vnd.ipld.car',
+  raw: 'application/vnd.ipld.raw',
+  tar: 'application/x-tar',
+} as const

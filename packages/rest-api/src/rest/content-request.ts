@@ -1,0 +1,113 @@
+// Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
+import { type CarOptions, type ClusterApi, ClusterError, type ContentDag, type ContentFile } from '@cluster/interface'
+import { CONTENT_TYPES } from '../contract/content-types.ts'
+import type { Query } from '../http/query.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+import type { Download } from './download.ts'
+
+const FORMATS = ['car', 'raw', 'tar'] as const
+
+const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
+
+function oneOf<const T extends string>(name: string, value: string | undefined, allowed: readonly T[]): T | undefined {
+  const found = allowed.find((one) => one === value)
+  if (value && !found)
+    throw badRequest(`${name} is ${JSON.stringify(value)}, but must be one of: ${allowed.join(', ')}`)
+  return found
+}
+
+/** The formats that an `Accept` header names, the preferred one first. */
+const acceptedFormats = (accept: string) =>
+  accept
+    .toLowerCase()
+    .split(',')
+    .flatMap((item) => {
+      const [type, ...rest] = item.replace(/[\s"]/g, '').split(';')
+      const parameters = new URLSearchParams(rest.join('&'))
+      const format = FORMATS.find((one) => CONTENT_TYPES[one] === type)
+      const weight = Number(parameters.get('q') ?? 1)
+      return format && weight > 0 ? [{ format, parameters, weight }] : []
+    })
+    .sort((a, b) => b.weight - a.weight)
+
+function entityBytesOf(text: string | undefined): CarOptions['entityBytes'] {
+  if (!text) return undefined
+  const [, first, last] = /^(-?\d+):(-?\d+|\*)$/.exec(text) ?? []
+  const [from, to] = [Number(first), last === '*' ? undefined : Number(last)]
+  if (first === undefined || (to !== undefined && from < 0 === to < 0 && from > to))
+    throw badRequest(`entity-bytes is ${JSON.stringify(text)}, but must be a range such as 0:1023 or -1024:*`)
+  return { from, to }
+}
+
+function carOptionsOf(query: Query, accepted: URLSearchParams | undefined): CarOptions {
+  const parameter = (name: string, allowed: readonly string[]) =>
+    oneOf(`car-${name}`, accepted?.get(name) ?? query.get(`car-${name}`), allowed)
+  parameter('version', ['1'])
+  parameter('order', ['dfs', 'unk'])
+  const entityBytes = entityBytesOf(query.get('entity-bytes'))
+  const scope = oneOf('dag-scope', query.get('dag-scope'), entityBytes ? ['entity'] : ['block', 'entity', 'all'])
+  return {
+    scope: scope ?? (entityBytes ? 'entity' : 'all'),
+    entityBytes,
+    hasDuplicates: parameter('dups', ['y', 'n']) === 'y',
+  }
+}
+
+const fileDownload = (file: ContentFile): Download => ({
+  name: file.name || file.cid,
+  type: CONTENT_TYPES.file,
+  etag: `"${file.cid}"`,
+  size: Number(file.size),
+  read: (range) => file.read(range),
+})
+
+const rawDownload = ({ cid, block }: ContentDag): Download => ({
+  name: `${cid}.bin`,
+  type: CONTENT_TYPES.raw,
+  etag: `"${cid}.raw"`,
+  size: block.length,
+  async *read(range) {
+    yield block.subarray(range?.start, range?.end)
+  },
+})
+
+function carDownload(dag: ContentDag, options: CarOptions): Download {
+  const { scope, entityBytes, hasDuplicates } = options
+  const dups = hasDuplicates ? 'y' : 'n'
+  const bytes = entityBytes ? `.${entityBytes.from}:${entityBytes.to ?? '*'}` : ''
+  return {
+    name: `${dag.cid}.car`,
+    type: `${CONTENT_TYPES.car}; version=1; order=dfs; dups=${dups}`,
+    etag: `W/"${dag.cid}.car.${scope}.${dups}${bytes}"`,
+    ...(scope === 'all' && { dagSize: dag.size }),
+    read: () => dag.car(options),
+  }
+}
+
+const tarDownload = (dag: ContentDag): Download => ({
+  name: `${dag.cid}.tar`,
+  type: CONTENT_TYPES.tar,
+  etag: `W/"${dag.cid}.x-tar"`,
+  dagSize: dag.size,
+  read: () => dag.tar(),
+})
+
+export async function downloadOf(
+  api: Pick<ClusterApi, 'dagAt' | 'fileAt'>,
+  path: string,
+  request: RestRequest,
+): Promise<Download> {
+  const { query, signal } = request
+  const accepted = acceptedFormats(request.header('accept'))
+  const format = oneOf('format', query.get('format'), FORMATS) ?? accepted[0]?.format
+  const car = format === 'car' && carOptionsOf(query, accepted.find((one) => one.format === 'car')?.parameters)
+  if (api.dagAt === undefined) {
+    if (api.fileAt && !format) return fileDownload(await api.fileAt(path, { signal }))
+    throw badRequest(`this peer does not serve content${format ? ` as ${format}` : ''}`)
+  }
+  const dag = await api.dagAt(path, { signal })
+  if (car) return carDownload(dag, car)
+  if (format) return format === 'raw' ? rawDownload(dag) : tarDownload(dag)
+  if (dag.file) return fileDownload(dag.file)
+  throw badRequest(`${path} is not a file: download it with "ipfs-cluster-ctl get", ?format=tar or ?format=car`)
+}
