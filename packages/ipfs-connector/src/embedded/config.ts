@@ -42,6 +42,15 @@ export const embeddedSection = z.strictObject({
       'Multiaddresses to announce if they differ from the listen addresses, for example behind port forwarding. ' +
         'Empty: announce all addresses of this machine.',
     ),
+  peering: addresses
+    .refine((list) => list.every((address) => /^\s*\/.+\/(p2p|ipfs)\/\w+\s*$/.test(address)), {
+      error: 'each address must be a multiaddress that ends in /p2p/ID',
+    })
+    .optional()
+    .describe(
+      'TCP multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. The node has no content ' +
+        'routing, so it only fetches from these nodes, the nodes of other peers, and the origins of a pin.',
+    ),
   storage_max: z
     .string()
     .refine((text) => bytesOf(text) !== undefined, {

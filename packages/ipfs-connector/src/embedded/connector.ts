@@ -18,6 +18,7 @@ import {
   type ReadBack,
   type ReadBackOptions,
   type RepoStat,
+  type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
@@ -35,6 +36,8 @@ const MAX_ORIGINS = 10
 /** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
 const DIAL_TIMEOUT_MS = 10_000
+/** How often the nodes in `peering` are dialed. libp2p's own reconnection gives up after a few attempts. */
+const PEERING_INTERVAL_MS = 15_000
 /** After this long without serving a block, assume that no other node needs blocks from this one. */
 const QUIET_MS = 5_000
 /** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are verified. */
@@ -73,6 +76,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #refetching = new Set<CidText>()
   readonly #stopping = new AbortController()
   #node: Running | undefined
+  #peeringTimer: Timer | undefined
   #changes = 0
   /** When a block was last served to another node. */
   #lastServedAt = 0
@@ -103,6 +107,7 @@ export class EmbeddedConnector implements IpfsConnector {
       const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...deps })
       this.#node = { repo, gc: new GarbageCollector(repo), exchange }
       this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
+      this.#keepPeering()
     } catch (err) {
       await repo.close()
       throw err
@@ -111,6 +116,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async stop(): Promise<void> {
     this.#stopping.abort(new ClusterError('STOPPED', {}))
+    this.#peeringTimer?.cancel()
     const node = this.#node
     this.#node = undefined
     await node?.exchange.stop()
@@ -153,7 +159,8 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
-    const stuck = () => new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout })
+    const stuck = () =>
+      new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout, asked: this.sourceCount() })
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
     using work = gc.begin()
     const progress = { blocks: 0, bytes: 0 }
@@ -208,8 +215,18 @@ export class EmbeddedConnector implements IpfsConnector {
     await Promise.all(addresses.map(dial))
   }
 
+  async releaseSwarms(nodes: readonly PeerId[]): Promise<void> {
+    const { exchange } = this.#running
+    for (const node of nodes)
+      await exchange.release(node).catch((err: unknown) => this.#logger.debug('cannot release a node', { node, err }))
+  }
+
   async swarmPeers(): Promise<readonly PeerId[]> {
     return this.#running.exchange.peers
+  }
+
+  sourceCount(): number {
+    return this.#node?.exchange.peers.length ?? 0
   }
 
   /** Supports the few keys of Kubo's configuration that make sense here. */
@@ -290,6 +307,13 @@ export class EmbeddedConnector implements IpfsConnector {
     const { repo, exchange } = this.#running
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
+  }
+
+  #keepPeering(): void {
+    const { peering = [] } = this.#config
+    if (peering.length === 0 || this.#node === undefined) return
+    void this.connectSwarms(peering)
+    this.#peeringTimer = this.#clock.schedule(PEERING_INTERVAL_MS, () => this.#keepPeering())
   }
 
   /** Refetches a corrupt block. More data may be corrupt, so all pins are marked as suspect until they are verified. */

@@ -101,6 +101,11 @@ export class Exchange {
     await this.#libp2p.dial(target, { signal })
   }
 
+  /** Stops reconnecting to a node. */
+  async release(node: PeerId): Promise<void> {
+    await this.#libp2p.peerStore.merge(peerIdFromString(node), { tags: { [KEEP_ALIVE]: undefined } })
+  }
+
   /**
    * Delivers newly stored blocks to the local callers and remote nodes that are waiting for them. A remote node that
    * has stopped reading does not delay this call.

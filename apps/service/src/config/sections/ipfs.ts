@@ -39,6 +39,13 @@ export const embedded = about(
       multiaddresses.prefault(defaultOf(node.listen_multiaddress)),
     ),
     announce_multiaddress: describedAs(node.announce_multiaddress, multiaddresses.meta({ hidden: true }).prefault('')),
+    peering: describedAs(
+      node.peering,
+      multiaddresses
+        .refine((list) => node.peering.safeParse(list).success, { error: 'each address must end in /p2p/ID' })
+        .meta({ hidden: true })
+        .prefault(''),
+    ),
     storage_max: describedAs(node.storage_max, bytes.prefault(defaultOf(node.storage_max))),
     informer_trigger_interval: node.informer_trigger_interval.meta({ hidden: true }),
     unpin_disable: node.unpin_disable.meta({ hidden: true }),
