@@ -5,17 +5,15 @@ ARG TARGETARCH
 RUN --mount=type=bind,source=dist,target=/dist \
     case "$TARGETARCH" in arm64) platform=linux-arm64 ;; *) platform=linux-x64 ;; esac && \
     tar -xzf /dist/ipfs-cluster-*-"$platform".tar.gz --strip-components=1 -C /usr/local && \
+    groupadd --gid 1000 ipfs && useradd --uid 1000 --gid ipfs --home-dir /data/ipfs-cluster ipfs && \
     install -d -o 1000 -g 1000 /data/ipfs-cluster
 COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
 
-# The HTTP APIs listen on all of the container's interfaces; published ports control access from outside.
-ENV IPFS_CLUSTER_PATH=/data/ipfs-cluster \
-    CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094 \
-    CLUSTER_IPFSPROXY_LISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9095 \
-    CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9097
+# No setting belongs here: a CLUSTER_* variable would override a mounted service.json.
+ENV IPFS_CLUSTER_PATH=/data/ipfs-cluster
 VOLUME /data/ipfs-cluster
 EXPOSE 9094 9095 9096 9097
-USER 1000:1000
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["ipfs-cluster-service", "status"]
+# The script starts as root, to take over the volume, and runs the command as ipfs.
 ENTRYPOINT ["entrypoint.sh"]
 CMD ["daemon"]

@@ -28,6 +28,9 @@ services:
       CLUSTER_IDENTITYINDEX: "0"
       CLUSTER_PEERNAME: cluster0
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
+      # A published port cannot reach the loopback address of the container.
+      CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
     ports: ["127.0.0.1:9094:9094"]
     volumes: ["cluster0:/data/ipfs-cluster"]
   cluster1:
@@ -37,6 +40,7 @@ services:
       CLUSTER_IDENTITYINDEX: "1"
       CLUSTER_PEERNAME: cluster1
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs1/tcp/5001
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs1/tcp/5001
     volumes: ["cluster1:/data/ipfs-cluster"]
   cluster2:
     <<: *cluster
@@ -45,6 +49,7 @@ services:
       CLUSTER_IDENTITYINDEX: "2"
       CLUSTER_PEERNAME: cluster2
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs2/tcp/5001
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs2/tcp/5001
     volumes: ["cluster2:/data/ipfs-cluster"]
   ipfs0:
     <<: *ipfs

@@ -1,13 +1,59 @@
 #!/bin/sh
-# Container entry point; the default command is `daemon`. On first start it writes the configuration from the CLUSTER_*
-# environment variables and IPFS_CLUSTER_PEERS, a comma-separated list of the other peers' addresses.
+# Container entry point. The arguments are those of ipfs-cluster-service, and the default command is `daemon`. On first
+# start it writes the configuration from the CLUSTER_* environment variables and IPFS_CLUSTER_PEERS, a comma-separated
+# list of the other peers' addresses.
 set -e
 
-case ${1:-} in
-  '' | -*) set -- daemon "$@" ;;
+user=ipfs
+folder=$IPFS_CLUSTER_PATH
+command=
+option=
+[ "$1" != ipfs-cluster-service ] || shift
+for word; do
+  # The flags of another program, such as `sh -c`, do not name the directory.
+  case $1 in ipfs-cluster-* | sh) command=$1 && break ;; esac
+  case $option in
+    -c | -config | --config) folder=$word ;;
+    -l | -loglevel | --loglevel | -j | -bootstrap | --bootstrap) ;;
+    *)
+      case $word in
+        -c=* | -config=* | --config=*) folder=${word#*=} ;;
+        -h | -help | --help | -v | -version | --version) [ "${command:-daemon}" != daemon ] || command=help ;;
+        -*) option=$word && continue ;;
+        *) command=${command:-$word} ;;
+      esac
+      ;;
+  esac
+  option=
+done
+[ -n "$command" ] || { command=daemon && set -- daemon "$@"; }
+
+# Docker creates the directory of a bind mount as root, so the container starts as root and then drops its privileges.
+if [ "$(id -u)" = 0 ] && group=$(id -g $user 2>/dev/null); then
+  as_user="setpriv --reuid $user --regid $group --init-groups"
+  mkdir -p "$folder"
+  # A restore or `docker exec` as root leaves files in subdirectories. The depth limit skips an embedded node's blocks.
+  usable='cd "$1" && [ -w . ] && [ -z "$(find . -maxdepth 3 ! -type l \( ! -readable -o ! -writable \( -type d -o -path "./*/*" \) \) -print -quit)" ]'
+  if ! $as_user sh -c "$usable" sh "$folder" 2>/dev/null; then
+    # A file that is mounted read-only keeps its owner, and may be readable all the same.
+    chown -R -H -- "$user:$group" "$folder" || echo "warning: some files in $folder do not belong to user $user" >&2
+  fi
+  HOME=$(getent passwd $user | cut -d: -f6)
+  export HOME
+  exec $as_user sh "$0" "$@"
+fi
+
+case $command in
+  daemon | init)
+    if [ -d "$folder" ] && [ ! -w "$folder" ]; then
+      echo "error: user $(id -u) cannot write to $folder. Fix: run \`chown -R $(id -u)\` on the volume and mount it read-write, or set fsGroup in Kubernetes" >&2
+      exit 6
+    fi
+    ;;
 esac
-if [ "$1" = daemon ] && [ ! -e "$IPFS_CLUSTER_PATH/service.json" ]; then
-  ipfs-cluster-service init ${IPFS_CLUSTER_PEERS:+--peers "$IPFS_CLUSTER_PEERS"}
+if [ "$command" = daemon ] && [ ! -e "$folder/service.json" ]; then
+  ipfs-cluster-service --config "$folder" init \
+    ${IPFS_CLUSTER_CONSENSUS:+--consensus "$IPFS_CLUSTER_CONSENSUS"} ${IPFS_CLUSTER_PEERS:+--peers "$IPFS_CLUSTER_PEERS"}
 fi
 case $1 in
   ipfs-cluster-* | sh) exec "$@" ;;

@@ -1,0 +1,27 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-peers
+  labels: {{- include "cluster.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # Peers must resolve each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: {{- include "cluster.selector" . | nindent 4 }}
+  ports:
+    - { name: cluster, port: 9096, targetPort: cluster }
+    {{- if include "cluster.metrics" . }}
+    - { name: metrics, port: 8888, targetPort: metrics }
+    {{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "cluster.labels" . | nindent 4 }}
+spec:
+  # A dashboard session is valid only on the peer that started it.
+  sessionAffinity: ClientIP
+  selector: {{- include "cluster.selector" . | nindent 4 }}
+  ports:
+    - { name: api, port: 9094, targetPort: api }

@@ -1,0 +1,38 @@
+# The image built from the repository's Dockerfile, with its tag. Required.
+image: ""
+imagePullSecrets: []
+
+# The name of a Secret with the keys `seed` (the identity seed) and `credentials` (USER:PASSWORD of the REST API). Required.
+existingSecret: ""
+
+# The number of peers.
+replicas: 3
+# The number of peers that bootstrap the cluster. Later peers join them. Never change it after the first start.
+initialPeers: 3
+
+# Further environment variables of the peer, in the format of a container's `env`.
+env: []
+resources: {}
+storage: 10Gi
+# The storage class of all volumes. Empty: the default class.
+storageClass: ""
+
+kubo:
+  image: ipfs/kubo:v0.43.0
+  resources: {}
+  storage: 100Gi
+  # Kubo's Datastore.StorageMax, from which the cluster computes the free space. Keep it below `storage`.
+  storageMax: 90GB
+
+metrics:
+  # Serves Prometheus metrics on port 8888, without authentication.
+  enabled: false
+  serviceMonitor:
+    # Requires the Prometheus Operator. Implies `metrics.enabled`.
+    enabled: false
+    labels: {}
+
+nodeSelector: {}
+tolerations: []
+# Empty: prefer a different node for each peer.
+affinity: {}
