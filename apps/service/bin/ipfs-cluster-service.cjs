@@ -14,6 +14,17 @@ if (!process.env.HOME) {
     process.env.HOME = '/'
   }
 }
+// Node exits with 1 after an uncaught exception or unhandled rejection. Here 1 means invalid settings, after which a
+// supervisor does not restart the peer.
+process.on('uncaughtException', (err) => {
+  try {
+    process.stderr.write(
+      `error: internal error. Fix: report this bug, with the log\n${require('node:util').inspect(err)}\n`,
+    )
+  } finally {
+    process.exit(70)
+  }
+})
 const { main } = require('../dist/index.cjs')
 main(process.argv.slice(2)).then((code) => {
   process.exitCode = code
