@@ -1,4 +1,4 @@
-import { type Clock, errorText, type LogFields, type Logger, type LogLevels } from '@cluster/interface'
+import { type Clock, errorText, escapeControls, type LogFields, type Logger, type LogLevels } from '@cluster/interface'
 import type { Bursts } from './bursts.ts'
 
 export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
@@ -185,12 +185,12 @@ export class LineLogger implements Logger {
     const time = formatTime(clock.now())
     if (format === 'json') {
       const line = { level, ts: time, logger: this.#facility, msg: text, ...fields }
-      write(`${JSON.stringify(line, plainValue)}\n`)
+      write(`${escapeControls(JSON.stringify(line, plainValue))}\n`)
       return
     }
     const name = level.toUpperCase()
     const shown = format === 'color' ? `\u001b[${COLORS[level]}m${name}\u001b[0m` : name
     const tail = fields === undefined ? '' : `\t${JSON.stringify(fields, plainValue)}`
-    write(`${time}\t${shown}\t${this.#facility}\t${text}${tail}\n`)
+    write(`${time}\t${shown}\t${this.#facility}\t${escapeControls(text + tail)}\n`)
   }
 }

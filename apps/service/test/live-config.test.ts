@@ -4,6 +4,7 @@ import { readConfig } from '../src/config/load.ts'
 import type { ServiceConfig } from '../src/config/schema.ts'
 import { shownValues } from '../src/config/show.ts'
 import type { Json } from '../src/config/walk.ts'
+import { displayConfig } from '../src/config/write.ts'
 import { LiveConfig } from '../src/reload/live-config.ts'
 import { LIVE_KEYS } from '../src/reload/live-keys.ts'
 import { changed, read } from './config/golden-file.ts'
@@ -106,4 +107,29 @@ it('each value is shown with its source, and secrets are hidden', () => {
   expect(lines).toContain('cluster.repin_grace_period = "10m0s"  (default)')
   expect(lines).toContain('api.restapi.basic_auth_credentials = XXX_hidden_XXX  (CLUSTER_RESTAPI_BASICAUTHCREDENTIALS)')
   expect(lines.join('\n')).not.toMatch(/wonder|[0-9a-f]{64}/)
+})
+
+it('passwords, tokens and header values appear in no reload result, listing, log line or error', async () => {
+  const withSecrets = (n: number) =>
+    configOf({
+      'observations.tracing.otlp_endpoint': `https://alice:wonder${n}@collector.example/?token=wonder${n}`,
+      'api.restapi.headers': { 'X-Key': [`wonder${n}`] },
+    })
+  const { live, reload } = running(withSecrets(1))
+  const result = await reload(() => withSecrets(2))
+  expect([result.changed.length, result.restart.length]).toEqual([1, 1])
+  for (const shown of [result, [...shownValues(live.settings)], displayConfig(live.config)]) {
+    expect(JSON.stringify(shown)).toContain('https://collector.example/')
+    expect(JSON.stringify(shown)).not.toContain('wonder')
+  }
+  for (const mistake of [
+    { 'observations.tracing.otlp_endpoint': 'ftp://alice:wonder@collector.example' },
+    { 'observations.tracing.otlp_endpoint': 'https://alice:wonder/1@collector.example' },
+    { 'observations.tracing.otlp_endpoint': 'alice:wonder@collector.example' },
+    { 'api.restapi.headers': { 'X-Key': 'wonder' } },
+    { 'api.restapi': [{ basic_auth_credentials: { alice: 'wonder' } }] },
+  ])
+    await expect(reload(() => configOf(mistake))).rejects.toSatisfy(
+      (err: Error) => /otlp_endpoint|api\.restapi/.test(err.message) && !err.message.includes('wonder'),
+    )
 })

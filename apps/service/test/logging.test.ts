@@ -99,3 +99,10 @@ describe('levels', () => {
     expect(() => parseLevels(text)).toThrow(`"${text}"`)
   })
 })
+
+it.each(['plain', 'json'] as const)('control and bidirectional characters are escaped in the %s format', (format) => {
+  const { logger, lines } = logged('info', format)
+  const name = 'invoice\u202egpj\u009b\u200f\u001b.exe'
+  logger.info(`pinned ${name}`, { name })
+  expect(lines[0]?.split('invoice\\u202egpj\\u009b\\u200f\\u001b.exe')).toHaveLength(3)
+})

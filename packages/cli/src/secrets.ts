@@ -7,7 +7,7 @@ import { UsageError } from './usage-error.ts'
  * the secret, as is usual in containers.
  */
 const SECRET =
-  /^(CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION))_FILE$/
+  /^(CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION|\w+API_HEADERS))_FILE$/
 const BYTES_MAX = 64 * 1024
 
 type Environment = Record<string, string | undefined>
@@ -19,10 +19,17 @@ type Environment = Record<string, string | undefined>
 export function readSecretFiles(env: Environment): void {
   for (const [name, path] of Object.entries(env)) {
     const variable = SECRET.exec(name)?.[1]
-    if (variable === undefined || !path) continue
-    if (env[variable]) throw new UsageError(`${variable} and ${name} are both set. Fix: remove one of them`)
-    env[variable] = contentOf(name, path)
+    if (variable !== undefined && path) env[variable] = readSecret(env, variable)
   }
+}
+
+/** Returns the value of `variable`, or the content of the file that its `_FILE` form names. Throws UsageError. */
+export function readSecret(env: Readonly<Environment>, variable: string): string | undefined {
+  const name = `${variable}_FILE`
+  const path = env[name]
+  if (!path) return env[variable]
+  if (env[variable]) throw new UsageError(`${variable} and ${name} are both set. Fix: remove one of them`)
+  return contentOf(name, path)
 }
 
 function contentOf(name: string, path: string): string {

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { readSecretFiles } from '../src/index.ts'
+import { readSecret, readSecretFiles } from '../src/index.ts'
 
 let folder: string
 beforeAll(async () => {
@@ -27,6 +27,11 @@ describe('secrets in files', () => {
     const env = { CLUSTER_PEERNAME_FILE: '/nowhere', SECRET_FILE: '/nowhere' }
     readSecretFiles(env)
     expect(Object.keys(env)).toHaveLength(2)
+  })
+
+  it('are read on demand for a join token, which may be deleted after its use', async () => {
+    expect(() => readSecretFiles({ CLUSTER_JOINTOKEN_FILE: join(folder, 'deleted') })).not.toThrow()
+    expect(readSecret({ CLUSTER_JOINTOKEN_FILE: await fileWith('token\n') }, 'CLUSTER_JOINTOKEN')).toBe('token')
   })
 
   it('may be combined with an empty variable, but not with a non-empty one', async () => {

@@ -10,7 +10,7 @@ import { LoginGuard } from '../src/http/login-guard.ts'
 function guarded() {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
-  const authentication = createAuthentication({ ada: 'right', bob: 'too' }, clock)
+  const authentication = createAuthentication(() => ({ ada: 'right', bob: 'too' }), clock)
   const guard = new LoginGuard(clock, logger)
   const login = (text: string | undefined, remoteAddress = '192.0.2.7') => {
     const authorization = text && `Basic ${Buffer.from(text).toString('base64')}`

@@ -33,6 +33,16 @@ test('the cookie is Secure behind TLS', async () => {
   expect(cookieIn((await rawRequest(port, { method: 'POST', path: '/login', headers })).headers)).toMatch(/; Secure$/)
 })
 
+test('peers on different ports of one host keep separate cookies', async () => {
+  const { port } = await startServer(fakeApi(), USERS)
+  const host: [string, string] = ['Host', 'localhost:9194']
+  const { headers } = await rawRequest(port, { method: 'POST', path: '/login', headers: [host, basic('bob', 'other')] })
+  const [cookie = ''] = cookieIn(headers).split(';')
+  expect(cookie).toMatch(/^cluster_session_9194=/)
+  const both: [string, string] = ['Cookie', `cluster_session_9094=other; ${cookie}`]
+  expect((await rawRequest(port, { path: '/id', headers: [host, both] })).status).toBe(200)
+})
+
 test('logging out clears the cookie', async () => {
   const { port } = await startServer(fakeApi(), USERS)
   const { headers } = await rawRequest(port, { method: 'POST', path: '/logout', headers: [basic('bob', 'other')] })

@@ -1,11 +1,10 @@
-/** Invisible characters that affect the output: control codes, line breaks and bidirectional overrides. */
-const HIDDEN = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
+import { escapeControls } from '@cluster/interface'
+
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-const escaped = (char: string): string => SHORT[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
-
 /** Makes an untrusted string safe for a terminal by escaping special characters, including line breaks. */
-export const escapeForTerminal = (text: string): string => text.replace(HIDDEN, escaped)
+export const escapeForTerminal = (text: string): string =>
+  escapeControls(text.replace(/[\n\r\t]/g, (char) => SHORT[char] ?? char))
 
 /** Like `escapeForTerminal`, but keeps line breaks, since errors from Go peers can span several lines. */
 export const escapeError = (text: string): string => text.split('\n').map(escapeForTerminal).join('\n')

@@ -1,5 +1,7 @@
 import { closestMatch } from '@cluster/cli'
+import { HIDDEN_VALUE } from '@cluster/interface'
 import type * as z from 'zod'
+import { publicJson } from './redact.ts'
 import { serviceSchema } from './schema.ts'
 import { bare, isObject, type Json, type JsonObject, shapeOf, valueAt } from './walk.ts'
 
@@ -19,7 +21,7 @@ export function schemaAt(path: readonly PropertyKey[]): { schema: z.core.$ZodTyp
 
 const show = (value: Json | undefined): string => {
   if (value === undefined) return ''
-  const text = JSON.stringify(value)
+  const text = publicJson(value)
   return ` ${text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text}`
 }
 
@@ -88,13 +90,16 @@ export function problemTexts(
     if (seen.has(place)) return []
     seen.add(place)
     const value = valueAt(file, issue.path)
-    const leaf = isObject(value)
+    // A section may contain secrets, also if it was put in a list by mistake.
+    const leaf = [value].flat().some(isObject)
     const path = issue.path
       .map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
       .join('')
       .slice(1)
+    // `NAME:VALUE` may have been written as one key.
+    const shownPath = secret ? path.replace(/:.+/s, `:${HIDDEN_VALUE}`) : path
     const source = sourceOf(issue.path, setBy)
     const from = source === undefined ? '' : ` (from ${source})`
-    return [`${path}${secret || leaf ? '' : show(value)}${from}: ${reasonOf(issue, value)}`]
+    return [`${shownPath}${secret || leaf ? '' : show(value)}${from}: ${reasonOf(issue, value)}`]
   })
 }

@@ -1,13 +1,10 @@
 import querystring from 'node:querystring'
-import { ClusterError, decodeLossy, errorText, formatGoDuration } from '@cluster/interface'
+import { ClusterError, decodeLossy, errorText, formatGoDuration, publicUrl } from '@cluster/interface'
 
 /**
  * Timeout for fetching a remote configuration. It is short because the peer does not react to signals during the fetch.
  */
 const TIMEOUT_MS = 30_000
-
-/** Strips the credentials from a URL, for use in messages. */
-export const publicUrl = (url: string): string => url.replace(/^([a-z]+:\/\/)[^/?#]*@/i, '$1')
 
 /** Builds an Authorization header from the credentials in a URL, because `fetch` rejects URLs that contain them. */
 function authorizationOf(url: string): Record<string, string> {
@@ -26,7 +23,8 @@ export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS): Promi
     const why = signal.aborted ? `no complete response within ${formatGoDuration(timeoutMs)}` : errorText(cause)
     return new ClusterError('CONFIG_UNREACHABLE', { url, why }, { cause })
   }
-  const response = await fetch(url, { signal, headers: authorizationOf(source) }).catch((err: unknown) => {
+  const target = source.replace(/^([a-z]+:\/\/)[^/?#]*@/i, '$1')
+  const response = await fetch(target, { signal, headers: authorizationOf(source) }).catch((err: unknown) => {
     throw unreachable(err)
   })
   const buffer = await response.arrayBuffer().catch((err: unknown) => {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ConfigChange, ConfigReload } from '@cluster/interface'
+import { publicJson } from '../config/redact.ts'
 import { type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import type { Settings } from '../config/show.ts'
 import { type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
@@ -76,4 +77,4 @@ export class LiveConfig {
   }
 }
 
-const shown = (value: Json | undefined): string => (value === undefined ? 'absent' : JSON.stringify(value))
+const shown = (value: Json | undefined): string => (value === undefined ? 'absent' : publicJson(value))

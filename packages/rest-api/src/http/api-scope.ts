@@ -1,11 +1,12 @@
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Authentication, createAuthentication } from './authentication.ts'
+import { type Credentials, createAuthentication } from './authentication.ts'
 import type { RestApiConfig } from './config.ts'
-import { createCors } from './cors.ts'
-import { isCrossSiteWrite } from './csrf.ts'
+import { type Cors, createCors } from './cors.ts'
+import { isCrossSiteWrite, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { LoginGuard } from './login-guard.ts'
+import { OpenStreams } from './open-streams.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
 import { setRequestInfo } from './request-info.ts'
@@ -19,6 +20,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The route needs no credentials. */
     isOpen?: true
+    /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
+    isPrivate?: true
   }
 }
 
@@ -41,6 +44,8 @@ export type RequestConfig = Pick<
 export interface ScopeDeps {
   /** Returns the current settings. It is called for each request, so that configuration changes apply immediately. */
   readonly config: () => RequestConfig
+  /** Registers a listener for changes of `config`. */
+  readonly onConfigChange?: ((listener: () => void) => void) | undefined
   readonly clock: Clock
   readonly logger: Logger
   /** Builds the body of an error response. */
@@ -75,33 +80,63 @@ export const sendJson = (reply: FastifyReply, status: number, text: string): Fas
 export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
   reply.code(status).type('application/json').send()
 
-/** The authentication, CORS rules and fixed headers derived from one configuration. */
-const rulesOf = (config: RequestConfig, clock: Clock) => ({
+/** The CORS rules and fixed headers derived from one configuration. */
+const rulesOf = (config: RequestConfig) => ({
   config,
-  authentication: createAuthentication(config.basic_auth_credentials, clock),
   cors: createCors(config),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
     values.length === 1 ? [name, values[0]] : [name, values],
   ),
 })
 
+const ALLOW_ORIGIN = 'access-control-allow-origin'
+
+/** Adds the fixed headers. On a private route, withdraws the CORS wildcard, which may also be one of those headers. */
+const setHeaders = (
+  reply: FastifyReply,
+  { fixed, cors }: ReturnType<typeof rulesOf>,
+  { config }: FastifyRequest['routeOptions'],
+): void => {
+  for (const [name, values] of fixed) reply.header(name, values)
+  if (!config.isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
+  const { origin } = reply.request.headers
+  if (origin !== undefined && cors.lists(origin)) reply.header(ALLOW_ORIGIN, origin)
+  else reply.removeHeader(ALLOW_ORIGIN)
+}
+
+/** The error for a request to a private route that may come from another site, by DNS rebinding. */
+const rebindingError = ({ raw, clusterUser }: FastifyRequest, cors: Cors): Error | undefined => {
+  // Credentials rule out DNS rebinding, since the browser has none for the attacker's domain.
+  const page = clusterUser === undefined ? rebindableOrigin(raw) : undefined
+  if (page === undefined || cors.lists(page)) return undefined
+  return new ClusterError('ACCESS_DENIED', {
+    why: `a browser cannot read this from ${page}, which could be DNS rebinding: add that origin to cors_allowed_origins, enable TLS or users, or use an IP address`,
+  })
+}
+
 /**
  * Installs the hooks that the REST API and the pinning service share. The hooks run in the same order as in Go:
  * authentication, CORS, trailing slash removal, path normalization (docs/go/rest.md#routing). They also reject
  * cross-site write requests (CSRF).
  */
-export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authentication => {
+export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials => {
   const { config, clock, logger } = deps
   const logins = new LoginGuard(clock, logger)
-  let latest = rulesOf(config(), clock)
+  const authentication = createAuthentication(() => config().basic_auth_credentials, clock)
+  const streams = new OpenStreams(clock, (raw) => authentication.identify(raw, false).ok)
+  deps.onConfigChange?.(() => {
+    authentication.pruneSessions()
+    streams.check()
+  })
+  let latest = rulesOf(config())
   const rules = () => {
     const now = config()
-    if (now !== latest.config) latest = rulesOf(now, clock)
+    if (now !== latest.config) latest = rulesOf(now)
     return latest
   }
 
   const reject = (reply: FastifyReply, status: number, message: string) => {
-    for (const [name, values] of rules().fixed) reply.header(name, values)
+    setHeaders(reply, rules(), reply.request.routeOptions)
     return sendJson(reply, status, deps.errorBody(status, message))
   }
   const fail = (reply: FastifyReply, err: unknown) => {
@@ -127,7 +162,7 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
   app.addHook('onRequest', (request, reply, done) => {
     // Read `routeOptions` only once, because fastify rebuilds it on every access.
     const { raw, routeOptions } = request
-    const { authentication, cors, fixed } = rules()
+    const { cors } = rules()
     const identity = logins.check(raw, () => authentication.identify(raw, isOpen(routeOptions, request.originalUrl)))
     if (!identity.ok) {
       // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
@@ -152,7 +187,11 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
     if (redirect(request, reply) !== undefined) return
     request.clusterUser = identity.user
     setRequestInfo(raw, { user: identity.user, route: routeOptions.url })
-    for (const [name, values] of fixed) reply.header(name, values)
+    setHeaders(reply, rules(), routeOptions)
+    const denied = routeOptions.config.isPrivate && rebindingError(request, cors)
+    if (denied) return void fail(reply, denied)
+    // Anonymous requests are tracked too, since a reload may add the first user.
+    streams.add(reply.raw)
     done()
   })
   app.setErrorHandler((err, { raw }, reply) => {
@@ -168,11 +207,11 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authenticat
       return reply.code(405).send()
     })
   return {
-    identify: (request, isOpen) => rules().authentication.identify(request, isOpen),
-    tokenFor: (user) => rules().authentication.tokenFor(user),
-    cookieFor: (user, options) => rules().authentication.cookieFor(user, options),
-    get noCookie() {
-      return rules().authentication.noCookie
+    ...authentication,
+    logout: (request) => {
+      const cookie = authentication.logout(request)
+      streams.check()
+      return cookie
     },
   }
 }

@@ -1,12 +1,13 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import type { Clock } from '@cluster/interface'
+import { type Clock, ClusterError } from '@cluster/interface'
 import { issueToken, verifyToken } from './json-web-token.ts'
+import { Sessions, sessionIdOf } from './sessions.ts'
 
 const REALM = 'realm="Restricted IPFS Cluster API"'
 
 export type Identity =
-  | { readonly ok: true; readonly user: string | undefined }
+  | { readonly ok: true; readonly user: string | undefined; readonly expires?: boolean }
   | {
       readonly ok: false
       readonly message: string
@@ -32,28 +33,19 @@ const WRONG_CREDENTIALS: Identity = {
   challenges: [`Basic ${REALM}`],
   isWrong: true,
 }
+const INVALID_TOKEN = [`Bearer ${REALM}, error="invalid_token"`]
 const BAD_TOKEN: Identity = {
   ok: false,
   message: 'unauthorized: invalid token',
-  challenges: [`Bearer ${REALM}, error="invalid_token"`],
+  challenges: INVALID_TOKEN,
   isWrong: true,
 }
-
-/**
- * The name of the HttpOnly session cookie, which authenticates the web pages of this server. Browsers also send the
- * cookie with requests from other origins on the same host. Pages from those origins cannot read the responses, and
- * their write requests are rejected (csrf.ts).
- */
-const COOKIE = 'cluster_session'
-const SESSION_SECONDS = 12 * 60 * 60
-const cookieText = (value: string, seconds: number): string =>
-  `${COOKIE}=${value}; Max-Age=${seconds}; HttpOnly; SameSite=Strict`
-
-const cookieOf = ({ headers: { cookie = '' } }: IncomingMessage): string | undefined =>
-  cookie
-    .split('; ')
-    .find((pair) => pair.startsWith(`${COOKIE}=`))
-    ?.slice(COOKIE.length + 1)
+/** Not a failed login: an open page keeps sending its cookie, and must not get its user rate-limited. */
+const SESSION_ENDED: Identity = {
+  ok: false,
+  message: 'unauthorized: the session has ended: log in again',
+  challenges: INVALID_TOKEN,
+}
 
 const digest = (text: string) => createHash('sha256').update(text).digest()
 const sameText = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b))
@@ -66,39 +58,50 @@ const basicOf = (value: string): readonly [string, string] | undefined => {
   return colon < 0 ? undefined : [text.slice(0, colon), text.slice(colon + 1)]
 }
 
-export interface Authentication {
+/**
+ * Issues and revokes credentials. Issuing throws UNAUTHORIZED unless the request has a password or a permanent token:
+ * otherwise a session could outlive its expiry.
+ */
+export interface Credentials {
+  /** Whether a request has a password or a permanent token. */
+  isPermanent(request: IncomingMessage): boolean
+  /** Issues a permanent token for the user of a request. */
+  tokenFor(request: IncomingMessage): string
+  /**
+   * Starts a session, and returns its `Set-Cookie` value. The cookie has no Path attribute, so it is scoped to the
+   * directory of the request URL. That scope is also correct behind a proxy that adds a path prefix.
+   */
+  login(request: IncomingMessage, options: { readonly isEncrypted: boolean }): string
+  /** Ends the session of a request, and returns the `Set-Cookie` value that clears the cookie. */
+  logout(request: IncomingMessage): string
+}
+
+export interface Authentication extends Credentials {
   /**
    * Authenticates a request (docs/go/rest.md#authentication). If credentials are configured, they are required for all
    * paths, even nonexistent ones, unless `isOpen` marks the route as public.
    */
   identify(request: IncomingMessage, isOpen: boolean): Identity
-  /** Issues a token for a user. Returns undefined if no credentials are configured. */
-  tokenFor(user: string): string | undefined
-  /**
-   * Returns the `Set-Cookie` value that starts a session for this user, or undefined if no credentials are configured.
-   * The cookie has no Path attribute, so it is scoped to the directory of the request URL. That scope is also correct
-   * behind a proxy that adds a path prefix.
-   */
-  cookieFor(user: string, options: { readonly isEncrypted: boolean }): string | undefined
-  /** The `Set-Cookie` value that ends the session. */
-  readonly noCookie: string
+  /** Call this after the users have changed. */
+  pruneSessions(): void
 }
 
+/** `users` returns the current passwords by username, or null if the API requires no credentials. */
 export const createAuthentication = (
-  credentials: Readonly<Record<string, string>> | null,
+  users: () => Readonly<Record<string, string>> | null,
   clock: Clock,
 ): Authentication => {
-  const noCookie = cookieText('', 0)
-  if (credentials === null)
-    return { identify: () => ANONYMOUS, tokenFor: () => undefined, cookieFor: () => undefined, noCookie }
-  const passwords = new Map(Object.entries(credentials))
-  const passwordOf = (user: string) => passwords.get(user)
-
-  const byToken = (token: string): Identity => {
-    const user = verifyToken(token, passwordOf, clock.now() / 1000)
-    return user === undefined ? BAD_TOKEN : { ok: true, user }
+  const passwordOf = (user: string) => {
+    const passwords = users() ?? {}
+    return Object.hasOwn(passwords, user) ? passwords[user] : undefined
   }
-  const identify = (authorization: string): Identity => {
+  const sessions = new Sessions(clock, passwordOf)
+
+  const byToken = (text: string): Identity => {
+    const token = verifyToken(text, passwordOf, clock.now() / 1000)
+    return token === undefined ? BAD_TOKEN : { ok: true, ...token }
+  }
+  const byHeader = (authorization: string): Identity => {
     const [, scheme = '', value = ''] = /^(\S+) +(\S.*)$/.exec(authorization.trim()) ?? []
     if (scheme.toLowerCase() === 'bearer') return byToken(value)
     const basic = scheme.toLowerCase() === 'basic' ? basicOf(value) : undefined
@@ -107,25 +110,35 @@ export const createAuthentication = (
     const expected = passwordOf(user) ?? ''
     return sameText(password, expected) && user !== '' && expected !== '' ? { ok: true, user } : WRONG_CREDENTIALS
   }
+  const byCookie = (request: IncomingMessage): Identity => {
+    const id = sessionIdOf(request)
+    if (id === undefined) return NO_CREDENTIALS
+    const user = sessions.userOf(id)
+    return user === undefined ? SESSION_ENDED : { ok: true, user, expires: true }
+  }
+  const identify = (request: IncomingMessage, isOpen = false): Identity => {
+    const { method, headers } = request
+    if (method === 'OPTIONS' || isOpen || users() === null) return ANONYMOUS
+    return headers.authorization === undefined ? byCookie(request) : byHeader(headers.authorization)
+  }
+  const permanentUserOf = (request: IncomingMessage): string | undefined => {
+    const identity = identify(request)
+    return identity.ok && !identity.expires ? identity.user : undefined
+  }
+  const permanentLoginOf = (request: IncomingMessage): [user: string, password: string] => {
+    const user = permanentUserOf(request)
+    const password = user === undefined ? undefined : passwordOf(user)
+    if (user === undefined || !password) throw new ClusterError('UNAUTHORIZED', {})
+    return [user, password]
+  }
 
   return {
-    identify: (request, isOpen) => {
-      const { method, headers } = request
-      if (method === 'OPTIONS' || isOpen) return ANONYMOUS
-      if (headers.authorization !== undefined) return identify(headers.authorization)
-      const token = cookieOf(request)
-      return token === undefined ? NO_CREDENTIALS : byToken(token)
-    },
-    tokenFor: (user) => {
-      const password = passwordOf(user)
-      return password ? issueToken(user, password) : undefined
-    },
-    cookieFor: (user, { isEncrypted }) => {
-      const password = passwordOf(user)
-      if (!password) return undefined
-      const token = issueToken(user, password, Math.floor(clock.now() / 1000) + SESSION_SECONDS)
-      return `${cookieText(token, SESSION_SECONDS)}${isEncrypted ? '; Secure' : ''}`
-    },
-    noCookie,
+    identify,
+    pruneSessions: () => sessions.prune(),
+    isPermanent: (request) => permanentUserOf(request) !== undefined,
+    tokenFor: (request) => issueToken(...permanentLoginOf(request)),
+    login: (request, { isEncrypted }) =>
+      `${sessions.start(request, ...permanentLoginOf(request))}${isEncrypted ? '; Secure' : ''}`,
+    logout: (request) => sessions.end(request),
   }
 }

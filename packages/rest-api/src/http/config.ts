@@ -83,6 +83,7 @@ export const httpApiSection = z.strictObject({
     .refine((headers) => Object.entries(headers).every(isHeader), {
       error: 'must have valid header names, such as X-Name, and single-line ASCII values',
     })
+    .meta({ secret: true })
     .prefault({})
     .describe('Extra headers for every JSON response, as a map of names to lists of values.'),
   cors_allowed_origins: trimmedStrings

@@ -10,13 +10,23 @@ export interface ApiServer extends HttpService {
   configure(config: RestApiConfig): Promise<boolean>
 }
 
-export const configurable = (config: RestApiConfig, create: (now: () => RestApiConfig) => HttpService): ApiServer => {
+export const configurable = (
+  config: RestApiConfig,
+  create: (now: () => RestApiConfig, onChange: (listener: () => void) => void) => HttpService,
+): ApiServer => {
   let current = config
-  const service = create(() => current)
+  let changed = () => {}
+  const service = create(
+    () => current,
+    (listener) => {
+      changed = listener
+    },
+  )
   return Object.assign(service, {
     configure: async (next: RestApiConfig) => {
       const isRenewed = await service.renewTls({ cert: next.ssl_cert_file, key: next.ssl_key_file })
       current = next
+      changed()
       return isRenewed
     },
   })

@@ -35,10 +35,12 @@ export interface Cors {
   /** Whether this is a preflight request. Preflights are handled before routing. */
   isPreflight(request: IncomingMessage): boolean
   /**
-   * Whether a cross-origin write is allowed. If the configuration allows all origins, the request's method must be in
-   * `cors_allowed_methods`. Otherwise, its origin must be in `cors_allowed_origins`.
+   * Whether a cross-origin write is allowed. Its origin must be listed in `cors_allowed_origins`, or the configuration
+   * must allow all origins and have the request's method in `cors_allowed_methods`.
    */
   allowsWrite(request: IncomingMessage): boolean
+  /** Whether an entry of `cors_allowed_origins` other than `*` matches this origin. */
+  lists(origin: string): boolean
   /** The CORS headers of a preflight response. */
   preflightHeaders(request: IncomingMessage): Headers
   /** The CORS headers of a response to a request that is not a preflight. */
@@ -49,7 +51,7 @@ export const createCors = (config: CorsConfig): Cors => {
   const orDefault = (list: readonly string[], defaults: readonly string[]) => (list.length === 0 ? defaults : list)
   const origins = orDefault(config.cors_allowed_origins, ['*']).map((origin) => origin.toLowerCase())
   const everyOrigin = origins.includes('*')
-  const rules = origins.map(originRule)
+  const rules = origins.filter((origin) => origin !== '*').map(originRule)
   const methods = new Set(orDefault(config.cors_allowed_methods, DEFAULT_METHODS).map((name) => name.toUpperCase()))
   const headers = new Set(orDefault(config.cors_allowed_headers, DEFAULT_HEADERS).map((name) => name.toLowerCase()))
 
@@ -61,17 +63,19 @@ export const createCors = (config: CorsConfig): Cors => {
   const maxAge =
     config.cors_max_age > 0 ? { 'access-control-max-age': String(Math.floor(config.cors_max_age / 1000)) } : {}
 
-  const allowsOrigin = (origin: string) => everyOrigin || rules.some((rule) => rule(origin.toLowerCase()))
+  const lists = (origin: string) => rules.some((rule) => rule(origin.toLowerCase()))
+  const allowsOrigin = (origin: string) => everyOrigin || lists(origin)
   const allowsMethod = (method: string) => method === 'OPTIONS' || methods.has(method)
   const allowsHeaders = (list: string) =>
     headers.has('*') || list.split(',').every((name) => name.trim() === '' || headers.has(name.trim().toLowerCase()))
   const allowOrigin = (origin: string) => ({ 'access-control-allow-origin': everyOrigin ? '*' : origin })
 
   return {
+    lists,
     isPreflight: (request) =>
       request.method === 'OPTIONS' && request.headers['access-control-request-method'] !== undefined,
     allowsWrite: ({ headers: { origin = '' }, method = '' }) =>
-      origin !== '' && (everyOrigin ? methods.has(method) : allowsOrigin(origin)),
+      origin !== '' && (lists(origin) || (everyOrigin && methods.has(method))),
     preflightHeaders: ({ headers: sent }) => {
       const origin = sent.origin ?? ''
       const method = (sent['access-control-request-method'] ?? '').toUpperCase()

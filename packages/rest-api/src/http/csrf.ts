@@ -32,13 +32,40 @@ export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
  * send it with such a request. A local program that legitimately uses a domain name can send a `POST` instead.
  */
 export function mayBeDnsRebinding({ method, headers: { host = '' }, socket }: IncomingMessage): boolean {
-  if (method !== 'GET' || 'encrypted' in socket || !isLoopback(socket.localAddress)) return false
+  return method === 'GET' && !('encrypted' in socket) && isLoopback(socket.localAddress) && isDomainName(host)
+}
+
+/**
+ * Returns the origin of a browser's request if an attacker could have pointed its domain at this server. Requests from
+ * other clients, and from pages that were loaded over TLS, are accepted under any name.
+ */
+export function rebindableOrigin({ headers, socket }: IncomingMessage): string | undefined {
+  const { host = '', 'user-agent': agent = '' } = headers
+  // Browsers send `Sec-Fetch-Mode` only to HTTPS and loopback URLs, so it reveals TLS at a reverse proxy. Unlike
+  // `X-Forwarded-Proto`, a page cannot set it.
+  if ('encrypted' in socket || headers['sec-fetch-mode'] !== undefined || !isDomainName(host)) return undefined
+  // A page may change these two headers, but cannot remove `Accept-Language`.
+  const isBrowser = headers['accept-language'] !== undefined || /^Mozilla\/(?!.*PowerShell)/.test(agent)
+  return isBrowser ? `http://${host}` : undefined
+}
+
+/** Hostnames without a dot are LAN names, not public domains. */
+const isDomainName = (host: string): boolean => {
   const name = withoutBrackets(urlOf(`http://${host}`)?.hostname ?? '')
-  // Hostnames without a dot are LAN names, not public domains, so they are accepted.
   return name.includes('.') && isIP(name) === 0 && !isLocalName(name)
 }
 
 const isLoopback = (address = ''): boolean => /^(::ffff:)?127\.|^::1$/.test(address)
+
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip', 'via']
+
+/** Whether the client uses loopback or a Unix socket, and nothing suggests that it is a reverse proxy. */
+export function isFromThisMachine({ headers, socket }: IncomingMessage): boolean {
+  if (PROXY_HEADERS.some((name) => name in headers)) return false
+  // An open socket without an address is a Unix socket.
+  if (socket.remoteAddress === undefined) return !socket.destroyed
+  return isLoopback(socket.remoteAddress) && !isDomainName(headers.host ?? '')
+}
 
 /** Whether this is a cross-site request with an unsafe method. */
 export const isCrossSiteWrite = (req: IncomingMessage): boolean =>

@@ -18,10 +18,9 @@ const decodePart = (text: string): Readonly<Record<string, unknown>> | undefined
   }
 }
 
-/** Issues a token for the user. Without `expires` (Unix seconds), the token is deterministic and never expires. */
-export const issueToken = (user: string, password: string, expires?: number): string => {
-  const claims = { iss: user, ...(expires !== undefined && { exp: expires }) }
-  const signed = `${encodePart({ alg: 'HS256', typ: 'JWT' })}.${encodePart(claims)}`
+/** Issues a token for the user. It is deterministic and never expires. */
+export const issueToken = (user: string, password: string): string => {
+  const signed = `${encodePart({ alg: 'HS256', typ: 'JWT' })}.${encodePart({ iss: user })}`
   return `${signed}.${createHmac('sha256', password).update(signed).digest('base64url')}`
 }
 
@@ -38,15 +37,21 @@ const isCurrent = (claims: Readonly<Record<string, unknown>>, nowSeconds: number
   )
 }
 
+interface VerifiedToken {
+  readonly user: string
+  /** False if the token is permanent. */
+  readonly expires: boolean
+}
+
 /**
- * Returns the user of a token, or undefined if the token is invalid. The signing key is the user's password, which must
+ * Returns the claims of a token, or undefined if the token is invalid. The signing key is the user's password, which must
  * not be empty.
  */
 export const verifyToken = (
   token: string,
   passwordOf: (user: string) => string | undefined,
   nowSeconds: number,
-): string | undefined => {
+): VerifiedToken | undefined => {
   const [header = '', payload = '', signature = '', ...rest] = token.split('.')
   if (rest.length > 0) return undefined
   const hash = HASH_BY_ALGORITHM.get(decodePart(header)?.alg)
@@ -58,5 +63,6 @@ export const verifyToken = (
   const expected = createHmac(hash, password).update(`${header}.${payload}`).digest()
   const given = Buffer.from(signature, 'base64url')
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
-  return isCurrent(claims, nowSeconds) ? user : undefined
+  if (!isCurrent(claims, nowSeconds)) return undefined
+  return { user, expires: claims.exp !== undefined }
 }

@@ -76,7 +76,7 @@ export const inBandLine = (err: unknown): string => {
  * The NDJSON format for streamed responses. Errors are sent as the last lines of the body, and also as HTTP trailers
  * for clients that only check trailers.
  */
-const IN_BAND: ListFormat = {
+export const IN_BAND: ListFormat = {
   start: (res, more = []) => startStream(res, ['Content-Type', NDJSON, ...more]),
   end: (res, errors) => {
     const lines = Buffer.from(errors.map(inBandLine).join(''))

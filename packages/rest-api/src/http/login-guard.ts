@@ -35,10 +35,10 @@ export class LoginGuard {
   check(request: IncomingMessage, identify: () => Identity): Identity {
     const identity = identify()
     if (identity.ok ? identity.user === undefined : identity.isWrong !== true) return identity
-    const { authorization, cookie = '' } = request.headers
-    const key = createHash('sha256')
-      .update(authorization ?? cookie)
-      .digest('base64')
+    const { authorization } = request.headers
+    // A session cookie cannot be guessed.
+    if (authorization === undefined) return identity
+    const key = createHash('sha256').update(authorization).digest('base64')
     if (identity.ok && this.#knownGood.has(key)) return identity
     const from = networkOf(request.socket.remoteAddress)
     const now = this.#clock.monotonic()

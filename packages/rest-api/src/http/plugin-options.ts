@@ -12,6 +12,11 @@ export interface ApiOptions {
    * pass a function, it is called for each request, so the settings can change at run time.
    */
   readonly config?: Partial<RequestConfig> | (() => RequestConfig)
+  /**
+   * Registers a listener that you call after `config` has changed. The streams of removed users are then closed at once,
+   * instead of within a second.
+   */
+  readonly onConfigChange?: (listener: () => void) => void
   /** The logger for failed requests. Defaults to the logger of the fastify application. */
   readonly logger?: Logger
   readonly clock?: Clock
@@ -41,6 +46,7 @@ const configGetterOf = ({ config }: ApiOptions): (() => RequestConfig) => {
 export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
   api: options.cluster,
   config: configGetterOf(options),
+  onConfigChange: options.onConfigChange,
   logger: options.logger ?? loggerOf(app.log),
   clock: options.clock ?? systemClock,
   answersAll: options.answersAll ?? app.prefix !== '',

@@ -1,16 +1,23 @@
+import { encodeFileName } from '@cluster/interface'
+
 /** A decoded query string. If a name is repeated, the first value wins. */
 export type Query = ReadonlyMap<string, string>
 
 const EMPTY: Query = new Map()
 
-/** Decodes percent escapes. Invalid UTF-8 becomes U+FFFD. Returns undefined for an incomplete escape. */
-export const decodePercent = (text: string): string | undefined => {
+const lossy = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
+
+/**
+ * Decodes percent escapes. Invalid UTF-8 is left to `decodeInvalid`, and by default becomes U+FFFD. Returns undefined
+ * for an incomplete escape.
+ */
+export const decodePercent = (text: string, decodeInvalid = lossy): string | undefined => {
   if (!text.includes('%')) return text
   try {
     return decodeURIComponent(text)
   } catch {
     if (/%(?![0-9a-fA-F]{2})/.test(text)) return undefined
-    const bytes = [...new TextEncoder().encode(text)]
+    const bytes = encodeFileName(text)
     const out: number[] = []
     for (let i = 0; i < bytes.length; i++) {
       const byte = bytes[i] ?? 0
@@ -20,7 +27,7 @@ export const decodePercent = (text: string): string | undefined => {
         i += 2
       }
     }
-    return new TextDecoder().decode(Uint8Array.from(out))
+    return decodeInvalid(Uint8Array.from(out))
   }
 }
 

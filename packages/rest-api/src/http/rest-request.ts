@@ -37,6 +37,10 @@ export class RestRequest {
     this.#clock = clock
   }
 
+  get raw(): IncomingMessage {
+    return this.#raw
+  }
+
   get query(): Query {
     if (this.#query === undefined) {
       const url = this.#raw.url ?? ''
@@ -78,7 +82,7 @@ export class RestRequest {
     return this.#signal
   }
 
-  header(name: 'content-type' | 'content-length' | 'last-event-id'): string {
+  header(name: 'accept' | 'content-type' | 'content-length' | 'last-event-id'): string {
     const value = this.#raw.headers[name]
     return Array.isArray(value) ? (value[0] ?? '') : (value ?? '')
   }

@@ -3,7 +3,7 @@ import type { Clock } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { sendNothing } from './api-scope.ts'
-import { listFormatOf, resetConnection } from './list-format.ts'
+import { type ListFormat, listFormatOf, resetConnection } from './list-format.ts'
 import { hijackReply, STREAM_TRAILER, writeError } from './raw-response.ts'
 import { yieldFairly } from './request-scheduler.ts'
 
@@ -21,7 +21,7 @@ const LINES = 50
 export const STALLED_MS = 10 * 60_000
 
 /** Resolves when the response has drained or the client has disconnected. Closes the connection of a stalled client. */
-export const writable = (res: ServerResponse, clock: Clock): Promise<void> =>
+export const writable = (res: ServerResponse, clock: Clock, close: () => void = () => res.destroy()): Promise<void> =>
   new Promise((resolve) => {
     if (res.destroyed) return resolve()
     const done = () => {
@@ -29,7 +29,7 @@ export const writable = (res: ServerResponse, clock: Clock): Promise<void> =>
       res.off('drain', done).off('close', done)
       resolve()
     }
-    const stalled = clock.schedule(STALLED_MS, () => res.destroy())
+    const stalled = clock.schedule(STALLED_MS, close)
     res.on('drain', done).on('close', done)
   })
 
@@ -91,9 +91,9 @@ export const sendStream = async <T>(
   clock: Clock,
   items: AsyncIterable<readonly T[]>,
   encode: (item: T) => string,
+  form: ListFormat = listFormatOf(reply.raw, true),
 ): Promise<unknown> => {
   const res = reply.raw
-  const form = listFormatOf(res, true)
   const writer = new LineWriter(res, clock)
   await yieldFairly()
   try {

@@ -1,0 +1,48 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Clock } from '@cluster/interface'
+
+/** How often credentials are checked again, to notice that a session has expired. */
+const CHECK_INTERVAL_MS = 1_000
+
+/** Closes streamed responses and uploads whose credentials are no longer valid. */
+export class OpenStreams {
+  readonly #clock: Clock
+  readonly #isAllowed: (request: IncomingMessage) => boolean
+  readonly #open = new Set<ServerResponse>()
+  #timer: ReturnType<Clock['schedule']> | undefined
+
+  constructor(clock: Clock, isAllowed: (request: IncomingMessage) => boolean) {
+    this.#clock = clock
+    this.#isAllowed = isAllowed
+  }
+
+  add(res: ServerResponse): void {
+    if (res.destroyed) return
+    this.#open.add(res)
+    res.once('close', () => {
+      this.#open.delete(res)
+      if (this.#open.size > 0) return
+      this.#timer?.cancel()
+      this.#timer = undefined
+    })
+    this.#schedule()
+  }
+
+  check(): void {
+    for (const res of this.#open) {
+      // Spare a request that only awaits its response, such as the reload that changes the caller's own password.
+      const isStreaming = !res.writableEnded && (res.headersSent || res.req.complete === false)
+      if (!isStreaming || this.#isAllowed(res.req)) continue
+      this.#open.delete(res)
+      res.destroy()
+    }
+  }
+
+  #schedule(): void {
+    this.#timer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => {
+      this.#timer = undefined
+      this.check()
+      if (this.#open.size > 0) this.#schedule()
+    })
+  }
+}
