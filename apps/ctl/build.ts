@@ -2,6 +2,11 @@ import { createServer } from 'node:http'
 import { bundleProgram } from '../../tools/build/bundle.ts'
 import { type WarmUp, waitForExit, warmUp } from '../../tools/build/warm-up.ts'
 
+const ID = '12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo'
+const NODE = { id: ID, addresses: [`/ip4/127.0.0.1/tcp/9096/p2p/${ID}`] }
+/** The answer to the warm-up's request. */
+const PEER = { ...NODE, cluster_peers: [ID], ipfs: NODE }
+
 /** Usage: `node build.ts [folder]`, where `folder` is the output directory. */
 const [folder] = process.argv.slice(2)
 await bundleProgram({
@@ -16,12 +21,12 @@ if (folder === undefined) await warmUp('bin/ipfs-cluster-ctl', oneCommand)
  * share.
  */
 async function oneCommand({ start, signal }: WarmUp): Promise<void> {
-  const server = createServer((_, response) => response.end('{"version":"1.1.6"}')).listen(0, '127.0.0.1')
+  const server = createServer((_, response) => response.end(JSON.stringify(PEER))).listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))
   try {
     const address = server.address()
     if (address === null || typeof address === 'string') throw new Error('no port')
-    await waitForExit(start(['--host', `/ip4/127.0.0.1/tcp/${address.port}`, 'version'], { cached: true }), signal)
+    await waitForExit(start(['--host', `/ip4/127.0.0.1/tcp/${address.port}`, 'id'], { cached: true }), signal)
   } finally {
     server.close()
   }

@@ -1,12 +1,56 @@
-import { expect, it } from 'vitest'
+import { spawnSync } from 'node:child_process'
+import { describe, expect, it } from 'vitest'
+import { EXIT as CTL_EXIT } from '../../apps/ctl/src/client-error.ts'
+import { EXIT as SERVICE_EXIT } from '../../apps/service/src/exit-codes.ts'
+import { needs } from '../../packages/testkit/src/index.ts'
+import { MAN_FACTS } from './man-facts.ts'
 import { manPage } from './man-page.ts'
 
-it('a man page has the standard sections, each once', () => {
-  const root = 'NAME:\n   p - a peer\n\nUSAGE:\n   p command\n\nDESCRIPTION:\n.dot\n\nGLOBAL OPTIONS:\n   --debug'
-  const commands = [{ words: ['id'], text: 'NAME:\n   p id - Shows it\n\nUSAGE:\n   p id' }]
-  const page = manPage('ipfs-cluster-service', { root, commands })
-  expect(page.match(/(?<=^\.SH ).*/gm)).toEqual(['NAME', 'SYNOPSIS', 'DESCRIPTION', 'OPTIONS', 'COMMANDS', 'FILES'])
-  expect(page.match(/NAME/g)).toHaveLength(1)
-  for (const text of ['NAME\np \\- a peer\n', '.nf\np command\n', '\\&.dot', '\\-\\-debug', '.SS id\np id \\- Shows'])
-    expect(page).toContain(text)
+const NAME = 'ipfs-cluster-service'
+const root = `NAME:
+   ${NAME} - a peer
+
+USAGE:
+   ${NAME} command
+
+DESCRIPTION:
+.dot café
+
+EXAMPLES:
+$ run it
+
+GLOBAL OPTIONS:
+   --config FOLDER, -c FOLDER  the first line
+                               and the second [$FOLDER]`
+const text = `NAME:\n   ${NAME} id - shows it\n\nUSAGE:\n   ${NAME} id [peer]\n\nOPTIONS:\n   --all  every peer`
+const page = manPage(NAME, { root, commands: [{ words: ['id'], text }] })
+
+it('a man page has the standard sections', () => {
+  expect(page.match(/(?<=^\.SH ).*/gm)?.join()).toBe(
+    'NAME,SYNOPSIS,DESCRIPTION,OPTIONS,COMMANDS,ENVIRONMENT,FILES,EXIT STATUS,EXAMPLES,SEE ALSO',
+  )
+})
+
+it.each([
+  '.SH DESCRIPTION\n\\&.dot caf\\[u00E9]\n',
+  '.TP\n\\fB\\-\\-config\\fR \\fIFOLDER\\fR, \\fB\\-c\\fR \\fIFOLDER\\fR\nthe first line and the second',
+  ' id\\fR [peer]\n.PP\nShows it.\n.TP\n\\fB\\-\\-all\\fR\nevery peer\n',
+  '.TP\n\\fBFOLDER\\fR\nThe default for \\-\\-config.\n',
+  '.EX\n$ run it\n.EE\n',
+])('a man page contains %j', (roff) => {
+  expect(page).toContain(roff)
+})
+
+it.each([
+  [NAME, SERVICE_EXIT],
+  ['ipfs-cluster-ctl', CTL_EXIT],
+])('the page of %s explains every exit code', (program, codes) => {
+  expect(new Set(Object.keys(MAN_FACTS[program]?.exitStatus ?? {}).map(Number))).toEqual(new Set(Object.values(codes)))
+})
+
+describe('groff', needs('groff', spawnSync('groff', ['--version']).status === 0), () => {
+  it('has no warnings', () => {
+    const result = spawnSync('groff', ['-man', '-Tutf8', '-ww', '-z'], { input: page, encoding: 'utf8' })
+    expect(result).toMatchObject({ status: 0, stderr: '' })
+  })
 })

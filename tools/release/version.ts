@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { parseChange, sectionOf } from './changes.ts'
 
 /*
- * `pnpm run version` turns the pending changesets into a new version: it bumps every package.json and adds a section to
- * CHANGELOG.md. All packages share one version number, including the root package that contains the programs.
+ * `pnpm run version` turns the pending changesets into a new version: it bumps every package.json and the Helm chart,
+ * and adds a section to CHANGELOG.md. All share one version number, including the root package with the programs.
  */
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -19,6 +19,8 @@ execFileSync('changeset', ['version'], { cwd: ROOT, stdio: 'inherit' })
 
 const { version }: { version: string } = JSON.parse(read('apps/service/package.json'))
 writeFileSync(at('package.json'), read('package.json').replace(/"version": "[^"]*"/, `"version": "${version}"`))
+const chart = 'charts/ipfs-cluster/Chart.yaml'
+writeFileSync(at(chart), read(chart).replace(/^(version|appVersion): .*/gm, `$1: ${version}`))
 const [title, ...sections] = read('CHANGELOG.md').split(/^(?=## )/m)
 writeFileSync(
   at('CHANGELOG.md'),

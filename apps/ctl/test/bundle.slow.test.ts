@@ -33,6 +33,11 @@ describe('the bundled program', () => {
     expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod)\b/.test(source))).toEqual([])
   })
 
+  // esbuild escapes strings, but not regular expressions.
+  it('has only Latin-1 characters, so that V8 stores its source in one byte per character', () => {
+    expect(readFileSync(join(root, 'dist/program.cjs'), 'utf8').match(/.{0,30}[\u0100-\uffff]/g)).toBeNull()
+  })
+
   it('needs no other packages installed', async () => {
     const { host } = await startCluster()
     expect(await run('-l', host, 'version')).toEqual({ code: 0, stdout: '1.1.6\n', stderr: '' })

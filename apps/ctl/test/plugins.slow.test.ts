@@ -114,11 +114,10 @@ describe('a plugin as oclif generates it', () => {
     })
   })
 
-  it('matches the longest command, and its hooks run for all commands', async () => {
+  it('matches the longest command, and its hooks run for built-in commands other than `plugins`', async () => {
     expect((await runHello('hello', 'world')).stdout).toContain('hello world!')
-    expect((await runHello('plugins', 'ls')).stdout).toMatch(
-      /^example hook .*\ncluster-plugin-hello 0\.0\.0: hello, hello world\n$/,
-    )
+    expect((await runHello('commands')).stdout).toMatch(/^example hook /)
+    expect((await runHello('plugins', 'ls')).stdout).toBe('cluster-plugin-hello 0.0.0: hello, hello world\n')
   })
 
   it('appears in the help, with its topic and required arguments', async () => {

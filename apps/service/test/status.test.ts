@@ -1,6 +1,6 @@
 import type { PeerInfo } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { type StatusFacts, statusLine } from '../src/status/run-status.ts'
+import { type StatusFacts, statusJson, statusLine } from '../src/status/run-status.ts'
 
 const peer = (id: string, error = ''): PeerInfo => ({
   id,
@@ -56,4 +56,18 @@ it('a status line names what is missing', () => {
   expect(line).toBe(
     'NOT READY; candidate, no leader; 1 of 2 peers up (not A); 2 log entries behind; IPFS fails: connection refused',
   )
+})
+
+it('the JSON status has the facts of the line', () => {
+  expect(JSON.parse(statusJson({ ...facts, peers: [peer('A', 'down')] }))).toEqual({
+    ready: true,
+    role: 'follower',
+    leader: 'A',
+    cluster: 'abc',
+    applied_index: 7,
+    commit_index: 7,
+    problems: [],
+    peers: [{ id: 'A', peername: '', up: false }],
+    ipfs: { id: 'I', error: '' },
+  })
 })

@@ -22,6 +22,7 @@ fish:                ${name} completion fish > ~/.config/fish/completions/${name
 
 Regenerate the script after installing a plugin.`
     static override argsUsage = `<${SHELLS.join('|')}>`
+    static argValues = SHELLS
     static override args = { shell: Args.string() }
     static override baseFlags = baseFlags
 

@@ -17,6 +17,13 @@ interface Position {
   readonly flags: readonly Word[]
   /** All flags that take the next argument as their value. */
   readonly withValue: readonly string[]
+  /** The flags whose values are known. The empty name stands for the command's arguments. */
+  readonly choices: readonly Choice[]
+}
+
+interface Choice {
+  readonly name: string
+  readonly values: readonly string[]
 }
 
 type Flags = NonNullable<CommandHelp['flags']>
@@ -31,6 +38,7 @@ const namesOf = (flags: Flags) =>
         name: dashed(each),
         text: flag.description ?? '',
         takesValue: flag.type !== 'boolean',
+        values: flag.options ?? (typeof flag.helpValue === 'object' ? flag.helpValue : []),
       })),
     )
 
@@ -38,10 +46,11 @@ const namesOf = (flags: Flags) =>
  * Returns the flags to suggest after a command (`flags`), and the names of all flags that take a value after that
  * command (`withValue`). A flag in `own` overrides a global flag of the same name.
  */
-const flagsOf = (own: Flags, globals: Flags): Pick<Position, 'flags' | 'withValue'> => {
+const flagsOf = (own: Flags, globals: Flags): Omit<Position, 'path' | 'commands'> => {
   const flags = namesOf(own)
   const others = namesOf(globals).filter(({ name }) => flags.every((flag) => flag.name !== name))
-  return { flags, withValue: [...flags, ...others].filter(({ takesValue }) => takesValue).map(({ name }) => name) }
+  const taking = [...flags, ...others].filter(({ takesValue }) => takesValue)
+  return { flags, withValue: taking.map(({ name }) => name), choices: taking.filter(({ values }) => values.length > 0) }
 }
 
 const everywhere = ({ globals }: ProgramHelp): readonly Word[] => [
@@ -69,11 +78,11 @@ const positionsOf = ({ commands, topics, globals }: ProgramHelp): readonly Posit
   return [
     { path: '', commands: [...below(''), { name: 'help', text: 'Show help' }], ...flagsOf({}, globals) },
     ...[...groups].map((path) => ({ path, commands: below(path), ...flagsOf({}, globals) })),
-    ...shown.map(([id, { flags = {} }]) => ({
-      path: id.replaceAll(':', ' '),
-      commands: [],
-      ...flagsOf(flags, globals),
-    })),
+    ...shown.map(([id, { flags = {}, argValues }]) => {
+      const { choices, ...rest } = flagsOf(flags, globals)
+      const ofArguments = argValues === undefined ? [] : [{ name: '', values: argValues }]
+      return { path: id.replaceAll(':', ' '), commands: [], choices: [...choices, ...ofArguments], ...rest }
+    }),
   ]
 }
 
@@ -81,6 +90,16 @@ const positionsOf = ({ commands, topics, globals }: ProgramHelp): readonly Posit
 const functionName = (program: string): string => `_${program.replaceAll(/[^A-Za-z0-9]/g, '_')}`
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 const names = (words: readonly Word[]): string => words.map(({ name }) => name).join(' ')
+
+/** A bash or zsh function that sets `choices` to the known values for "COMMAND:FLAG". */
+const choicesFunction = (fn: string, positions: readonly Position[]): string => {
+  const cases = positions.flatMap(({ path, choices }) =>
+    choices.map(
+      ({ name, values }) => `    ${quoted(`${path}:${name}`)}) choices=(${values.map(quoted).join(' ')}) ;;\n`,
+    ),
+  )
+  return `${fn}_choices() {\n  case "$1" in\n${cases.join('')}    *) return 1 ;;\n  esac\n}`
+}
 
 const bash = (program: string, positions: readonly Position[], common: readonly Word[]): string => {
   const fn = functionName(program)
@@ -95,8 +114,9 @@ ${cases.join('\n')}
     *) return 1 ;;
   esac
 }
+${choicesFunction(fn, positions)}
 ${fn}() {
-  local cur=\${COMP_WORDS[COMP_CWORD]} at= skip= commands flags values word i
+  local cur=\${COMP_WORDS[COMP_CWORD]} at= skip= commands flags values choices word i
   COMPREPLY=()
   ${fn}_at ''
   for ((i = 1; i < COMP_CWORD; i++)); do
@@ -105,7 +125,7 @@ ${fn}() {
       # bash splits "=" into a separate word, followed by the value.
       [[ $word == = ]] || skip=
     elif [[ " $values " == *" $word "* ]]; then
-      skip=1
+      skip=$word
     elif [[ $word != -* ]] && [[ " $commands " == *" $word "* ]]; then
       at="\${at:+$at }$word"
       ${fn}_at "$at" || return
@@ -115,6 +135,8 @@ ${fn}() {
     COMPREPLY=($(compgen -W "$flags ${names(common)}" -- "$cur"))
   elif [[ -z $skip && -n $commands ]]; then
     COMPREPLY=($(compgen -W "$commands" -- "$cur"))
+  elif ${fn}_choices "$at:$skip"; then
+    COMPREPLY=($(compgen -W "\${choices[*]}" -- "\${cur#=}"))
   else
     compopt -o filenames 2>/dev/null
     COMPREPLY=($(compgen -f -- "\${cur#=}"))
@@ -142,16 +164,17 @@ ${cases.join('\n')}
     *) return 1 ;;
   esac
 }
+${choicesFunction(fn, positions)}
 ${fn}() {
   local at='' skip='' word i
-  local -a subcommands options taking
+  local -a subcommands options taking choices
   ${fn}_at ''
   for ((i = 2; i < CURRENT; i++)); do
     word=\${words[i]}
     if [[ -n $skip ]]; then
       skip=''
     elif (( \${taking[(Ie)$word]} )); then
-      skip=1
+      skip=$word
     elif [[ $word != -* ]] && (( \${subcommands[(I)\${(b)word}:*]} )); then
       at="\${at:+$at }$word"
       ${fn}_at "$at" || return
@@ -162,6 +185,8 @@ ${fn}() {
     _describe -o option options
   elif [[ -z $skip ]] && (( $#subcommands )); then
     _describe command subcommands
+  elif ${fn}_choices "$at:$skip"; then
+    _describe value choices
   else
     _files
   fi
@@ -182,17 +207,21 @@ const fish = (program: string, positions: readonly Position[], common: readonly 
   const cases = positions.map(
     ({ path, withValue }) => `            case ${fishQuoted(path)}\n                set values ${withValue.join(' ')}`,
   )
-  const flagLine = (start: string, { name, text }: Word, withValue: readonly string[]) => {
+  const flagLine = (start: string, { name, text }: Word, { withValue = [], choices = [] }: Partial<Position>) => {
     const letter = name.startsWith('--') ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`
-    return `${start} ${letter}${withValue.includes(name) ? ' -r' : ''} -d ${fishQuoted(text)}`
+    const known = choices.find((choice) => choice.name === name)
+    const value = known === undefined ? ' -r' : ` -x -a ${fishQuoted(known.values.join(' '))}`
+    return `${start} ${letter}${withValue.includes(name) ? value : ''} -d ${fishQuoted(text)}`
   }
-  const [{ withValue: everywhereWithValue = [] } = {}] = positions
+  const [root = {}] = positions
   const start = `complete -c ${program}`
-  const lines = positions.flatMap(({ path, commands, flags, withValue }) => {
+  const lines = positions.flatMap((position) => {
+    const { path, commands, flags, choices } = position
     const here = `${start} -n ${fishQuoted(`test "$(${fn})" = '${path}'`)}`
     return [
       ...commands.map(({ name, text }) => `${here} -f -a ${fishQuoted(name)} -d ${fishQuoted(text)}`),
-      ...flags.map((flag) => flagLine(here, flag, withValue)),
+      ...flags.map((flag) => flagLine(here, flag, position)),
+      ...choices.filter(({ name }) => name === '').map(({ values }) => `${here} -f -a ${fishQuoted(values.join(' '))}`),
     ]
   })
   return `# Completion of ${program} for fish.
@@ -214,12 +243,12 @@ ${cases.join('\n')}
     end
     string join -- ' ' $at
 end
-${common.map((flag) => flagLine(start, flag, everywhereWithValue)).join('\n')}
+${common.map((flag) => flagLine(start, flag, root)).join('\n')}
 ${lines.join('\n')}
 `
 }
 
-/** Returns a shell script that provides tab completion for a program's commands, its flags and file names. */
+/** Returns a shell script that provides tab completion for a program's commands, its flags, their values and file names. */
 export const completionScript = (shell: Shell, program: ProgramHelp): string => {
   const scripts = { bash, zsh, fish }
   return scripts[shell](program.name, positionsOf(program), everywhere(program))

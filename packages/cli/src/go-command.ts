@@ -2,7 +2,7 @@ import type { Interfaces } from '@oclif/core'
 import { Command } from '@oclif/core/command'
 import { parse } from '@oclif/core/parser'
 import { type Program, programOf } from './program.ts'
-import { asFlagError, translate } from './translate.ts'
+import { asFlagError, readGoSyntax, translate } from './translate.ts'
 
 type FlagDefinitions = Readonly<Record<string, Interfaces.Flag<unknown>>>
 
@@ -10,7 +10,7 @@ type FlagDefinitions = Readonly<Record<string, Interfaces.Flag<unknown>>>
 export abstract class GoCommand extends Command {
   /** How the help text shows the command's arguments, such as `<CID|Path>`. By default it shows the argument names. */
   static argsUsage?: string
-  /** As in Go, a command accepts more arguments than it declares. */
+  /** As in Go, a command accepts more arguments than it declares. One that changes something and would ignore them sets this. */
   static override strict = false
 
   #program: Program | undefined
@@ -39,6 +39,11 @@ export abstract class GoCommand extends Command {
     const program = this.#program ?? programOf(this.config)
     if (program === undefined) throw new Error('this command was run without a program')
     return program
+  }
+
+  /** Whether a flag is on the command line, as opposed to coming from its default or an environment variable. */
+  protected isGiven(flag: string): boolean {
+    return readGoSyntax(this.argv, this.ctor).given.some(({ name }) => name === flag)
   }
 
   /**

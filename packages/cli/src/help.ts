@@ -4,7 +4,9 @@ interface FlagHelp {
   char?: string | undefined
   type: 'boolean' | 'option'
   hidden?: boolean | undefined
+  /** The name of the value in the help, or a list of values for completion. Unlike `options`, a list is not enforced. */
   helpValue?: string | readonly string[] | undefined
+  options?: readonly string[] | undefined
   aliases?: readonly string[] | undefined
   description?: string | undefined
   default?: unknown
@@ -17,6 +19,8 @@ export interface CommandHelp {
   hidden?: boolean
   /** How the help text shows the command's arguments, such as `<CID|path>`. By default it shows the argument names. */
   argsUsage?: string
+  /** The values that completion offers for the arguments, instead of file names. */
+  argValues?: readonly string[]
   args?: Readonly<Record<string, { name?: string }>>
   flags?: Readonly<Record<string, FlagHelp>>
 }
@@ -56,7 +60,7 @@ function wrap(text: string, width: number): readonly string[] {
 }
 
 function flagRow([name, flag]: readonly [string, FlagHelp]): readonly [string, string] {
-  const value = flag.type === 'boolean' ? '' : ` ${flag.helpValue ?? 'value'}`
+  const value = flag.type === 'boolean' ? '' : ` ${typeof flag.helpValue === 'string' ? flag.helpValue : 'value'}`
   const all = [name, ...(flag.char === undefined ? [] : [flag.char]), ...(flag.aliases ?? [])]
   const names = all.map((each) => `${each.length === 1 ? '-' : '--'}${each}${value}`)
   const fallback = defaultOf(flag)

@@ -1,3 +1,6 @@
+import { fstatSync, writeFileSync } from 'node:fs'
+import { Writable } from 'node:stream'
+
 /** The exit code of a process killed by SIGPIPE. Node ignores that signal. */
 const SIGPIPE_EXIT_CODE = 141
 
@@ -13,6 +16,11 @@ let isWatched = false
 export function watchOutput(exitCode: number): void {
   if (isWatched) return
   isWatched = true
+  // In a worker thread, stdout has no descriptor.
+  if (process.stdout.fd === 1 && fstatSync(1).isFile()) {
+    const value = Object.assign(new Writable({ write: writeCompletely }), { fd: 1 })
+    Object.defineProperty(process, 'stdout', { value })
+  }
   process.stderr.on('error', () => undefined)
   // This listener must run before oclif's, which throws.
   process.stdout.prependListener('error', (err: NodeJS.ErrnoException) => {
@@ -20,4 +28,15 @@ export function watchOutput(exitCode: number): void {
     process.stderr.write(`error writing output: ${err.message}\n`)
     process.exit(exitCode)
   })
+}
+
+/** Node's own stdout ignores a short write to a file, so a disk that fills up during the last write would go unnoticed. */
+function writeCompletely(chunk: Uint8Array, _: BufferEncoding, done: (err?: Error) => void): void {
+  try {
+    writeFileSync(1, chunk)
+  } catch (err) {
+    done(err instanceof Error ? err : new Error(String(err)))
+    return
+  }
+  done()
 }

@@ -45,12 +45,15 @@ export async function withPlugins<P extends Program>(
  */
 export async function readProgramLine(
   words: readonly string[],
-  _program: Program,
+  builtIn: Program,
   extend: () => Promise<Program>,
 ): Promise<{ asked: Invocation; program: Program }> {
   const program = await extend()
   try {
     const asked = readCommandLine(words, { commands: Object.keys(program.commands), globals: program.globals })
+    // Run the `plugins` commands without hooks, so that a plugin whose hook fails can be replaced or removed.
+    const managesPlugins = asked.type === 'command' && asked.id.startsWith('plugins:') && asked.id in builtIn.commands
+    if (managesPlugins) for (const plugin of program.config?.getPluginsList() ?? []) plugin.hooks = {}
     return { asked, program }
   } catch (err) {
     const hasHook = program.config?.getPluginsList().some(({ hooks }) => 'command_not_found' in hooks)

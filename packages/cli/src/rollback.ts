@@ -6,6 +6,8 @@ import { UsageError } from './usage-error.ts'
 /** What npm and oclif change in a plugin directory. Plugins may keep other files there. */
 const MANAGED = ['package.json', 'package-lock.json', 'node_modules']
 
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
 const remove = (path: string) => rm(path, { recursive: true, force: true })
 
 /** Makes the installed packages of `to` a copy of those of `from`. Safe to repeat after an interruption. */
@@ -48,9 +50,9 @@ export async function withRollback(folder: string, change: (temporary: string) =
   await restore()
   await mkdir(work, { recursive: true })
   await writeFile(at('pid'), String(process.pid), { flag: 'wx' })
-  // Ctrl-C also reaches npm. Outlive it, to restore the packages.
+  // Outlive npm, which a signal may also reach, to verify or restore the packages.
   const outlive = () => undefined
-  process.once('SIGINT', outlive)
+  for (const signal of STOP_SIGNALS) process.once(signal, outlive)
   try {
     await copyPackages(folder, at('partial'))
     await rename(at('partial'), at('backup'))
@@ -59,7 +61,7 @@ export async function withRollback(folder: string, change: (temporary: string) =
     await restore()
     throw err
   } finally {
-    process.off('SIGINT', outlive)
+    for (const signal of STOP_SIGNALS) process.off(signal, outlive)
   }
   await discard()
 }

@@ -17,15 +17,17 @@ const program: ProgramHelp = {
       summary: 'Adds',
       flags: {
         replication: { type: 'option', aliases: ['rmin'], description: 'how often; $HOME' },
+        mode: { type: 'option', options: ['direct', 'deep', 'other'] },
         force: { type: 'option', char: 'f', description: 'takes a value here' },
       },
     },
-    'pin:rm': { summary: 'Removes' },
+    'pin:rm': { summary: 'Removes', argValues: ['oldest'] },
     secret: { hidden: true },
   },
   globals: {
     host: { type: 'option', char: 'l', description: 'where' },
     force: { type: 'boolean', char: 'f', description: 'a switch elsewhere' },
+    enc: { type: 'option', helpValue: ['text', 'json'] },
     secret: { type: 'option', hidden: true },
   },
 }
@@ -85,6 +87,17 @@ describe.each(SHELLS)('the script for %s', (shell) => {
     ],
     [['my-tool', 'pin', 'add', 'x', '--re'], ['--replication']],
     [['my-tool', 'pin', 'rm', '--re'], []],
+    [
+      ['my-tool', 'pin', 'add', '--mode', 'd'],
+      ['deep', 'direct'],
+    ],
+    [['my-tool', 'pin', 'add', '--mode', 'o'], ['other']],
+    [['my-tool', '--enc', 'j'], ['json']],
+    [
+      ['my-tool', 'id', '--enc', ''],
+      ['json', 'text'],
+    ],
+    [['my-tool', 'pin', 'rm', 'o'], ['oldest']],
     [['my-tool', 'id', '--ho'], ['--host']],
     [['my-tool', 'id', 'one-f'], ['one-file']],
     [['my-tool', 'pin', 'add', '-f', 'one-f'], ['one-file']],

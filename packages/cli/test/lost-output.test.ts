@@ -1,17 +1,21 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 
 const SOURCE = join(import.meta.dirname, '../src/lost-output.ts')
 
+function argsOf(line: string): string[] {
+  const program = `import { watchOutput } from ${JSON.stringify(SOURCE)}; watchOutput(6); ${line}`
+  return ['--input-type=module', '--no-warnings', '-e', program]
+}
+
 /** Runs a one-line program with the given stdout and stderr. */
 function start(line: string, stdout: number | 'pipe', stderr: number | 'pipe') {
-  const program = `import { watchOutput } from ${JSON.stringify(SOURCE)}; watchOutput(6); ${line}`
-  const args = ['--input-type=module', '--no-warnings', '-e', program]
-  return spawn(process.execPath, args, { stdio: ['ignore', stdout, stderr] })
+  return spawn(process.execPath, argsOf(line), { stdio: ['ignore', stdout, stderr] })
 }
 
 describe('a program whose output cannot be written', () => {
@@ -35,6 +39,14 @@ describe('a program whose output cannot be written', () => {
       const [logged, [code]] = await Promise.all([child.stderr && text(child.stderr), once(child, 'close')])
       expect([code, logged]).toEqual([6, 'error writing output: ENOSPC: no space left on device, write\n'])
     }))
+
+  it('fails if only a part of the last write fits in the file', () => {
+    const cwd = mkdtempSync(join(tmpdir(), 'output-'))
+    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    const command = [process.execPath, ...argsOf(`process.stdout.write('x'.repeat(5000))`)]
+    const { status, stderr } = spawnSync('sh', ['-c', 'ulimit -f 1; "$@" > out', 'sh', ...command], { cwd })
+    expect([status, String(stderr)]).toEqual([6, 'error writing output: EFBIG: file too large, write\n'])
+  })
 
   it('exits silently when the reader closes the pipe', async () => {
     const child = start(`setInterval(() => process.stdout.write('result'), 1)`, 'pipe', 'pipe')

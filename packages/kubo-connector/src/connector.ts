@@ -89,6 +89,8 @@ export class KuboConnector implements IpfsConnector {
   #changes = 0
   readonly #release: Release
   readonly #disk: BlockDisk
+  /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
+  readonly #peered = new Set<PeerId>()
   readonly #names: PinNames
   readonly #recursive: PinList
   readonly #direct: PinList
@@ -233,6 +235,18 @@ export class KuboConnector implements IpfsConnector {
     await Promise.all(Array.from({ length: Math.min(PARALLEL_DIALS, waiting.length) }, dial))
   }
 
+  async releaseSwarms(nodes: readonly PeerId[], options: AbortOptions = {}): Promise<void> {
+    const own = nodes.filter((node) => this.#peered.delete(node))
+    if (own.length === 0) return
+    const path = `swarm/peering/rm?${own.map((node) => `arg=${encodeURIComponent(node)}`).join('&')}`
+    using deadline = this.#rpc.deadline(path, this.#config.ipfs_request_timeout, options.signal)
+    try {
+      await this.#rpc.bytes({ path, deadline, kind: 'short' })
+    } catch (err) {
+      this.#log.debug('cannot remove nodes from the IPFS peering list', { nodes: own, err })
+    }
+  }
+
   async swarmPeers(options: AbortOptions = {}): Promise<readonly PeerId[]> {
     const { Peers } = await this.#json('swarm/peers', peerList, options)
     return (Peers ?? []).map(({ Peer }) => Peer)
@@ -260,6 +274,9 @@ export class KuboConnector implements IpfsConnector {
     const path = `swarm/peering/add?${addresses.map((address) => `arg=${encodeURIComponent(address)}`).join('&')}`
     using deadline = this.#rpc.deadline(path, this.#config.ipfs_request_timeout, options.signal)
     try {
+      const { Peers } = await this.#json('swarm/peering/ls', peeringList, options)
+      for (const node of addresses.map((address) => address.replace(/.*\/p2p\//, '')))
+        if (!Peers?.some(({ ID }) => ID === node)) this.#peered.add(node)
       await this.#rpc.bytes({ path, deadline, kind: 'short' })
     } catch (err) {
       this.#log.debug('cannot add the IPFS nodes of the other cluster members to the IPFS peering list', {

@@ -14,6 +14,12 @@ const reference = z.object({ Err: z.string().nullish() })
 
 export type PinAddOptions = PinCallOptions & { readonly depth: number; readonly name: string }
 
+/**
+ * Leaves announcing the CID to Kubo's provide queue. Since 0.41, Kubo otherwise also starts a DHT query for each pin at
+ * once, without any limit.
+ */
+const QUEUED_PROVIDE = 'fast-provide-root=false'
+
 const depthArgs = (depth: number): string => {
   if (depth === 0) return 'recursive=false'
   return depth < 0 ? 'recursive=true' : `recursive=true&max-depth=${depth}`
@@ -33,7 +39,7 @@ export interface PinCall {
  */
 export async function pinAdd(call: PinCall, cids: readonly CidText[], options: PinAddOptions): Promise<void> {
   const args = cids.map((cid) => `arg=${cid}`).join('&')
-  const path = `pin/add?${args}&${depthArgs(options.depth)}&progress=true&name=${encodeURIComponent(options.name)}${options.isOffline ? '&offline=true' : ''}`
+  const path = `pin/add?${args}&${depthArgs(options.depth)}&${QUEUED_PROVIDE}&progress=true&name=${encodeURIComponent(options.name)}${options.isOffline ? '&offline=true' : ''}`
   const stuck = () => new ClusterError('IPFS_NO_PROGRESS', { cid: cids.join(', '), afterMs: call.pinTimeoutMs })
   using deadline = new Deadline(call.clock, call.pinTimeoutMs, { signal: options.signal, expired: stuck })
   let blocks = 0
@@ -82,7 +88,7 @@ export async function expectLocal(
  * progress, so after `pinTimeoutMs` it is cancelled and `pinAdd` takes over. Blocks fetched so far are kept.
  */
 export async function pinUpdate(call: PinCall, from: CidText, cid: CidText, options: PinCallOptions): Promise<void> {
-  const path = `pin/update?arg=${from}&arg=${cid}&unpin=false`
+  const path = `pin/update?arg=${from}&arg=${cid}&unpin=false&${QUEUED_PROVIDE}`
   const slow = new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: call.pinTimeoutMs })
   using deadline = new Deadline(call.clock, call.pinTimeoutMs, { signal: options.signal, expired: () => slow })
   options.onProgress?.({ blocks: undefined, bytes: undefined })

@@ -207,7 +207,7 @@ describe('a pin', () => {
 
   it("fails with Kubo's error, whether sent up front, mid-stream or in a trailer", async () => {
     const { fake, kubo } = await open()
-    const path = `pin/add?arg=${cid}&recursive=true&progress=true&name=ipfs-cluster`
+    const path = `pin/add?arg=${cid}&recursive=true&fast-provide-root=false&progress=true&name=ipfs-cluster`
     fake.contents.set(cid, { type: 'broken', message: 'pin: no space left' })
     await expect(kubo.pin(pinOf(cid))).rejects.toThrow(`IPFS error (${path}). Code: 500. Message: pin: no space left`)
     fake.contents.set(cid, { type: 'broken', message: 'block not found', afterBlocks: 2 })

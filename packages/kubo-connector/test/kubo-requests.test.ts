@@ -45,13 +45,13 @@ it('checks for an existing pin of the requested depth before pinning', async () 
     `pin/ls?stream=true&arg=${cid}&type=recursive`,
     'version',
     `pin/ls?stream=true&names=true&arg=${cid}&type=direct`,
-    `pin/add?arg=${cid}&recursive=true&progress=true&name=ipfs-cluster`,
+    `pin/add?arg=${cid}&recursive=true&fast-provide-root=false&progress=true&name=ipfs-cluster`,
     `pin/ls?stream=true&arg=${cid}&type=recursive`,
     `pin/ls?stream=true&arg=${other}&type=direct`,
-    `pin/add?arg=${other}&recursive=false&progress=true&name=ipfs-cluster`,
+    `pin/add?arg=${other}&recursive=false&fast-provide-root=false&progress=true&name=ipfs-cluster`,
     `pin/ls?stream=true&arg=${rawBlock('c').cid}&type=recursive`,
     `pin/ls?stream=true&names=true&arg=${rawBlock('c').cid}&type=direct`,
-    `pin/add?arg=${rawBlock('c').cid}&recursive=true&max-depth=2&progress=true&name=ipfs-cluster`,
+    `pin/add?arg=${rawBlock('c').cid}&recursive=true&max-depth=2&fast-provide-root=false&progress=true&name=ipfs-cluster`,
   ])
 })
 
@@ -64,7 +64,7 @@ it('uses pin/update only if the old pin exists', async () => {
     `pin/ls?stream=true&arg=${other}&type=recursive`,
     `pin/ls?stream=true&names=true&arg=${other}&type=direct`,
     `pin/ls?stream=true&names=true&arg=${cid}&type=recursive`,
-    `pin/update?arg=${cid}&arg=${other}&unpin=false`,
+    `pin/update?arg=${cid}&arg=${other}&unpin=false&fast-provide-root=false`,
   ])
 })
 
@@ -82,7 +82,7 @@ it('pins local content in one request, and fails if something is missing', async
   fake.calls.length = 0
   await kubo.pinLocal([cid, other])
   expect(fake.calls.at(-1)).toBe(
-    `pin/add?arg=${cid}&arg=${other}&recursive=true&progress=true&name=ipfs-cluster&offline=true`,
+    `pin/add?arg=${cid}&arg=${other}&recursive=true&fast-provide-root=false&progress=true&name=ipfs-cluster&offline=true`,
   )
   expect([...fake.repo.pins.keys()]).toEqual([cid, other])
   await expect(kubo.pinLocal([cid, rawBlock('c').cid])).rejects.toThrow('not found locally')
@@ -351,6 +351,16 @@ it("adds members to Kubo's peering list, and notices when Kubo loses it", async 
   expect(await kubo.askedPeers()).toEqual([member.id])
   fake.peeredWith.clear()
   expect(await kubo.askedPeers()).toEqual([])
+})
+
+it('removes from the peering list only the nodes that it has added', async () => {
+  const { fake, kubo } = await open()
+  await using member = await FakeKubo.start()
+  await using configured = await FakeKubo.start()
+  fake.peeredWith.add(configured.id)
+  await kubo.connectSwarms([member.swarmAddress, configured.swarmAddress], { isLasting: true })
+  await kubo.releaseSwarms([member.id, configured.id])
+  expect([...fake.peeredWith]).toEqual([configured.id])
 })
 
 it('assumes that a Kubo without a peering list sends wants to all peers', async () => {

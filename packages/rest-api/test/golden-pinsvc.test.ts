@@ -56,7 +56,7 @@ let cluster: ClusterApi
 const api = new Proxy({} as ClusterApi, { get: (_target, name) => Reflect.get(cluster, name) })
 const serviceOf = (section: object): PinningService =>
   createPinningService(
-    { api, clock: new VirtualClock(), logger: new MemoryLogger() },
+    { api, clock: new VirtualClock(0), logger: new MemoryLogger() },
     restApiConfig.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...section }),
   )
 const plain = serviceOf({})

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { type PeerPinStatus, PinType, pinOf, TrackerStatus } from '@cluster/interface'
-import { type FakeClusterApi, fakePeer, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { eventually, type FakeClusterApi, fakePeer, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { base58btc } from 'multiformats/bases/base58'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { restApiConfig } from '../src/index.ts'
 import { delegatesAmong } from '../src/pinning-service/delegates.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
@@ -13,9 +13,10 @@ const cidOf = (text: string): string =>
 const [A, B, C] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 const OTHER = fakePeer('12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN', 'two')
 
-const startService = async (api: FakeClusterApi = fakeApi()) => {
+/** By default, the clock of the service is far from the timestamps of all pins, so that lists do not wait. */
+const startService = async (api: FakeClusterApi = fakeApi(), clock = new VirtualClock(1e12)) => {
   const service = createPinningService(
-    { api, clock: new VirtualClock(), logger: new MemoryLogger() },
+    { api, clock, logger: new MemoryLogger() },
     restApiConfig.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }),
   )
   await service.start()
@@ -95,6 +96,22 @@ describe('a list', () => {
       before = new Date(json.results.at(-1)?.created ?? before).toISOString()
     }
     expect(found).toEqual(new Set(api.pinset.keys()))
+  })
+
+  test('can be followed with `after`, although pins arrive during a second that it lists', async () => {
+    const clock = new VirtualClock(100_000)
+    const { api, send } = await startService(fakeApi(), clock)
+    const waits = vi.spyOn(clock, 'schedule')
+    pinned(api, A, 100)
+    const first = send('GET', '/pins')
+    await eventually(() => waits.mock.calls.some(([delayMs]) => delayMs === 1_250))
+    for (let i = 0; i < 40; i++) pinned(api, cidOf(String(i)), i < 20 ? 100 : 101)
+    await clock.advance(1_250)
+    const { count, results } = (await first).json
+    expect(count).toBe(21)
+    for (let i = 40; i < 60; i++) pinned(api, cidOf(String(i)), 101)
+    await clock.advance(1_000)
+    expect((await send('GET', `/pins?after=${encodeURIComponent(results[0].created)}`)).json.count).toBe(40)
   })
 
   test.each([
@@ -178,6 +195,19 @@ describe('a pin', () => {
     const later = await send('GET', `/pins/${A}`)
     expect(later).toMatchObject({ status: 200, json: { status: 'pinned', created: json.created } })
     expect(api.pinset.get(A)).toMatchObject({ name: 'n', metadata: { k: 'v' }, origins: addresses })
+  })
+
+  test.each(['/pins', `/pins/${A}`])('keeps `created` when it is pinned again with POST %s', async (path) => {
+    const { api, send } = await startService()
+    pinned(api, A, 100)
+    const { created } = (await send('GET', `/pins/${A}`)).json
+    expect((await send('POST', path, { cid: A, name: 'new' })).json).toMatchObject({ created, pin: { name: 'new' } })
+    expect((await send('GET', `/pins/${A}`)).json.created).toBe(created)
+  })
+
+  test('may have a name of 255 characters in any script', async () => {
+    const { send } = await startService()
+    expect((await send('POST', '/pins', { cid: A, name: '名'.repeat(255) })).status).toBe(202)
   })
 
   test.each([

@@ -65,7 +65,7 @@ describe.each(seeds)('random requests with seed %d', (seed) => {
     const random = new SeededRandom(seed)
     const logger = new MemoryLogger()
     const service = createPinningService(
-      { api: fakeApi(), clock: new VirtualClock(), logger },
+      { api: fakeApi(), clock: new VirtualClock(0), logger },
       restApiConfig.parse({ http_listen_multiaddress: LISTEN }),
     )
     await service.start()

@@ -56,6 +56,9 @@ export class FakeKuboCommands {
       case 'swarm/peering/add':
         for (const address of args.getAll('arg')) this.#kubo.peeredWith.add(address.replace(/.*\/p2p\//, ''))
         return one({ ID: arg, Status: 'success' })
+      case 'swarm/peering/rm':
+        for (const node of args.getAll('arg')) this.#kubo.peeredWith.delete(node)
+        return one({ ID: arg, Status: 'success' })
       case 'swarm/peering/ls':
         return one({ Peers: [...this.#kubo.peeredWith].map((ID) => ({ ID, Addrs: [] })) })
       case 'swarm/connect':
@@ -66,7 +69,7 @@ export class FakeKuboCommands {
         return this.#pinLs(args)
       case 'pin/add':
         if (this.#minor >= 26)
-          for (const cid of args.getAll('arg')) repo.pinNames.set(textOf(parse(cid)), args.get('name') ?? '')
+          for (const cid of args.getAll('arg')) repo.pinNames.set(canonical(cid), args.get('name') ?? '')
         if (args.get('offline') === 'true' && args.get('recursive') !== 'false')
           return this.#pinLocal(args.getAll('arg'))
         return this.#pinAdd(arg, args.get('recursive') !== 'false', response)
@@ -118,7 +121,7 @@ export class FakeKuboCommands {
     const showsNames = args.get('names') === 'true' && this.#minor >= (cids.length === 0 ? 26 : 38)
     const nameOf = (cid: string) => (showsNames ? pinNames.get(cid) || undefined : undefined)
     for (const arg of cids.length === 0 ? pins.candidates(type) : cids) {
-      const Cid = cids.length === 0 || isCommonCid(arg) ? arg : textOf(parse(arg))
+      const Cid = cids.length === 0 ? arg : canonical(arg)
       const Type = pins.get(Cid)
       if (Type !== undefined && (type === 'all' || Type === type)) yield { Cid, Type, Name: nameOf(Cid) }
       // Throw a string rather than an Error: benchmarks look up every new pin, and capturing a stack trace would cost
@@ -135,9 +138,8 @@ export class FakeKuboCommands {
   #pinLocal(args: readonly string[]): Output {
     const { repo, contents } = this.#kubo
     const texts: string[] = []
-    for (const cid of args.map(parse)) {
-      const text = textOf(cid)
-      const missing = contents.has(text) ? text : repo.missing(cid)
+    for (const text of args.map(canonical)) {
+      const missing = contents.has(text) ? text : repo.missing(text)
       if (missing !== undefined) {
         return fails(`pin: block was not found locally (offline): ipld: could not find ${missing}`)
       }
@@ -150,14 +152,13 @@ export class FakeKuboCommands {
   /** A reduced `refs` command, which reports only a missing block of the DAG, if there is one. */
   *#refs(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
-    const missing = contents.has(arg) ? arg : repo.missing(parse(arg))
+    const missing = contents.has(arg) ? arg : repo.missing(canonical(arg))
     if (missing !== undefined) yield { Ref: '', Err: `ipld: could not find ${missing}` }
   }
 
   #pinAdd(arg: string, recursive: boolean, response: ServerResponse): Output {
-    const cid = parse(arg)
     const { pins } = this.#kubo.repo
-    const text = textOf(cid)
+    const text = canonical(arg)
     if (!recursive && pins.get(text) === 'recursive') return fails(`pin: ${text} already pinned recursively`)
     const finish = () => pins.set(text, recursive ? 'recursive' : 'direct')
     // Fast path for most pins, which completes without yielding to the event loop.
@@ -165,7 +166,7 @@ export class FakeKuboCommands {
       finish()
       return [{ Progress: 1 }, { Pins: [text] }]
     }
-    return this.#slowPin(cid, recursive, finish, response)
+    return this.#slowPin(parse(text), recursive, finish, response)
   }
 
   async *#slowPin(cid: CID, recursive: boolean, finish: () => void, response: ServerResponse): AsyncGenerator<unknown> {
@@ -377,6 +378,9 @@ class ResponseWriter {
     }
   }
 }
+
+/** Skips parsing for the usual CIDs. In a benchmark, it would take more CPU time than the rest of a pin. */
+const canonical = (cid: string): string => (isCommonCid(cid) ? cid : textOf(parse(cid)))
 
 const drained = (response: ServerResponse): Promise<void> =>
   new Promise((resolve) => {

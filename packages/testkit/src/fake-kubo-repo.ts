@@ -85,8 +85,8 @@ export class FakeRepo {
   }
 
   /** Returns a block of the DAG that this node lacks, if any. Always undefined with `everythingExists`. */
-  missing(root: CID): string | undefined {
-    return this.everythingExists ? undefined : this.lacks(textOf(root))
+  missing(root: string): string | undefined {
+    return this.everythingExists ? undefined : this.lacks(root)
   }
 
   /** Returns a block of the DAG that is not stored locally, if any. */

@@ -9,6 +9,23 @@ import { statusText } from '../format/text.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
+const FILTERS = [
+  'cluster_error',
+  'error',
+  'pin_error',
+  'pin_queued',
+  'pinned',
+  'pinning',
+  'queued',
+  'remote',
+  'sharded',
+  'unexpectedly_unpinned',
+  'unpin_error',
+  'unpin_queued',
+  'unpinned',
+  'unpinning',
+]
+
 export class Status extends BaseCommand {
   static override summary = 'Retrieve the status of tracked items'
   static override description = `
@@ -27,9 +44,9 @@ replicas if it is under-replicated.`
   static override flags = {
     local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
     filter: Flags.string({
+      helpValue: FILTERS,
       default: '',
-      description:
-        'Comma-separated list of filters: cluster_error, error, pin_error, pin_queued, pinned, pinning, queued, remote, sharded, unexpectedly_unpinned, unpin_error, unpin_queued, unpinned, unpinning',
+      description: `Comma-separated list of filters: ${FILTERS.join(', ')}`,
     }),
     'under-replicated': Flags.boolean({ description: 'only items with fewer confirmed replicas than required' }),
     unavailable: Flags.boolean({ description: 'only items without any confirmed replica' }),

@@ -11,17 +11,23 @@ import {
 } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { asError, systemClock } from '@cluster/runtime'
+import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { loadConfig } from '../config/load.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { during } from '../failure.ts'
+import { readIdentityFile, withEnvironment } from '../identity.ts'
 import { clientOf } from './own-client.ts'
 import { replicaProblems } from './replica-problems.ts'
 
 const POLL_MS = 200
 
-/** Prints a one-line status of the peer. The exit code indicates whether it is ready. */
-export async function runStatus(session: Session, wait: string, print: (line: string) => void): Promise<ExitCode> {
+/** Prints the status of the peer. The exit code indicates whether it is ready. */
+export async function runStatus(
+  session: Session,
+  wait: string,
+  print: (facts: StatusFacts) => void,
+): Promise<ExitCode> {
   const waitMs = parseGoDuration(wait)
   if (waitMs === undefined || waitMs < 0)
     throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
@@ -34,11 +40,21 @@ export async function runStatus(session: Session, wait: string, print: (line: st
     if (status instanceof Error) {
       if (isLast) throw unreachableError(host, status)
     } else if (status.ready || isLast) {
-      print(await lineOf(client, status))
+      const facts = await factsOf(client, status)
+      await rejectOtherPeer(session, host, facts.self)
+      print(facts)
       return status.ready ? EXIT.ok : EXIT.refused
     }
     await sleep(POLL_MS)
   }
+}
+
+/** Throws if the answer came from another peer on this machine, which has the port while this one is stopped. */
+async function rejectOtherPeer({ folder, env }: Session, host: string, self: PeerInfo | undefined): Promise<void> {
+  // A daemon that runs in this directory may have its identity from variables that this command lacks.
+  if (self === undefined || holderOfFolder(folder) !== undefined) return
+  const { id = self.id } = withEnvironment((await readIdentityFile(folder)) ?? {}, env)
+  if (id !== self.id) throw unreachableError(host, new Error(`another peer answers there: ${self.id} instead of ${id}`))
 }
 
 const unreachableError = (host: string, err: Error): ClusterError =>
@@ -48,9 +64,9 @@ const unreachableError = (host: string, err: Error): ClusterError =>
   })
 
 /**
- * Builds the status line. If the `id` or `peers` request fails, the line just omits the information from that request.
+ * Completes the status. If the `id` or `peers` request fails, its information is omitted.
  */
-async function lineOf(client: RestClient, status: PeerStatus): Promise<string> {
+async function factsOf(client: RestClient, status: PeerStatus): Promise<StatusFacts> {
   const self = await client.id().catch(() => undefined)
   const peers: PeerInfo[] = []
   try {
@@ -58,7 +74,7 @@ async function lineOf(client: RestClient, status: PeerStatus): Promise<string> {
   } catch {
     // Listing the peers fails when there is no quorum. The status line is still printed.
   }
-  return statusLine({ status, self, peers })
+  return { status, self, peers }
 }
 
 export interface StatusFacts {
@@ -68,15 +84,13 @@ export interface StatusFacts {
 }
 
 export function statusLine({ status, self, peers }: StatusFacts): string {
-  const { ready, role, leader, appliedIndex, commitIndex, cluster, differsFrom = [] } = status
+  const { ready, role, leader, appliedIndex, commitIndex, cluster } = status
   const up = peers.filter(({ error }) => error === '').length
   const missing = peers.filter(({ error }) => error !== '').map(({ id }) => id)
   const behind = commitIndex - appliedIndex
   return [
     ready ? 'READY' : 'NOT READY',
-    ...(status.diverged === undefined ? [] : [`DIVERGED: ${divergedError(status.diverged).message}`]),
-    ...(differsFrom.length === 0 ? [] : [differenceText(differsFrom)]),
-    ...replicaProblems(status).map(({ text }) => text),
+    ...problemsOf(status),
     // A cluster bootstrapped by Go peers has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
     leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`,
@@ -85,6 +99,25 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
     ipfsText(self),
   ].join('; ')
 }
+
+export const statusJson = ({ status, self, peers }: StatusFacts): string =>
+  JSON.stringify({
+    ready: status.ready,
+    role: status.role,
+    leader: status.leader ?? null,
+    cluster: status.cluster ?? null,
+    applied_index: status.appliedIndex,
+    commit_index: status.commitIndex,
+    problems: problemsOf(status),
+    peers: peers.map(({ id, peername, error }) => ({ id, peername, up: error === '' })),
+    ipfs: self === undefined ? null : { id: self.ipfs.id, error: self.ipfs.error },
+  })
+
+const problemsOf = (status: PeerStatus): readonly string[] => [
+  ...(status.diverged === undefined ? [] : [`DIVERGED: ${divergedError(status.diverged).message}`]),
+  ...(status.differsFrom?.length ? [differenceText(status.differsFrom)] : []),
+  ...replicaProblems(status).map(({ text }) => text),
+]
 
 const differenceText = (others: readonly PinsetDifference[]): string =>
   `TWO HISTORIES: pinset differs from that of ${others.map(({ peer }) => peer).join(', ')}, see docs/operations/split-brain.md`

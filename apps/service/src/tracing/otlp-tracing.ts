@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { errorText, type LogFields, type Logger, type Tracing } from '@cluster/interface'
+import { errorText, type LogFields, type Logger, publicUrl, type Tracing } from '@cluster/interface'
 import {
   type Attributes,
   type Context,
@@ -13,15 +13,10 @@ import {
 } from '@opentelemetry/api'
 import { ExportResultCode, parseTraceParent } from '@opentelemetry/core'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
-import { resourceFromAttributes } from '@opentelemetry/resources'
-import {
-  BatchSpanProcessor,
-  ParentBasedSampler,
-  type SpanExporter,
-  TraceIdRatioBasedSampler,
-  TracerProvider,
-} from '@opentelemetry/sdk-trace'
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
+import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
 import type { ServiceConfig } from '../config/schema.ts'
+import { samplerOf, tracesUrl } from './standard-variables.ts'
 
 /** Interval between exports to the collector, and the timeout for each export. */
 const EXPORT_MS = 5_000
@@ -40,7 +35,8 @@ export class OtlpTracing implements Tracing {
   readonly #running = new AsyncLocalStorage<Context>()
 
   constructor(config: ServiceConfig['observations']['tracing'], { peer, peername, version, logger }: TracedPeer) {
-    const url = `${config.otlp_endpoint.replace(/\/$/, '')}/v1/traces`
+    const url = tracesUrl(config, process.env)
+    const sampler = samplerOf(config, process.env)
     const exporter = new OTLPTraceExporter({ url, timeoutMillis: EXPORT_MS })
     this.#provider = new TracerProvider({
       resource: resourceFromAttributes({
@@ -48,18 +44,18 @@ export class OtlpTracing implements Tracing {
         'service.version': version,
         'service.instance.id': peer,
         'cluster.peername': peername,
-      }),
-      sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(Math.min(1, config.sampling_prob)) }),
+      }).merge(detectResources({ detectors: [envDetector] })),
+      sampler,
       spanProcessors: [
         new BatchSpanProcessor({
-          exporter: withFailureLogging(exporter, url, logger),
+          exporter: withFailureLogging(exporter, publicUrl(url), logger),
           scheduledDelayMillis: EXPORT_MS,
           exportTimeoutMillis: EXPORT_MS,
         }),
       ],
     })
     this.#tracer = this.#provider.getTracer('ipfs-cluster')
-    logger.info('sending traces', { to: url, part: config.sampling_prob })
+    logger.info('sending traces', { to: publicUrl(url), sampler: sampler.toString() })
   }
 
   request(traceparent: string | undefined, run: (end: (name: string, fields: LogFields) => void) => void): void {

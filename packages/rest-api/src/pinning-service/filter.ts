@@ -77,7 +77,7 @@ const metaFilterOf = (query: Query): readonly (readonly [string, string])[] => {
 const nameFilterOf = (query: Query): ((name: string) => boolean) => {
   const wanted = query.get('name')
   if (!wanted) return () => true
-  if (Buffer.byteLength(wanted) > NAME_LIMIT) fail(`error in 'name' query param: longer than ${NAME_LIMIT} chars`)
+  if ([...wanted].length > NAME_LIMIT) fail(`error in 'name' query param: longer than ${NAME_LIMIT} chars`)
   const lower = wanted.toLowerCase()
   switch (query.get('match')) {
     case 'iexact':

@@ -1,9 +1,13 @@
-import type { AbortOptions, ClusterApi, GlobalPinInfo } from '@cluster/interface'
+import { type AbortOptions, type Clock, type ClusterApi, type GlobalPinInfo, millisOf } from '@cluster/interface'
 import type { Filter } from './filter.ts'
-import { type PinStatus, pinStatusOf } from './pin-status.ts'
+import { type PinStatus, pinStatusOf, SECOND } from './pin-status.ts'
 
 /** Maximum concurrent status lookups per request. */
 const PARALLEL = 16
+/** Allowance for the time between taking a pin's timestamp and listing the pin. */
+const COMMIT_MS = 250
+/** A longer wait means that the clocks of the peers disagree. */
+const MAX_WAIT_MS = 2_000
 
 const newestFirst = ({ created: a = 0n }: PinStatus, { created: b = 0n }: PinStatus): number =>
   a < b ? 1 : a > b ? -1 : 0
@@ -52,12 +56,35 @@ async function* statusesOf(
   }
 }
 
-/** Returns the newest matching pins, newest first, and the total number of matches. */
-export const listPins = async (
-  api: ClusterApi,
+interface Page {
+  readonly count: number
+  readonly results: readonly PinStatus[]
+}
+
+/**
+ * Returns the newest matching pins, newest first, and the total number of matches.
+ *
+ * Within one second, `created` does not follow the order of pinning (see `createdOf`). A client that continues with
+ * `after` would thus miss pins if it saw only part of a second. So if the newest pin is from a second that is not over,
+ * this waits for its end, and then lists the pins up to that end.
+ */
+export async function listPins(
+  { api, clock }: { readonly api: ClusterApi; readonly clock: Clock },
   filter: Filter,
   options: AbortOptions,
-): Promise<{ count: number; results: readonly PinStatus[] }> => {
+): Promise<Page> {
+  const startedAt = clock.now()
+  const page = await scan(api, filter, options)
+  const newest = page.results[0]?.created
+  if (newest === undefined || filter.cids.length > 0) return page
+  const end = (newest / SECOND + 1n) * SECOND
+  const completeAt = millisOf(end) + COMMIT_MS
+  if (completeAt <= startedAt || completeAt - clock.now() > MAX_WAIT_MS) return page
+  await new Promise<void>((resolve) => clock.schedule(completeAt - clock.now(), resolve))
+  return scan(api, { ...filter, matches: (pin) => (pin.created ?? 0n) < end && filter.matches(pin) }, options)
+}
+
+async function scan(api: ClusterApi, filter: Filter, options: AbortOptions): Promise<Page> {
   const newest = new Newest(filter.limit)
   for await (const infos of statusesOf(api, filter, options)) {
     for (const info of infos) {

@@ -12,6 +12,7 @@ export interface PinRequest {
 
 /** Maximum body size. It is small because the metadata is stored in the pinset of every peer. */
 export const BODY_LIMIT = 256 * 1024
+/** In characters, as the specification says. Go counts bytes. */
 export const NAME_LIMIT = 255
 
 /** Go's name for the type of a JSON value, for errors. */
@@ -54,7 +55,7 @@ const decode = (text: string): PinRequest => {
   const fields = objectOf(JSON.parse(text), 'value', 'pinsvc.Pin')
   for (const [key, value] of Object.entries(fields)) rejectDryRun(key, JSON.stringify(value))
   const name = textOf(fields.name, 'struct field Pin.name')
-  if (Buffer.byteLength(name) > NAME_LIMIT) throw new TypeError(`pin name is over ${NAME_LIMIT} chars`)
+  if ([...name].length > NAME_LIMIT) throw new TypeError(`pin name is over ${NAME_LIMIT} chars`)
   const cid = textOf(fields.cid, 'struct field Pin.cid')
   if (cid === '') throw new TypeError('cid is missing')
   const meta = metaOf(fields.meta, 'struct field Pin.meta')

@@ -53,7 +53,7 @@ export interface PinStatus {
   readonly delegates: readonly MultiaddrText[]
 }
 
-const SECOND = 1_000_000_000n
+export const SECOND = 1_000_000_000n
 const MILLISECOND = 1_000_000n
 
 /** 32-bit FNV-1a. */

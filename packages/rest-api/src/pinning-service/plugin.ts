@@ -1,4 +1,4 @@
-import { ClusterError, jsonString } from '@cluster/interface'
+import { jsonString } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
 import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
@@ -35,11 +35,7 @@ const routesOf = (token: Handler): readonly Route[] => [
 /** The IPFS Pinning Services API of a cluster, as a fastify plugin. */
 export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const { api, clock, ...others } = withDefaults(app, options)
-  const token: Handler = async ({ user }) => {
-    const text = user === undefined ? undefined : tokenFor(user)
-    if (text === undefined) throw new ClusterError('UNAUTHORIZED', {})
-    return { status: 200, text: `{"token":${jsonString(text)}}` }
-  }
+  const token: Handler = async ({ raw }) => ({ status: 200, text: `{"token":${jsonString(tokenFor(raw))}}` })
   const routes = routesOf(token)
   const table = routeTable(routes)
   const { tokenFor } = prepareScope(app, {
@@ -59,7 +55,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
         if (method !== 'GET') request.checkQuery(NO_PARAMETERS)
         if (method === 'DELETE' && request.hasBody)
           NO_PARAMETERS.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
-        const { status, text } = await handler(request, api)
+        const { status, text } = await handler(request, api, clock)
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },
     })

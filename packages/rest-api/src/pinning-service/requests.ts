@@ -1,4 +1,6 @@
 import {
+  type ChangeOptions,
+  type Clock,
   type ClusterApi,
   ClusterError,
   errorText,
@@ -24,7 +26,7 @@ export interface ServiceResponse {
   readonly text: string
 }
 
-export type Handler = (request: RestRequest, api: ClusterApi) => Promise<ServiceResponse>
+export type Handler = (request: RestRequest, api: ClusterApi, clock: Clock) => Promise<ServiceResponse>
 
 const cidOf = ({ params }: RestRequest): string => {
   try {
@@ -34,8 +36,8 @@ const cidOf = ({ params }: RestRequest): string => {
   }
 }
 
-export const list: Handler = async ({ query, signal }, api) => {
-  const { count, results } = await listPins(api, parseFilter(query), { signal })
+export const list: Handler = async ({ query, signal }, api, clock) => {
+  const { count, results } = await listPins({ api, clock }, parseFilter(query), { signal })
   return { status: 200, text: `{"count":${count},"results":${jsonList(results, encodePinStatus)}}` }
 }
 
@@ -87,10 +89,13 @@ const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
 
 const bodyOf = async (request: RestRequest): Promise<PinRequest> => parsePinRequest(await request.body(BODY_LIMIT))
 
+/** The specification calls `created` immutable. */
+const optionsOf = (by: RestRequest): ChangeOptions => ({ by, keepsTimestamp: true })
+
 /** Creates a pin. The write is not cancelled when the client disconnects, since it may be committed already. */
 export const add: Handler = async (request, api) => {
   const { cid, name, origins, meta } = await bodyOf(request)
-  return accepted(api, await api.pin(pinOf(cid, { name, origins, metadata: meta }), { by: request }))
+  return accepted(api, await api.pin(pinOf(cid, { name, origins, metadata: meta }), optionsOf(request)))
 }
 
 /**
@@ -102,7 +107,7 @@ export const replace: Handler = async (request, api) => {
   const { cid, name, origins, meta } = await bodyOf(request)
   const pin = pinOf(cid, { name, origins, metadata: meta })
   // If this ClusterApi has no `replace` method, the new pin is added and the old pin is kept.
-  return accepted(api, await (api.replace?.(from, pin, { by: request }) ?? api.pin(pin, { by: request })))
+  return accepted(api, await (api.replace?.(from, pin, optionsOf(request)) ?? api.pin(pin, optionsOf(request))))
 }
 
 export const remove: Handler = async (request, api) => {

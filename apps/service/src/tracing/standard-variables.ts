@@ -1,0 +1,35 @@
+import { ClusterError } from '@cluster/interface'
+import { ParentBasedSampler, type Sampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace'
+import type { Environment } from '../config/environment.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+
+type Config = Pick<ServiceConfig['observations']['tracing'], 'otlp_endpoint' | 'sampling_prob'>
+
+const SAMPLER = /^(parentbased_)?(always_on|always_off|traceidratio)$/
+
+const invalid = (problem: string) =>
+  new ClusterError('CONFIG_INVALID', { file: 'the environment', problems: [problem] })
+
+/** The URL to which traces are sent. OpenTelemetry's variables override the configuration. Throws CONFIG_INVALID. */
+export function tracesUrl({ otlp_endpoint }: Config, env: Environment): string {
+  const { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: whole, OTEL_EXPORTER_OTLP_ENDPOINT: base } = env
+  const url = whole || `${(base || otlp_endpoint).replace(/\/$/, '')}/v1/traces`
+  if (/^https?:$/.test(URL.parse(url)?.protocol ?? '')) return url
+  // The value may contain a password.
+  throw invalid(`OTEL_EXPORTER_OTLP${whole ? '_TRACES' : ''}_ENDPOINT: expected a URL such as http://127.0.0.1:4318`)
+}
+
+/** The sampler that OpenTelemetry's variables select, or else that of the configuration. Throws CONFIG_INVALID. */
+export function samplerOf({ sampling_prob }: Config, env: Environment): Sampler {
+  const { OTEL_TRACES_SAMPLER: name, OTEL_TRACES_SAMPLER_ARG: argument } = env
+  if (!name) return new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(Math.min(1, sampling_prob)) })
+  const [, followsParent, kind] = SAMPLER.exec(name.toLowerCase()) ?? []
+  if (kind === undefined)
+    throw invalid(
+      `OTEL_TRACES_SAMPLER="${name}": expected always_on, always_off or traceidratio, with or without the prefix parentbased_`,
+    )
+  const ratio = kind === 'traceidratio' ? Number(argument || 1) : Number(kind === 'always_on')
+  if (!(ratio >= 0 && ratio <= 1)) throw invalid(`OTEL_TRACES_SAMPLER_ARG="${argument}": expected a number from 0 to 1`)
+  const root = new TraceIdRatioBasedSampler(ratio)
+  return followsParent ? new ParentBasedSampler({ root }) : root
+}

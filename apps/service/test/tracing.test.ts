@@ -1,0 +1,70 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { MemoryLogger } from '@cluster/testkit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { OtlpTracing } from '../src/tracing/otlp-tracing.ts'
+import { tracingInit, tracingSection } from '../src/tracing/section.ts'
+
+const SAMPLED = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
+
+/** Traces one request, and returns what a collector receives. `URL` in a variable stands for that collector. */
+async function exported(env: Record<string, string>, traceparent?: string) {
+  const received: { path: string | undefined; body: string }[] = []
+  const collector = createServer(async (request, response) => {
+    received.push({ path: request.url, body: await text(request) })
+    response.end('{}')
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    collector.close().closeAllConnections()
+  })
+  await once(collector, 'listening')
+  const url = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value.replace('URL', url))
+  const config = tracingSection.parse({
+    ...tracingInit,
+    otlp_endpoint: `${url}/file`,
+    sampling_prob: 1,
+    service_name: 'from-file',
+  })
+  const tracing = new OtlpTracing(config, { peer: 'id', peername: 'one', version: '1', logger: new MemoryLogger() })
+  tracing.request(traceparent, (end) => end('GET /id', {}))
+  await tracing.stop()
+  return received
+}
+
+it.each([
+  [{ OTEL_EXPORTER_OTLP_ENDPOINT: '' }, ['/file/v1/traces']],
+  [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'URL/base/' }, ['/base/v1/traces']],
+  [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'URL', OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'URL/whole' }, ['/whole']],
+  [{ OTEL_TRACES_SAMPLER: 'always_on' }, ['/file/v1/traces']],
+  [{ OTEL_TRACES_SAMPLER: 'traceidratio', OTEL_TRACES_SAMPLER_ARG: '0' }, []],
+])('with %o, traces go to %o', async (env, paths) => {
+  expect((await exported(env)).map(({ path }) => path)).toEqual(paths)
+})
+
+it('only a parent-based sampler follows the caller', async () => {
+  expect(await exported({ OTEL_TRACES_SAMPLER: 'always_off' }, SAMPLED)).toHaveLength(0)
+  expect(await exported({ OTEL_TRACES_SAMPLER: 'parentbased_always_off' }, SAMPLED)).toHaveLength(1)
+})
+
+it('the variables name the service and add attributes', async () => {
+  const [request] = await exported({ OTEL_SERVICE_NAME: 'pins', OTEL_RESOURCE_ATTRIBUTES: 'region=north' })
+  expect(JSON.parse(request?.body ?? '').resourceSpans[0].resource.attributes).toEqual(
+    expect.arrayContaining([
+      { key: 'service.name', value: { stringValue: 'pins' } },
+      { key: 'region', value: { stringValue: 'north' } },
+      { key: 'cluster.peername', value: { stringValue: 'one' } },
+    ]),
+  )
+})
+
+it.each([
+  { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4318' },
+  { OTEL_TRACES_SAMPLER: 'xray' },
+  { OTEL_TRACES_SAMPLER_ARG: '30%', OTEL_TRACES_SAMPLER: 'traceidratio' },
+])('%o is rejected', async (env) => {
+  await expect(exported(env)).rejects.toThrow(Object.keys(env)[0])
+})
