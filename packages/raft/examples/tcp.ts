@@ -20,7 +20,7 @@ export const run = async (folder: string, print: (line: string) => void): Promis
 
   const nodes = hosts.map((libp2p) => {
     const id = libp2p.peerId.toString()
-    const sum = new MemoryState(0, (total, [number = 0]) => total + number)
+    const highest = new MemoryState(0, (before, [number = 0]) => Math.max(before, number))
     const storage = new FileStorage({ folder: join(folder, id), nodeId: id, logger: silentLogger })
     const transport = new Libp2pTransport({
       libp2p,
@@ -28,17 +28,24 @@ export const run = async (folder: string, print: (line: string) => void): Promis
       clock: systemClock,
       logger: silentLogger,
     })
-    return { sum, raft: new RaftNode({ stateMachine: sum, storage, transport }, { id }) }
+    return { highest, raft: new RaftNode({ stateMachine: highest, storage, transport }, { id }) }
   })
   for (const { raft } of nodes) {
     await raft.bootstrap({ servers: [...addresses.keys()].map((id) => ({ id, suffrage: 'voter' })) })
     await raft.start()
   }
 
-  const leader = await Promise.any(nodes.map(({ raft }) => raft.whenLeading().then(() => raft)))
-  await leader.propose([Uint8Array.of(2), Uint8Array.of(3)])
-  for (const { raft } of nodes) await raft.waitApplied(leader.appliedIndex)
-  print(`sums: ${nodes.map(({ sum }) => sum.value).join(', ')}`)
+  // A write fails if the leader changes meanwhile, and may still have been committed. This one is safe to repeat.
+  const write = async (retries: number): Promise<number> => {
+    const leader = await Promise.any(nodes.map(({ raft }) => raft.whenLeading().then(() => raft)))
+    return leader.propose([Uint8Array.of(5), Uint8Array.of(3)]).then(
+      () => leader.appliedIndex,
+      (err: unknown) => (retries > 0 ? write(retries - 1) : Promise.reject(err)),
+    )
+  }
+  const index = await write(10)
+  for (const { raft } of nodes) await raft.waitApplied(index)
+  print(`highest: ${nodes.map(({ highest }) => highest.value).join(', ')}`)
 
   for (const { raft } of nodes) await raft.stop()
   for (const host of hosts) await host.stop()

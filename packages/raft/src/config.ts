@@ -78,6 +78,7 @@ export function coreConfig(config: RaftConfig, random: Random): RaftCoreConfig {
     id,
     electionTicks: ticks(config.electionTimeoutMs),
     heartbeatTicks: ticks(config.heartbeatIntervalMs),
+    nonVoterSilenceTicks: ticks(config.electionTimeoutMs / 2),
     leaseTicks: ticks(config.leaderLeaseMs),
     appendEntriesMax,
     appendBytesMax,

@@ -19,6 +19,7 @@
 
 export { silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 export { type RaftConfig, type RaftConfigInput, raftConfig } from './config.ts'
+export { type HealthLimits, HealthTracker, type MemberHealth } from './core/health.ts'
 export {
   type AppendRequest,
   type AppendResponse,
@@ -44,6 +45,13 @@ export {
   type VoteRequest,
   type VoteResponse,
 } from './core/types.ts'
+export {
+  failureTolerance,
+  nextVoterChange,
+  type VoterChange,
+  type VoterProfile,
+  type VotersInput,
+} from './core/voters.ts'
 export * from './deprecated.ts'
 export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'

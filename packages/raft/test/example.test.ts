@@ -22,6 +22,6 @@ test('the example over TCP replicates to all nodes, and then lets the process ex
   const example = new URL('../examples/tcp.ts', import.meta.url)
   const program = `import { run } from '${example}'; await run(process.argv[1], console.log)`
   const args = ['--conditions=@cluster/source', '--input-type=module', '--eval', program, folder]
-  expect((await promisify(execFile)(process.execPath, args)).stdout).toBe('sums: 5, 5, 5\n')
+  expect((await promisify(execFile)(process.execPath, args)).stdout).toBe('highest: 5, 5, 5\n')
   expect(await readFile(new URL('../README.md', import.meta.url), 'utf8')).toContain(await readFile(example, 'utf8'))
 })

@@ -14,6 +14,8 @@ import { EntryType } from './types.ts'
 const RESEND_ELECTIONS = 2
 /** Stop notifying a removed peer of its removal after this many election timeouts without a response. */
 const REMOVED_ELECTIONS = 4
+/** For this many election timeouts, a non-voter counts as new. */
+const NEW_PEER_ELECTIONS = 3
 
 export function becomeLeader(state: RaftState): void {
   const { log } = state
@@ -95,8 +97,18 @@ export function tickLeader(state: RaftState, leadership: Leadership): void {
     if (leadership.ticks % electionTicks === 0) peer.commitAcked = 0
     if (leadership.ticks % heartbeatTicks !== 0) continue
     peer.paused = false
-    heartbeat(state, peer)
+    if (needsHeartbeat(state, peer)) heartbeat(state, peer)
   }
+}
+
+/**
+ * A non-voter neither starts elections nor counts towards the lease, so it gets a heartbeat only after some time
+ * without a response (docs/raft.md#heartbeats). A new one gets all heartbeats, since its promotion may be
+ * waiting for a response.
+ */
+function needsHeartbeat({ membership, config }: RaftState, { id, ticks, silentTicks }: Progress): boolean {
+  const { electionTicks, nonVoterSilenceTicks = 0 } = config
+  return membership.mayLead(id) || ticks < NEW_PEER_ELECTIONS * electionTicks || silentTicks >= nonVoterSilenceTicks
 }
 
 /**

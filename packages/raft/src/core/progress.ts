@@ -52,6 +52,8 @@ export class Progress {
    */
   paused = false
   silentTicks = 0
+  /** Ticks since this leader began to replicate to the peer. */
+  ticks = 0
   /** Whether the peer has responded in this term. */
   heard = false
   /** The highest request ID acknowledged in this term. */
@@ -240,6 +242,7 @@ export class Progress {
   }
 
   tick(resendTicks: number): void {
+    this.ticks++
     this.silentTicks++
     let overdue = false
     for (const sent of this.#sent) {

@@ -239,7 +239,9 @@ export class RaftState {
     const { electionTicks, random } = this.config
     const least = isFast ? Math.ceil(electionTicks / FAST_ELECTION_DIVISOR) : electionTicks
     this.electionTicks = 0
-    this.electionTimeout = least + Math.floor(random() * least)
+    // A non-voter gets fewer heartbeats, and waits longer so that it tolerates the same delay as a voter.
+    const extra = this.membership.mayLead(this.id) ? 0 : (this.config.nonVoterSilenceTicks ?? 0)
+    this.electionTimeout = least + extra + Math.floor(random() * least)
   }
 
   /** The leader was heard from within the minimum election timeout, so no election is needed (dissertation 4.2.3). */

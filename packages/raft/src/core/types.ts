@@ -337,6 +337,8 @@ export interface RaftCoreConfig {
    * Raft.
    */
   readonly termSpread?: number
+  /** A non-voter gets a heartbeat only after this many ticks without a response. Default: 0, so it gets all. */
+  readonly nonVoterSilenceTicks?: number
   /** Returns a number in [0, 1). The core's only source of randomness. */
   readonly random: () => number
 }

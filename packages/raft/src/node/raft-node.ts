@@ -21,7 +21,7 @@ import { addMember } from './joining.ts'
 import type { RaftNodeDeps } from './loop.ts'
 import { Loop } from './loop.ts'
 import { notLeader } from './refusals.ts'
-import { Removals } from './removing.ts'
+import { GuardedChanges } from './removing.ts'
 
 /** Omitted dependencies default to in-memory storage and transport, the system clock and RNG, and no logging. */
 export type RaftNodeOptions = Pick<RaftNodeDeps, 'stateMachine'> & Partial<RaftNodeDeps>
@@ -39,7 +39,7 @@ export class RaftNode implements Startable {
   readonly #logger: Logger
   readonly #changeLogger: ChangeLogger
   readonly #changes: Changes
-  readonly #removals: Removals
+  readonly #guarded: GuardedChanges
   /** Aborted when the node is asked to stop, or stops itself. */
   readonly #ended = new AbortController()
   #found: StoredState | undefined
@@ -64,7 +64,7 @@ export class RaftNode implements Startable {
     this.#changeLogger = new ChangeLogger(this.#logger, coreConfig(this.#config, this.#deps.random).electionTicks)
     this.#changes = new Changes(this.#changeLogger)
     const timeoutMs = 2 * this.#config.electionTimeoutMs
-    this.#removals = new Removals({ node: this, clock: this.#deps.clock, timeoutMs })
+    this.#guarded = new GuardedChanges({ node: this, clock: this.#deps.clock, timeoutMs })
   }
 
   /**
@@ -133,7 +133,17 @@ export class RaftNode implements Startable {
    */
   async removeMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
     this.#leading()
-    await this.#removals.remove(id, options)
+    await this.#guarded.apply({ type: 'remove', id }, options)
+  }
+
+  /**
+   * Promotes or demotes a member, if a quorum of the resulting voters responds within two election timeouts. Otherwise
+   * changes nothing, and rejects with PROPOSAL_DROPPED for a promotion or QUORUM_NEEDED for a demotion. Also rejects like
+   * `changeMembership`.
+   */
+  async changeVoter(change: ConfChange & { type: 'add-voter' | 'demote' }, options: AbortOptions = {}): Promise<void> {
+    this.#leading()
+    await this.#guarded.apply(change, options)
   }
 
   /**

@@ -3,9 +3,9 @@ import type { NodeId, Server } from '../core/types.ts'
 
 /** Describes which members still have the Raft log, in a group that currently has no leader. */
 export interface LogAvailability {
-  /** Voters that report having the log. */
+  /** Members that report having the log. A non-voter's copy may be the only one left. */
   readonly withLog: readonly NodeId[]
-  /** Voters that have not replied. Any of them may have a longer log than the others. */
+  /** Members that have not replied. Any of them may have a longer log than the others. */
   readonly silent: readonly NodeId[]
   /** Members that have lost the log. */
   readonly lost: readonly NodeId[]
@@ -25,10 +25,11 @@ export function logAvailabilityOf(
   hasLog: (id: NodeId) => boolean | undefined,
 ): LogAvailability {
   const voters = members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [id] : []))
+  const ids = members.map(({ id }) => id)
   return {
-    withLog: voters.filter((id) => hasLog(id) === true),
-    silent: voters.filter((id) => hasLog(id) === undefined),
-    lost: members.flatMap(({ id }) => (hasLog(id) === false ? [id] : [])),
+    withLog: ids.filter((id) => hasLog(id) === true),
+    silent: ids.filter((id) => hasLog(id) === undefined),
+    lost: ids.filter((id) => hasLog(id) === false),
     needsDecision: voters.length > 0 && !isQuorum(voters, (id) => hasLog(id) !== false),
   }
 }

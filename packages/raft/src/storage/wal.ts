@@ -176,6 +176,7 @@ export class Wal {
         throw new ClusterError('WRONG_CLUSTER', {
           folder,
           why: `its log was written by ${scan.header.nodeId}, not by ${nodeId}`,
+          writtenBy: scan.header.nodeId,
         })
       }
       segment.frames = scan.frames

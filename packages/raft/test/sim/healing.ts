@@ -1,5 +1,6 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId } from '../../src/core/types.ts'
+import type { Autopilot } from './autopilot.ts'
 import { canProgress, chooseSurvivors } from './budget.ts'
 import { electionStatesOf, type FaultTarget } from './chaos.ts'
 import { Violation } from './checkers.ts'
@@ -13,6 +14,7 @@ const maxStallTicks = 70
 
 interface HealingTarget extends FaultTarget {
   readonly groups: readonly Group[]
+  readonly autopilot: Autopilot | undefined
   isCalm: boolean
   next(): void
 }
@@ -61,7 +63,8 @@ export class Healing {
     this.#await('a healed quorum makes progress', () =>
       targets.every(({ group, index }) => this.#hasConverged(group, index)),
     )
-    if (swarm.hasOperator) this.#await('every member votes again', () => groups.every((group) => this.#allVote(group)))
+    if (swarm.hasOperator)
+      this.#await('the right members vote', () => groups.every((group) => this.#hasRightVoters(group)))
   }
 
   #heal(node: SimNode): void {
@@ -150,9 +153,16 @@ export class Healing {
     return [...this.#core].filter((node) => node.group === group && ids.includes(node.id) && !node.hasLeft)
   }
 
-  /** Whether all members are voters, including those demoted after losing their log. */
-  #allVote(group: Group): boolean {
-    const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
+  /** Without a limit, all members must be voters, including those demoted after losing their log. */
+  #hasRightVoters(group: Group): boolean {
+    const { autopilot } = this.#world
+    const leader = this.#leaderOf(group)
+    if (leader !== undefined && autopilot?.runsOn(leader))
+      return autopilot.hasSettled(
+        leader,
+        this.#membersOf(group).map(({ id }) => id),
+      )
+    const servers = leader?.core?.status().configuration.servers ?? []
     const voters = servers.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
     return voters.length > 0 && this.#membersOf(group).every(({ id }) => voters.includes(id))
   }

@@ -1,5 +1,6 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { ConfChange, PeerProgress, RaftStatus } from '../../src/core/types.ts'
+import type { Autopilot } from './autopilot.ts'
 import { mayChange, mayForget } from './budget.ts'
 import { electionStatesOf, type FaultTarget } from './chaos.ts'
 import type { Group } from './group.ts'
@@ -12,6 +13,7 @@ const lagMax = 5
 
 interface OperatorTarget extends FaultTarget {
   readonly groups: readonly Group[]
+  readonly autopilot: Autopilot | undefined
 }
 
 /**
@@ -39,7 +41,7 @@ export class Operator {
     if (!this.#world.swarm.hasOperator) return
     for (const node of this.#world.nodes.values()) {
       if (this.#isRemoved(node) && this.#works()) this.#leave(node)
-      if (node.isLeader && node.pausedUntil <= this.#world.now && this.#works()) this.#promote(node)
+      if (node.isLeader && node.pausedUntil <= this.#world.now && this.#works()) this.#lead(node)
     }
     for (const node of this.#joining) if (this.#works()) this.#admit(node)
   }
@@ -139,7 +141,13 @@ export class Operator {
     else this.#change(leader, { type: 'add-non-voter', id: node.id })
   }
 
-  /** Like a real cluster peer, the leader promotes every non-voter that has caught up. */
+  #lead(leader: SimNode): void {
+    const { autopilot } = this.#world
+    if (autopilot?.runsOn(leader)) autopilot.serve(leader)
+    else this.#promote(leader)
+  }
+
+  /** Without a limit on voters, the leader promotes every non-voter that has caught up. */
   #promote(leader: SimNode): void {
     const status = leader.core?.status()
     const isReady = ({ id, suffrage, state, match }: PeerProgress) =>

@@ -2,8 +2,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import type { ChooseVoters } from './autopilot.ts'
 import type { Sabotage } from './sabotage.ts'
 import type { CoreClass } from './sim-node.ts'
+import type { WorldOptions } from './world.ts'
 
 /**
  * A deliberate bug that the simulation must detect. It is planted either in the simulated code around the Raft core
@@ -197,12 +199,35 @@ export const plantedBugs: readonly PlantedBug[] = [
     right: 'if (isOfAnotherGroup(state, message))',
     wrong: 'if (false as boolean)',
   },
+  {
+    name: 'the voters are changed although the quorum needs them',
+    seed: 44,
+    file: 'voters.ts',
+    right: 'voters.filter(({ isHealthy }) => isHealthy).length) >= 0',
+    wrong: 'voters.length) >= 0',
+  },
+  {
+    name: 'a failed voter is never replaced',
+    seed: 11,
+    file: 'voters.ts',
+    right: "(votes === 'any' && !hasFailed)",
+    wrong: "votes === 'any'",
+  },
+  {
+    name: 'votes move back and forth between equally good members',
+    seed: 11,
+    file: 'voters.ts',
+    right: 'best.change < 0',
+    wrong: 'best.change <= 0',
+  },
 ]
 
 const coreFolder = fileURLToPath(new URL('../../src/core', import.meta.url))
 
 /** Loads the core with the bug planted, from a temporary copy of its source. */
-export async function coreWith(bug: PlantedBug): Promise<{ CoreClass?: CoreClass; sabotage?: Sabotage }> {
+export async function coreWith(
+  bug: PlantedBug,
+): Promise<Pick<WorldOptions, 'CoreClass' | 'chooseVoters' | 'sabotage'>> {
   if ('sabotage' in bug) return { sabotage: bug.sabotage }
   const folder = mkdtempSync(join(tmpdir(), 'raft-planted-'))
   try {
@@ -215,7 +240,8 @@ export async function coreWith(bug: PlantedBug): Promise<{ CoreClass?: CoreClass
     writeFileSync(path, parts.join(bug.wrong))
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
     const loaded: { RaftCore: CoreClass } = await import(pathToFileURL(join(folder, 'raft-core.ts')).href)
-    return { CoreClass: loaded.RaftCore }
+    const voters: { nextVoterChange: ChooseVoters } = await import(pathToFileURL(join(folder, 'voters.ts')).href)
+    return { CoreClass: loaded.RaftCore, chooseVoters: voters.nextVoterChange }
   } finally {
     rmSync(folder, { recursive: true })
   }

@@ -13,15 +13,18 @@ const floors: readonly (readonly [Counted, number])[] = [
   ['reads', 150_000],
   ['configurations', 30_000],
   ['snapshots', 7_000],
+  ['replacements', 30],
+  ['spreadings', 10],
+  ['resignations', 90],
   ['crashes', 17_000],
   ['lostDisks', 600],
   ['oldDisks', 200],
   ['hungDisks', 1_100],
   ['tornSnapshots', 50],
-  ['removals', 6_000],
-  ['takenBack', 1_400],
-  ['returns', 1_500],
-  ['moves', 180],
+  ['removals', 5_600],
+  ['takenBack', 1_250],
+  ['returns', 1_400],
+  ['moves', 165],
   ['foreignMessages', 9_000],
   ['staleMessages', 1_900],
 ]
@@ -53,7 +56,7 @@ test('regression seeds still pass', () => {
 })
 
 test('the simulation is deterministic for a given seed', () => {
-  for (const seed of [3, 14, 15]) {
+  for (const seed of [3, 14, 15, 44]) {
     const lines: string[][] = [[], []]
     const [first, second] = lines.map((into) => new World({ seed, steps, onLine: (line) => into.push(line) }).run())
     expect(second).toEqual(first)

@@ -50,6 +50,8 @@ export interface Swarm {
    * may be proposed.
    */
   readonly hasOperator: boolean
+  /** If set, leaders choose this many voters. Otherwise they promote every non-voter. Needs `hasOperator`. */
+  readonly maxVoters?: number
   /**
    * Probability that a new leader is immediately asked to change the membership, and is cut off from other nodes just
    * before or after that change.
@@ -75,7 +77,7 @@ export function drawSwarm(seed: number): Swarm {
   const tailEntriesMax = random.int(20, 120)
   const hasNeighbours = random.chance(isRough ? 0.2 : 0.1)
   const membershipRate = hasNeighbours ? 0.1 + random.next() / 5 : sometimes(0.6, random.pick([0.1, 0.5]))
-  return {
+  const swarm: Swarm = {
     groups: [
       { voters: random.pick([1, 2, 3, 3, 3, 4, 4, 5, 5]), spares: random.int(0, 3) },
       ...(hasNeighbours ? [{ voters: random.int(1, 3), spares: 0 }] : []),
@@ -125,4 +127,9 @@ export function drawSwarm(seed: number): Swarm {
     compactEntries: random.int(10, tailEntriesMax),
     keepEntries: random.int(0, 12),
   }
+  if (seed % 11 !== 0) return swarm
+  // More initial members than votes, so that there are non-voters from the start.
+  const groups = [{ voters: random.int(4, 7), spares: random.int(0, 1) }, ...swarm.groups.slice(1)]
+  const maxVoters = random.pick([1, 2, 3, 3, 3, 5])
+  return { ...swarm, groups, maxVoters, hasOperator: true, membershipRate: membershipRate / 5, downTicksMax: 60 }
 }

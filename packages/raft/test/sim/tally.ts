@@ -7,6 +7,9 @@ export const progressCounters = [
   'terms',
   'configurations',
   'snapshots',
+  'replacements',
+  'spreadings',
+  'resignations',
 ] as const
 
 /** Counters for the injected faults. */

@@ -1,6 +1,8 @@
 import { SeededRandom } from '@cluster/testkit'
 import { RaftCore } from '../../src/core/raft-core.ts'
 import type { NodeId, RaftOutput } from '../../src/core/types.ts'
+import { nextVoterChange } from '../../src/core/voters.ts'
+import { Autopilot, type ChooseVoters } from './autopilot.ts'
 import { Chaos, type FaultTarget } from './chaos.ts'
 import { Violation } from './checkers.ts'
 import { Clients } from './clients.ts'
@@ -23,6 +25,7 @@ export interface WorldOptions {
   /** The number of events to simulate while faults are injected, before liveness is checked. */
   readonly steps: number
   readonly CoreClass?: CoreClass
+  readonly chooseVoters?: ChooseVoters
   readonly sabotage?: Sabotage
   /** Receives a trace line for every event and output. */
   readonly onLine?: (line: string) => void
@@ -39,6 +42,7 @@ export class World implements NodeHost, FaultTarget, TransportHost {
   readonly nodes = new Map<NodeId, SimNode>()
   readonly network: SimNetwork
   readonly clients: Clients
+  readonly autopilot: Autopilot | undefined
   now = 0
   isCalm = false
   readonly #options: WorldOptions
@@ -61,6 +65,9 @@ export class World implements NodeHost, FaultTarget, TransportHost {
     this.clients = new Clients(this, this.#random)
     this.#chaos = new Chaos(this, this.#random)
     this.#diskFaults = new DiskFaults(this, this.#random)
+    const { maxVoters } = this.swarm
+    const { seed, chooseVoters = nextVoterChange } = options
+    this.autopilot = maxVoters === undefined ? undefined : new Autopilot(this, maxVoters, seed, chooseVoters)
     this.#operator = new Operator(this, this.#random)
     this.#starting = new Starting(this, this.#random, options.sabotage ?? {})
     this.groups = this.swarm.groups.map((size, at) => this.#bootstrap('nm'.charAt(at), size))
@@ -92,6 +99,7 @@ export class World implements NodeHost, FaultTarget, TransportHost {
       ...this.#counts,
       ...this.#diskFaults.counts,
       ...this.#operator.counts,
+      ...(this.autopilot?.counts ?? { replacements: 0, spreadings: 0, resignations: 0 }),
       committed: sum(({ checkers }) => checkers.committedIndex),
       acknowledged: sum(({ checkers }) => checkers.writes),
       reads: sum(({ checkers }) => checkers.reads),
