@@ -21,6 +21,7 @@ export { peerIdKey, typedPeerId } from './config/peer-id-key.ts'
 export {
   type ConsensusSettings,
   consensusSettingsOf,
+  DEFAULT_MAX_VOTERS,
   defaultConsensusSettings,
   raftInit,
   raftSection,

@@ -9,8 +9,9 @@ import {
 } from '@cluster/interface'
 import { levelStores } from '@cluster/pinset'
 import { FileStorage, MemoryStorage, type RaftTransport, type Request } from '@cluster/raft'
-import { DEFAULT_BACKUPS_ROTATE } from './config/section.ts'
+import { DEFAULT_BACKUPS_ROTATE, DEFAULT_MAX_VOTERS } from './config/section.ts'
 import { openRaftSession, type RaftSession, type RaftSessionDeps, type RaftSessionSettings } from './session/session.ts'
+import { isVoterRequest, type VoterPolicy, type VoterPolicyPorts } from './session/voter-policy.ts'
 import { becomeReady } from './start/become-ready.ts'
 import type { EntryOptions, StartDeps } from './start/deps.ts'
 import { LastIndexes } from './start/last-index.ts'
@@ -29,7 +30,7 @@ type Derived = 'raftStorage' | 'stateStores' | 'isConnected' | 'clusterId'
 
 export interface RaftProviderOptions
   extends EntryOptions,
-    Omit<RaftSessionDeps, Derived>,
+    Omit<RaftSessionDeps, Derived | 'voterPorts'>,
     Partial<Pick<RaftSessionDeps, Derived>> {
   readonly folder: RaftFolder | MemoryFolder
   readonly network: PeerNetwork
@@ -48,6 +49,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   readonly #log: OwnLog
   readonly #lastIndexes: LastIndexes
   #entry: Entry | undefined
+  #policy: VoterPolicy | undefined
   #clusterId: string | undefined
   #savingClusterId = Promise.resolve()
   #savingMembers = Promise.resolve()
@@ -88,6 +90,10 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   }
 
   handshake(from: PeerId, message: string): string {
+    if (isVoterRequest(message)) {
+      if (this.#policy === undefined) throw new ClusterError('STARTING', {})
+      return this.#policy.answer(from, message)
+    }
     return encodeLogStatus(this.#deps.logStatuses.handleRequest(from, decodeLogStatus(message)))
   }
 
@@ -122,9 +128,12 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       raftStorage: this.#log,
       stateStores: this.#deps.stateStores(),
       admits,
+      // The members' profiles travel by RPC, like the log check.
+      voterPorts: options.skipsLogCheck ? undefined : await this.#voterPorts(entry),
     }
     const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
     const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
+    this.#policy = session.policy
     entry.announce?.()
     this.#follow(session, entry)
     return this.#supervised(session, entry)
@@ -148,6 +157,24 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     )
   }
 
+  /** Loads the cluster's limit on voters, or writes the first one if this peer is entering a cluster. */
+  async #voterPorts({ bootstrap, admission }: Entry): Promise<VoterPolicyPorts> {
+    const { folder, handshake, settings } = this.#options
+    const { maxVoters: setting } = settings
+    const ports = { ask: handshake, save: folder.keepVoterRecord.bind(folder) }
+    if (bootstrap === undefined && admission === undefined) {
+      // The other members have the limit too, so an unreadable file is no reason to stay down.
+      const stored = await folder.voterRecord().catch((err: unknown) => void this.#deps.logger.warn(errorText(err)))
+      return { ...ports, record: stored ?? { replaceable: [] } }
+    }
+    // Only a new cluster gets the default. A joining peer's setting has revision 0, so it yields to any existing limit.
+    const maxVoters = bootstrap === undefined ? setting : (setting ?? DEFAULT_MAX_VOTERS)
+    const revision = bootstrap === undefined ? 0 : setting === undefined ? 1 : 2
+    const record = { limit: maxVoters === undefined ? undefined : { maxVoters, revision }, setting, replaceable: [] }
+    await ports.save(record)
+    return { ...ports, record }
+  }
+
   /** Keeps the connections, the peerstore file and the stored cluster ID in step with the log. */
   #follow({ raft }: RaftSession, { admission }: Entry): void {
     const { network, logger } = this.#deps
@@ -157,7 +184,8 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       const hasChanged = members.join() !== this.#members.join()
       this.#members = members
       if (!hasChanged || members.length === 0) return
-      network.connections.keep(members)
+      const voters = configuration.servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [id] : []))
+      network.connections.keep([...new Set([...voters, ...members])])
       this.#savingMembers = network.book
         .setMembers(members)
         .catch((err: unknown) => logger.child('pstoremgr').error(errorText(err)))

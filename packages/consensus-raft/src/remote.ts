@@ -9,6 +9,8 @@ export interface RaftRemote {
   comparePinset(peer: PeerId, ours: PinsetPoint, options?: AbortOptions): Promise<PinsetPoint>
   logPin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
+  /** Resolves to the log index of the last entry, or to undefined if the leader is a Go peer or an earlier release. */
+  logEntries(leader: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   addPeer(leader: PeerId, added: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(leader: PeerId, removed: PeerId, options?: AbortOptions): Promise<void>
   readIndex(leader: PeerId, options?: AbortOptions): Promise<number>

@@ -40,6 +40,13 @@ test('critical findings come before warnings', () => {
   expect(found.map(({ level }) => level)).toEqual(['bad', 'bad', 'bad', 'warn'])
 })
 
+test('without a leader, the advice counts only the voters', () => {
+  const quorum = { voters: ['id of b'], down: ['id of b'], failureTolerance: 0 }
+  const { status } = peer('a')
+  const a = peer('a', { status: status && { ...status, role: 'non-voter', leader: undefined, quorum } })
+  expect(findingsOf(cluster(a, peer('b', unreachable), peer('c', unreachable)), NOW)[0]?.fix).toContain('1 of 1 voters')
+})
+
 test.each<[string, ClusterOverview]>([
   ['b is unreachable', cluster(peer('a'), peer('b', unreachable))],
   ['IPFS on b is unreachable', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],

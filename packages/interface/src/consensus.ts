@@ -47,6 +47,12 @@ export interface ConsensusSession {
   /** Resolves when the pin is durable, and visible in `pinset`. Throws NO_LEADER, UNKNOWN_OUTCOME, BUSY. */
   logPin(pin: Pin, options?: WriteOptions): Promise<void>
   logUnpin(pin: Pin, options?: WriteOptions): Promise<void>
+  /**
+   * Optional capability: commits writes of distinct CIDs together, and resolves to true when all are durable and
+   * visible in `pinset`. Resolves to false, having written nothing, if they must be written one by one. Throws like
+   * `logPin`. After UNKNOWN_OUTCOME, any of the writes may have been committed.
+   */
+  readonly logBatch?: (writes: readonly BatchedWrite[], options?: WriteOptions) => Promise<boolean>
   /** Optional capability. */
   readonly conditionalWrites?: ConditionalWrites
   /**
@@ -76,6 +82,12 @@ export interface ConsensusSession {
   stop(): Promise<void>
   /** Closes the pinset. Call this after `stop`. */
   close(): Promise<void>
+}
+
+/** An unconditional write. */
+export interface BatchedWrite {
+  readonly type: 'pin' | 'unpin'
+  readonly pin: Pin
 }
 
 /** Who takes part in the cluster. All lists are sorted, and include this peer if it qualifies. */
@@ -122,6 +134,8 @@ export interface LogOptions extends WriteOptions {
 export interface ConsensusService {
   logPin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
   logUnpin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
+  /** Commits a batch of writes in the provider's own encoding. Resolves to the log index of the last one. */
+  logEntries?(entries: readonly Uint8Array[], options?: AbortOptions & { readonly from?: PeerId }): Promise<number>
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   readIndex(options?: AbortOptions): Promise<number>
@@ -134,6 +148,8 @@ export interface SessionHooks {
   readonly journal: StateJournal
   /** Stops everything that acts on the pinset. The provider calls this when the pinset has diverged. */
   readonly stopWork: () => Promise<void>
+  /** The peer's current tags, which name its failure domains. */
+  readonly tags?: () => Readonly<Record<string, string>>
   /** Set if tracing is enabled. Call it for each traced write, before the pinset's listeners are notified. */
   readonly onTrace?: ((cid: CidText, index: number, trace: string) => void) | undefined
 }

@@ -18,6 +18,17 @@ export interface PinsetDivergence {
   readonly file?: string | undefined
 }
 
+/** The voters of a cluster, and how many of them may still fail. */
+export interface QuorumStatus {
+  readonly voters: readonly PeerId[]
+  /** The voters that are unreachable. */
+  readonly down: readonly PeerId[]
+  /** How many more voters can fail at the same time before writes stop. */
+  readonly failureTolerance: number
+  /** The cluster's `max_voters`. Missing if there is no limit. */
+  readonly maxVoters?: number
+}
+
 /**
  * The state of a peer. A `ready` peer is a member, follows a leader, and has applied everything committed before it
  * started.
@@ -32,6 +43,8 @@ export interface PeerStatus {
   leaderContactMs: number | undefined
   /** The cluster ID; undefined if Go peers bootstrapped the cluster. */
   cluster: string | undefined
+  /** Missing if the peer is of an earlier release, or its consensus provider has no quorum. */
+  quorum?: QuorumStatus
   /** Peers whose pinset has diverged from this peer's. Missing if there are none. */
   differsFrom?: readonly PinsetDifference[]
   /** Set while this peer is out of service, because its pinset differs from that of the majority. */

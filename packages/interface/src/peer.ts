@@ -137,6 +137,8 @@ export interface PingValue {
   upkeep: readonly unknown[]
   /** Whether the sending peer's IPFS node holds exactly the pins allocated to that peer. Go peers omit this field. */
   isInSync?: boolean
+  /** Whether the sending peer gets all metrics from the hub, and so needs no gossip. Go peers omit this field. */
+  isRelayed?: boolean
 }
 
 export interface ConnectGraph {

@@ -27,6 +27,6 @@ const canonical = (text: string): PeerId => peerFromBytes(peerToBytes(text))
  * peer writes the same first log entry.
  */
 export const initialVoters = (initPeerset: readonly string[], self: PeerId): readonly PeerId[] => {
-  const peers = initPeerset.map((entry) => initPeerOf(entry)?.peer).filter((peer) => peer !== undefined)
+  const peers = initPeerset.map((entry) => initPeerOf(entry)?.peer ?? entry)
   return [...new Set([...peers, self])].sort()
 }

@@ -12,8 +12,16 @@ export interface ConsensusSettings {
   commitRetries: number
   /** Maximum number of backups of the raft directory. */
   backupsRotate?: number
+  /** Sets the cluster's limit on voters; 0 is no limit. If omitted, a new cluster gets 5, and an existing one keeps its own. */
+  maxVoters?: number | undefined
+  /** Asks the leader never to make this peer a voter. */
+  neverVote?: boolean
+  /** How long a voter may be down before a non-voter replaces it. */
+  voterTimeoutMs?: number
 }
 
+export const DEFAULT_MAX_VOTERS = 5
+export const DEFAULT_VOTER_TIMEOUT_MS = 30_000
 export const DEFAULT_BACKUPS_ROTATE = 6
 
 export const defaultConsensusSettings: ConsensusSettings = {
@@ -54,6 +62,22 @@ const keys = z.strictObject({
     'The initial peers of the cluster: peer IDs, or multiaddresses that end in one. Use the same list on all of them.',
     'Only used on the first start.',
     'If the list is empty, this peer starts a new cluster, or joins one with `--bootstrap`.',
+  ),
+  max_voters: about(
+    wholeNumber.meta({ hidden: true }).optional(),
+    'Maximum number of peers that vote. The others store pins and serve the APIs, but writes do not depend on them.',
+    'The limit belongs to the cluster: change it on any one peer and restart that peer, and the latest change applies to all.',
+    `If no peer sets it, a new cluster has ${DEFAULT_MAX_VOTERS} voters, and in a cluster from an earlier release or from Go every peer votes.`,
+    'More voters tolerate more failures at once, but each write waits for more disks. `0`: no limit.',
+  ),
+  never_vote: about(
+    z.boolean().meta({ hidden: true }).prefault(false),
+    'Asks the leader not to give this peer a vote, for example because it is often offline or has a slow link.',
+  ),
+  voter_timeout: about(
+    positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(DEFAULT_VOTER_TIMEOUT_MS)),
+    'How long a voter may be down or behind before the leader gives its vote to a non-voter, which must have been healthy for a third of this time.',
+    'With a longer timeout, the cluster tolerates fewer failures for longer. With a shorter one, a restart moves a vote.',
   ),
   wait_for_leader_timeout: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
@@ -155,5 +179,8 @@ export function consensusSettingsOf(section: z.output<typeof raftSection>): Cons
     retryDelayMs: section.commit_retry_delay,
     commitRetries: section.commit_retries,
     backupsRotate: section.backups_rotate,
+    maxVoters: section.max_voters,
+    neverVote: section.never_vote,
+    voterTimeoutMs: section.voter_timeout,
   }
 }

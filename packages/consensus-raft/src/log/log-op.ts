@@ -45,9 +45,14 @@ const logOp = struct(
  */
 export const encodeLogOp = (op: LogOp): Uint8Array => {
   const encoded = logOp.encode({ span: op.trace, tags: op.operation, pin: op.pin, type: OP_NUMBERS[op.type] })
-  const known: WithDecoded = encoded
-  known[DECODED] = decode(encoded)
+  checkLogOp(encoded)
   return encoded
+}
+
+/** Decodes a command that is about to be proposed. Throws like `decodeLogOp`. */
+export const checkLogOp = (data: WithDecoded): LogOp => {
+  data[DECODED] ??= decode(data)
+  return data[DECODED]
 }
 
 /**

@@ -52,22 +52,26 @@ export class LatestWrites {
     return inFlight === 0 && index >= Math.max(last, this.#forgotten)
   }
 
-  /** Runs and tracks a write. `write` returns the index of its log entry. */
-  async note<T extends { readonly index: number }>(cid: CidText, write: () => Promise<T>): Promise<T> {
-    const tracked = this.#writes.get(cid) ?? { inFlight: 0, index: 0 }
-    tracked.inFlight++
-    this.#writes.delete(cid)
-    this.#writes.set(cid, tracked)
+  /** Runs and tracks a write of one or more pins. `write` returns the index of its last log entry. */
+  async note<T extends { readonly index: number }>(cids: readonly CidText[], write: () => Promise<T>): Promise<T> {
+    const all = cids.map((cid) => {
+      const tracked = this.#writes.get(cid) ?? { inFlight: 0, index: 0 }
+      tracked.inFlight++
+      this.#writes.delete(cid)
+      this.#writes.set(cid, tracked)
+      return tracked
+    })
     try {
       const done = await write()
-      tracked.index = Math.max(tracked.index, done.index)
+      for (const tracked of all) tracked.index = Math.max(tracked.index, done.index)
       return done
     } catch (err) {
-      // The entry may have been appended despite the error.
-      tracked.index = this.#raft.status().lastIndex
+      // The entries may have been appended despite the error.
+      const { lastIndex } = this.#raft.status()
+      for (const tracked of all) tracked.index = lastIndex
       throw err
     } finally {
-      tracked.inFlight--
+      for (const tracked of all) tracked.inFlight--
       this.#forget()
     }
   }

@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  type Clock,
   ClusterError,
   isClusterError,
   type Logger,
@@ -7,7 +8,12 @@ import {
   type PeerStatus,
 } from '@cluster/interface'
 import type { Configuration, RaftNode, Suffrage } from '@cluster/raft'
+import { Deadline } from '@cluster/runtime'
 import type { CommitWatch } from './commit-watch.ts'
+import type { VoterPolicy } from './voter-policy.ts'
+
+/** How long a non-voter that has caught up waits for a free vote. A Go leader never promotes a member. */
+const VOTE_WAIT_MS = 10_000
 
 /** What a starting peer waits for. */
 export type Waiting =
@@ -27,6 +33,10 @@ export interface MembershipDeps {
   /** Whether a peer is currently connected. */
   readonly isConnected: (peer: PeerId) => boolean
   readonly logger: Logger
+  /** Without this, a peer is ready only as a voter. */
+  readonly voting?:
+    | { readonly policy: Pick<VoterPolicy, 'expectsVote' | 'onChange'>; readonly clock: Clock }
+    | undefined
 }
 
 /** Tracks the peerset, the leader, and whether this peer is ready. */
@@ -45,6 +55,7 @@ export class Membership {
   #isReady = false
   #configuration: Configuration | undefined
   #peers: readonly PeerId[] = []
+  #voters: readonly PeerId[] = []
   #wasMember = false
   #isRemoved = false
 
@@ -54,6 +65,7 @@ export class Membership {
     this.#unsubscribe = [
       deps.raft.onChange(({ configuration }) => this.#update(configuration)),
       deps.watch.onHeard(() => this.#update(this.#configuration)),
+      ...(deps.voting ? [deps.voting.policy.onChange(() => this.#update(this.#configuration))] : []),
     ]
     this.#update(deps.raft.status().configuration)
     // Accept a commit index from any member, and also from the leader that raft follows. That leader may not be a known
@@ -68,7 +80,7 @@ export class Membership {
   }
 
   voters(): readonly PeerId[] {
-    return this.#peers.filter((peer) => this.#suffrageOf(peer) === 'voter')
+    return this.#voters
   }
 
   isMember(peer: PeerId): boolean {
@@ -147,8 +159,8 @@ export class Membership {
   }
 
   /**
-   * Resolves when this peer is a voter, knows the leader, and has applied everything that was committed when this
-   * process started. `onWaiting` is called whenever the reason for waiting changes.
+   * Resolves when this peer is a member, knows the leader, has applied everything that was committed when this process
+   * started, and has its vote if one is free. `onWaiting` is called whenever the reason for waiting changes.
    */
   async whenReady({
     signal,
@@ -164,9 +176,33 @@ export class Membership {
     await wait(() => (this.isMember(this.#deps.raft.id) ? undefined : { for: 'membership' }))
     await wait(() => (this.leader() === undefined ? { for: 'leader', missing: this.missing() } : undefined))
     await this.whenCaughtUp({ ...options, ...(onWaiting && { onWaiting }) })
-    await wait(() => (this.#suffrageOf(this.#deps.raft.id) === 'voter' ? undefined : { for: 'vote' }))
+    if (this.#expectsVote()) {
+      onWaiting?.({ for: 'vote' })
+      await this.#awaitVote(options)
+      await wait(() => (this.isMember(this.#deps.raft.id) ? undefined : { for: 'membership' }))
+    }
     this.#isReady = true
     for (const listener of this.#onReady.splice(0)) listener()
+  }
+
+  #expectsVote(): boolean {
+    const { raft, voting } = this.#deps
+    const suffrage = this.#suffrageOf(raft.id)
+    return (
+      suffrage === undefined || (suffrage === 'non-voter' && (voting?.policy.expectsVote(this.#voters.length) ?? true))
+    )
+  }
+
+  async #awaitVote(options: AbortOptions): Promise<void> {
+    const { voting } = this.#deps
+    const deadline = voting && new Deadline(voting.clock, VOTE_WAIT_MS, options)
+    try {
+      await this.until(() => (this.#expectsVote() ? undefined : true), deadline ?? options)
+    } catch (err) {
+      if (!deadline?.hasPassed) throw err
+    } finally {
+      deadline?.end()
+    }
   }
 
   /** Calls `listener` once, when `whenReady` next resolves. */
@@ -276,7 +312,11 @@ export class Membership {
   #checkRemoved(configuration: Configuration | undefined): void {
     const { raft, watch } = this.#deps
     const isNew = configuration !== this.#configuration
-    if (isNew) this.#peers = (configuration?.servers ?? []).map(({ id }) => id).sort()
+    if (isNew) {
+      const servers = configuration?.servers ?? []
+      this.#peers = servers.map(({ id }) => id).sort()
+      this.#voters = servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : [])).sort()
+    }
     this.#configuration = configuration
     const isAbsent = !this.isMember(raft.id)
     if (!isNew && !(isAbsent && this.#wasMember)) return

@@ -73,8 +73,9 @@ interface Found extends PinsetDifference {
 
 /**
  * Detects split brain (docs/operations/split-brain.md). Peers with the same log have the same pinset after each entry,
- * so every minute each peer compares its pinset digest with all members. It also compares digests sent by non-members,
- * so both sides notice a split even after they have removed each other.
+ * so every minute each voter compares its pinset digest with all members, and each non-voter with the voters. A peer
+ * also compares digests sent by non-members, so both sides notice a split even after they have removed each
+ * other.
  */
 export class PinsetComparison implements Startable {
   readonly #deps: PinsetComparisonDeps
@@ -187,8 +188,11 @@ export class PinsetComparison implements Startable {
       if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
       return indexOf(theirs)
     }
-    const others = members().filter((peer) => peer !== self)
     const voters = majority?.voters() ?? []
+    const isNonVoter = (peer: PeerId) => voters.length > 0 && !voters.includes(peer)
+    // Two non-voters that both agree with the voters also agree with each other.
+    const isImplied = (peer: PeerId) => isNonVoter(self) && isNonVoter(peer) && !this.#found.has(peer)
+    const others = members().filter((peer) => peer !== self && !isImplied(peer))
     const pending = new Set(voters.filter((peer) => peer !== self))
     const differing = new Map<PeerId, number>()
     const reportIfSettled = () => {

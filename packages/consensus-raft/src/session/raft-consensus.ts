@@ -1,11 +1,14 @@
 import type { LogOptions } from '@cluster/interface'
 import {
   type AbortOptions,
+  type BatchedWrite,
+  type CidText,
   type Clock,
   ClusterError,
   type Consensus,
   type ConsensusService,
   type DecidePin,
+  type ErrorCode,
   errorText,
   isClusterError,
   isOneOf,
@@ -18,22 +21,22 @@ import {
 import { hasNeeds } from '@cluster/pinset'
 import type { ConfChange, RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
-import { encodeLogOp, type LogOp } from '../log/log-op.ts'
+import { checkLogOp, encodeLogOp, type LogOp } from '../log/log-op.ts'
 import type { ApplyOutcome, PinState } from '../log/pin-state.ts'
 import type { RaftRemote } from '../remote.ts'
+import { Autopilot, type AutopilotDeps } from './autopilot.ts'
 import { ownReadIndex, readBarrier } from './consistent-read.ts'
 import { LatestWrites } from './latest-writes.ts'
 import type { Membership } from './membership.ts'
 import { PartWrites } from './part-writes.ts'
-import { Promotion } from './promotion.ts'
 import { ReadYourWrites } from './read-your-writes.ts'
 import { whileLeader } from './while-leader.ts'
 
-export interface RaftConsensusDeps {
+export interface RaftConsensusDeps extends AutopilotDeps {
   readonly raft: RaftNode
   readonly membership: Membership
   readonly state: Pick<PinState, 'get' | 'onChange'>
-  readonly remote: Pick<RaftRemote, 'logPin' | 'logUnpin' | 'addPeer' | 'rmPeer' | 'readIndex'>
+  readonly remote: Pick<RaftRemote, 'logPin' | 'logUnpin' | 'logEntries' | 'addPeer' | 'rmPeer' | 'readIndex'>
   readonly clock: Clock
   readonly logger: Logger
   readonly tracing?: Tracing | undefined
@@ -51,10 +54,12 @@ export interface RaftConsensusDeps {
 type ForwardedOptions = LogOptions & { readonly from?: PeerId }
 
 /** The `Consensus.*` methods that only the leader serves. */
-export type LeaderService = Omit<ConsensusService, 'comparePinset'>
+export type LeaderService = Required<Omit<ConsensusService, 'comparePinset'>>
 
 /** An idempotent write: `local` runs if this peer is the leader, `forward` otherwise. */
 interface Write {
+  /** Errors to retry on, besides the usual ones. */
+  readonly retriable?: readonly ErrorCode[]
   local(options: { signal: AbortSignal }): Promise<void>
   forward(leader: PeerId, options: { signal: AbortSignal }): Promise<void>
 }
@@ -68,13 +73,16 @@ const MAYBE_DONE = ['UNKNOWN_OUTCOME', 'RPC_LOST'] as const
 /** Errors from a remote leader that is shutting down. It wrote nothing, and a new leader will be elected. */
 const LEADER_STOPPING = ['STOPPED', 'DISK_FAILED'] as const
 
+/** Maximum size of a batch. It is below the limits of the RPC and of a single raft entry. */
+const BATCH_BYTES_MAX = 4 << 20
+
 /**
  * Writes pins and peerset changes through raft: directly on the leader, and by forwarding on a follower. If the leader
  * changes or is unreachable, the write is retried until `waitForLeaderMs` has passed.
  */
 export class RaftConsensus implements Consensus {
   readonly #deps: RaftConsensusDeps
-  readonly #promotion: Promotion
+  readonly #autopilot: Autopilot
   readonly #partWrites: PartWrites
   readonly #latest: LatestWrites
   readonly #readYourWrites: ReadYourWrites
@@ -82,13 +90,18 @@ export class RaftConsensus implements Consensus {
 
   constructor(deps: RaftConsensusDeps) {
     this.#deps = deps
-    this.#promotion = new Promotion(deps.raft, deps.logger)
+    this.#autopilot = new Autopilot(deps)
     this.#partWrites = new PartWrites(deps.raft, deps.state)
     this.#latest = new LatestWrites(deps.raft)
     this.#readYourWrites = new ReadYourWrites(deps.state, deps.clock)
     this.asLeader = {
       logPin: (pin, options) => this.#commitForwarded({ type: 'pin', pin }, options),
       logUnpin: (pin, options) => this.#commitForwarded({ type: 'unpin', pin }, options),
+      logEntries: async (entries, options = {}) => {
+        const index = await this.#proposeAll(entries, options)
+        deps.raft.announceCommit(options.from)
+        return index
+      },
       addPeer: (peer, options) => this.#admit(peer, options),
       rmPeer: (peer, options) => this.#expel(peer, options),
       readIndex: (options) => ownReadIndex(deps.raft, options),
@@ -101,6 +114,45 @@ export class RaftConsensus implements Consensus {
 
   logUnpin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void> {
     return this.#log('unpin', pin, options)
+  }
+
+  /**
+   * Commits the writes with one proposal, and on a follower with one RPC. Each write is still an ordinary log entry,
+   * which Go peers and earlier releases can apply.
+   */
+  async logBatch(writes: readonly BatchedWrite[], options: WriteOptions = {}): Promise<boolean> {
+    const { raft, remote, clock, waitForLeaderMs } = this.#deps
+    if (writes.length === 0) return true
+    const entries = entriesOf(writes, options.operation)
+    if (entries === undefined) return false
+    let index: number | undefined
+    let attempts = 0
+    const write: Write = {
+      // Waiting while raft's queues are full slows the writer down to the speed of the cluster.
+      retriable: ['BUSY'],
+      local: async (call) => {
+        attempts++
+        index = await this.#proposeAll(entries, call)
+      },
+      forward: async (leader, call) => {
+        attempts++
+        index = await remote.logEntries(leader, entries, call)
+      },
+    }
+    await this.#step('raft: batch', undefined, () => this.#write(write, options))
+    // An earlier leader may have committed the batch.
+    if (index === undefined && attempts > 1) throw new ClusterError('UNKNOWN_OUTCOME', {})
+    if (index === undefined) return false
+    const deadline = new Deadline(clock, waitForLeaderMs, options)
+    try {
+      await raft.waitApplied(index, deadline)
+    } catch (err) {
+      // The caller plans its next batch from this peer's pinset, so it must not go on.
+      throw new ClusterError('UNKNOWN_OUTCOME', {}, { cause: err })
+    } finally {
+      deadline.end()
+    }
+    return true
   }
 
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
@@ -143,7 +195,7 @@ export class RaftConsensus implements Consensus {
 
   /** Call this before stopping the raft node. */
   stop(): void {
-    this.#promotion.stop()
+    this.#autopilot.stop()
     this.#readYourWrites.stop()
     this.#deps.membership.stop()
   }
@@ -221,7 +273,7 @@ export class RaftConsensus implements Consensus {
           isUncertain ||= isOneOf(err, MAYBE_DONE) || !isClusterError(err)
           if (isClusterError(err, 'RPC_FAILED')) leaderErrors.push(err)
           const isRetriable =
-            isOneOf(err, [...NOT_DONE, ...MAYBE_DONE]) ||
+            isOneOf(err, retriableFor(write)) ||
             (leader !== raft.id && isOneOf(err, LEADER_STOPPING)) ||
             (leaderErrors.at(-1) === err && leaderErrors.length <= commitRetries)
           if (!isRetriable) throw err
@@ -303,7 +355,7 @@ export class RaftConsensus implements Consensus {
   async #propose(op: LogOp, options: AbortOptions = {}): Promise<void> {
     const { clock, onCommit } = this.#deps
     const from = clock.monotonic()
-    const outcome = await this.#latest.note(op.pin.cid, async () => {
+    const outcome = await this.#latest.note([op.pin.cid], async () => {
       const [result] = await this.#deps.raft.propose(commandOf(op), options)
       // The cast is safe: raft returns the results of its state machine, which is `PinState`.
       return result as ApplyOutcome
@@ -312,7 +364,20 @@ export class RaftConsensus implements Consensus {
     if (outcome.type === 'ignored') throw new ClusterError('PIN_INVALID', { why: outcome.why })
   }
 
-  /** Adds the peer as a non-voter. `Promotion` promotes it once it has caught up. */
+  /** Resolves to the log index of the last entry. */
+  async #proposeAll(entries: readonly Uint8Array[], options: AbortOptions): Promise<number> {
+    const { raft, clock, onCommit } = this.#deps
+    const from = clock.monotonic()
+    const { index } = await this.#latest.note(entries.map(batchedCid), async () => {
+      const results = await raft.propose(entries, options)
+      // The cast is safe: see `#propose`.
+      return (results.at(-1) as ApplyOutcome | undefined) ?? { index: 0 }
+    })
+    onCommit?.(clock.monotonic() - from)
+    return index
+  }
+
+  /** Adds the peer as a non-voter. `Autopilot` decides whether it gets a vote. */
   async #admit(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#change({ type: 'add-non-voter', id: peer }, (isMember) => isMember, options)
   }
@@ -335,7 +400,7 @@ export class RaftConsensus implements Consensus {
       )
       if (latest && committed) return
       try {
-        if (!latest && change.type === 'remove') return await raft.removeMember(change.id, options)
+        if (!latest && change.type === 'remove') return await this.#autopilot.remove(change.id, options)
         if (!latest) return await raft.changeMembership(change, options)
       } catch (err) {
         // NOT_A_MEMBER: another caller has removed the peer meanwhile.
@@ -346,7 +411,32 @@ export class RaftConsensus implements Consensus {
   }
 }
 
+const retriableFor = ({ retriable = [] }: Write): readonly ErrorCode[] => [...NOT_DONE, ...MAYBE_DONE, ...retriable]
+
 const leaderData = (leader: PeerId | undefined) => (leader === undefined ? {} : { leader })
+
+/** Returns undefined if the writes cannot be sent as one batch. */
+function entriesOf(writes: readonly BatchedWrite[], operation: string | undefined): readonly Uint8Array[] | undefined {
+  if (writes.some(({ pin }) => hasNeeds(pin))) return undefined
+  try {
+    const entries = writes.map(({ type, pin }) => encodeLogOp({ type, pin, operation }))
+    return entries.reduce((sum, { length }) => sum + length, 0) <= BATCH_BYTES_MAX ? entries : undefined
+  } catch {
+    // Single writes report the error for the pin that causes it.
+    return undefined
+  }
+}
+
+/** Validates an entry of a batch, because a Go peer that cannot read an entry stops applying the log. */
+function batchedCid(entry: Uint8Array): CidText {
+  try {
+    const { pin } = checkLogOp(entry)
+    if (hasNeeds(pin)) throw new TypeError(`${pin.cid} is part of sharded content, and cannot be written in a batch`)
+    return pin.cid
+  } catch (err) {
+    throw new ClusterError('PIN_INVALID', { why: errorText(err) }, { cause: err })
+  }
+}
 
 const commandOf = (op: LogOp): Uint8Array => {
   try {

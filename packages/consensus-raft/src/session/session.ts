@@ -20,6 +20,7 @@ import { Quarantine, type QuarantineStore } from './quarantine.ts'
 import { RaftConsensus } from './raft-consensus.ts'
 import { RemovalWatch } from './removal-watch.ts'
 import { TransportGate } from './transport-gate.ts'
+import { VoterPolicy, type VoterPolicyPorts } from './voter-policy.ts'
 
 export interface RaftSessionDeps {
   self: PeerId
@@ -33,6 +34,8 @@ export interface RaftSessionDeps {
   stateStores: StateStores
   quarantine?: QuarantineStore
   remote: RaftRemote
+  /** Without these, every member votes. */
+  voterPorts?: VoterPolicyPorts | undefined
   isConnected: (peer: PeerId) => boolean
   /** The cluster ID, if this peer knows it. */
   clusterId: () => string | undefined
@@ -52,6 +55,7 @@ export interface RaftSession extends ConsensusSession {
   readonly raft: RaftNode
   readonly membership: Membership
   readonly consensus: RaftConsensus
+  readonly policy: VoterPolicy | undefined
 }
 
 /**
@@ -62,7 +66,7 @@ export interface RaftSession extends ConsensusSession {
 export async function openRaftSession(
   deps: RaftSessionDeps,
   settings: RaftSessionSettings,
-  { journal, stopWork, onTrace }: SessionHooks,
+  { journal, stopWork, onTrace, tags = () => ({}) }: SessionHooks,
   bootstrap?: Configuration,
 ): Promise<RaftSession> {
   const { self, clock, random, logger } = deps
@@ -86,7 +90,10 @@ export async function openRaftSession(
     throw err
   }
 
-  const membership = new Membership({ ...deps, raft, watch, logger: logger.child('raft') })
+  const raftLogger = logger.child('raft')
+  const policy =
+    deps.voterPorts && new VoterPolicy({ ...settings, ...deps.voterPorts, raft, tags, clock, logger: raftLogger })
+  const membership = new Membership({ ...deps, raft, watch, voting: policy && { policy, clock }, logger: raftLogger })
   const quarantine = new Quarantine({
     ...deps,
     state,
@@ -103,7 +110,7 @@ export async function openRaftSession(
     state,
     logger: logger.child('cluster'),
   })
-  return sessionOf(deps, settings, { raft, state, watch, membership, quarantine, comparison })
+  return sessionOf(deps, settings, { raft, state, watch, membership, quarantine, comparison, policy })
 }
 
 interface Components {
@@ -113,19 +120,30 @@ interface Components {
   readonly membership: Membership
   readonly quarantine: Quarantine
   readonly comparison: PinsetComparison
+  readonly policy: VoterPolicy | undefined
 }
 
 function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, components: Components): RaftSession {
-  const { raft, state, watch, membership, quarantine, comparison } = components
+  const { raft, state, watch, membership, quarantine, comparison, policy } = components
   const { self, clock, logger } = deps
   const freshness = new Freshness({ raft, watch, clock })
-  const consensus = new RaftConsensus({ ...deps, ...settings, raft, membership, state, logger: logger.child('raft') })
+  const consensus = new RaftConsensus({
+    ...deps,
+    ...settings,
+    raftSettings: settings.raft,
+    raft,
+    membership,
+    state,
+    policy,
+    logger: logger.child('raft'),
+  })
   const intervalMs = settings.peerWatchIntervalMs
   const removal = new RemovalWatch({ ...deps, membership, intervalMs, logger: logger.child('cluster') })
   return {
     raft,
     membership,
     consensus,
+    policy,
     pinset: state,
     peers: {
       storagePeers: () => membership.peers(),
@@ -139,11 +157,13 @@ function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, compone
     service: { ...consensus.asLeader, comparePinset: async (theirs, { from }) => comparison.answer(from, theirs) },
     logPin: (pin, options) => consensus.logPin(pin, options),
     logUnpin: (pin, options) => consensus.logUnpin(pin, options),
+    logBatch: (writes, options) => consensus.logBatch(writes, options),
     conditionalWrites: consensus,
     readBarrier: (options) => consensus.readBarrier(options),
     status: () => ({
       ...membership.status(),
       cluster: deps.clusterId(),
+      ...(policy && membership.voters().length > 0 && { quorum: policy.quorum(membership.voters(), deps.isConnected) }),
       ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
       ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
     }),
@@ -167,7 +187,7 @@ function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, compone
       await removal.stop()
       consensus.stop()
       freshness.stop()
-      await raft.stop()
+      await Promise.all([policy?.stop(), raft.stop()])
     },
     close: () => state.close(),
   }

@@ -103,6 +103,7 @@ export function checkPeerset(
   deps: StartDeps,
   membership: Membership,
   onMismatch: (mismatch: Mismatch) => void,
+  round = 0,
 ): PeersetCheck {
   const { network } = deps
   return new PeersetCheck({
@@ -111,6 +112,7 @@ export function checkPeerset(
     isConnected: (id) => network.connections.isConnected(id),
     addressesOf: (id) => network.book.addressesOf(id),
     onMismatch,
+    round,
   })
 }
 

@@ -56,12 +56,12 @@ export const othersAmong = (addresses: readonly MultiaddrText[], self: PeerId): 
 /**
  * Contacts the peers at these addresses in turn until one responds. This changes nothing on the remote peers. Throws
  * PEER_UNREACHABLE if none responds within `timeoutMs` (0 means no timeout). The error lists the last failure for each
- * address.
+ * address. A peer whose cluster ID differs from `expected` counts as a failure.
  */
 export async function contactTarget(
   deps: JoinDeps,
   addresses: readonly MultiaddrText[],
-  { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
+  { timeoutMs, expected, signal }: { timeoutMs: number; expected?: string | undefined; signal: AbortSignal },
 ): Promise<Target> {
   const { network, remote, clock, logger } = deps
   const started = clock.monotonic()
@@ -80,6 +80,8 @@ export async function contactTarget(
           network.connections.probe(peer, RAFT_PROTOCOL, call),
         )
         const clusterId = await clusterIdOf(deps, peer, signal)
+        if (!isSameClusterId(expected, clusterId))
+          throw new Error(`it belongs to cluster ${clusterId}, but the join token was for cluster ${expected}`)
         await learn(usableFrom(info.clusterPeersAddresses.filter(hasPeer), remoteAddress))
         return { peer, address, info, clusterId, cluster: new Set([peer, ...info.clusterPeers]) }
       } catch (err) {
@@ -158,13 +160,16 @@ export async function askToJoin(
 
 /**
  * Asks the members whether this peer was removed while it was offline. Returns true only if a majority of them omit
- * this peer from their peersets. A single member is not enough, because its log may be stale.
+ * this peer from their peersets. A single member is not enough, because its log may be stale. The `nonVoters` of this
+ * peer's log are not asked: any number of them may have been offline since before this peer joined.
  */
 export async function wasRemoved(
   { self, remote, clock, logger }: JoinDeps,
-  cluster: ReadonlySet<PeerId>,
-  signal: AbortSignal,
+  members: ReadonlySet<PeerId>,
+  { nonVoters = [], signal }: { readonly nonVoters?: readonly PeerId[] | undefined; readonly signal: AbortSignal },
 ): Promise<boolean> {
+  const voters = new Set([...members].filter((id) => !nonVoters.includes(id)))
+  const cluster = voters.size > 0 ? voters : members
   for (let round = 0; ; round++) {
     const replies = await Promise.allSettled(
       [...cluster].map((peer) => within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.id(peer, call))),

@@ -8,6 +8,7 @@ import type { Mismatch } from './peerset-check.ts'
 /** The cluster according to this peer's log. */
 export interface OwnView {
   members: readonly PeerId[]
+  nonVoters: readonly PeerId[]
   /** The id of the cluster, if it has one. */
   group: string | undefined
   /** The digest of the pinset at the last applied entry, or undefined if unknown. */
@@ -19,7 +20,9 @@ export const ownViewOf = ({ membership, raft, pinset: state }: RaftSession, sign
   const index = state.appliedIndex()
   const digest = state.digestAt(index)
   const pinset = digest === undefined ? undefined : { index, digest }
-  return { members: membership.peers(), group: raft.status().group, pinset, signal }
+  const members = membership.peers()
+  const nonVoters = members.filter((id) => !membership.voters().includes(id))
+  return { members, nonVoters, group: raft.status().group, pinset, signal }
 }
 
 export interface RemovalDeps extends JoinDeps {
@@ -50,7 +53,7 @@ export async function missedRemoval(
       'the old state is kept as a backup',
   )
   if (!hasBootstrapFlag) return (await isRemoved(deps, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
-  if (!(await wasRemoved(deps, othersOf(mismatch, own), own.signal))) return undefined
+  if (!(await wasRemoved(deps, othersOf(mismatch, own), own))) return undefined
   const why = 'it was removed from the cluster before this start; it will rejoin the cluster when it is started again'
   return new ClusterError('JOIN_REFUSED', { address, why })
 }
@@ -67,7 +70,7 @@ export async function isRemoved(deps: RemovalDeps, mismatch: Mismatch, own: OwnV
   const { signal, group } = own
   if (!isSameClusterId(group, await clusterIdOf(deps, mismatch.peer, signal))) return false
   if ((await differenceFrom(deps, mismatch.peer, own)) !== undefined) return false
-  return wasRemoved(deps, othersOf(mismatch, own), signal)
+  return wasRemoved(deps, othersOf(mismatch, own), own)
 }
 
 const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): ReadonlySet<PeerId> =>

@@ -52,6 +52,8 @@ export interface JoinOrder {
   readonly isResumed: boolean
   /** True if an earlier start of this peer has already tried to join a cluster and did not finish. */
   readonly isRepeated: boolean
+  /** The cluster that a join token named. Peers of other clusters count as unreachable. */
+  readonly clusterId?: string | undefined
   /** The addresses through which this peer joined its current cluster. */
   readonly joinedThrough: readonly MultiaddrText[]
 }

@@ -1,9 +1,11 @@
 import type { Clock, ErrorData, Logger, MultiaddrText, PeerId, Timer } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { inRotation, nearestFirst, within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 
 const INTERVAL_MS = 500
 const RPC_TIMEOUT_MS = 5_000
+/** Maximum number of members asked per poll. Each reply lists all members, so asking all would cost their square. */
+const ASKED_PER_POLL = 8
 
 export interface PeersetCheckDeps {
   self: PeerId
@@ -12,6 +14,8 @@ export interface PeersetCheckDeps {
   isConnected: (peer: PeerId) => boolean
   addressesOf: (peer: PeerId) => readonly MultiaddrText[]
   onMismatch: (mismatch: Mismatch) => void
+  /** The number of earlier checks. Each check starts with other members. */
+  round?: number
   clock: Clock
   logger: Logger
 }
@@ -32,6 +36,7 @@ export class PeersetCheck {
   readonly #requests = new Map<PeerId, Promise<void>>()
   readonly #stop = new AbortController()
   #timer: Timer | undefined
+  #polls = 0
 
   constructor(deps: PeersetCheckDeps) {
     this.#deps = deps
@@ -39,11 +44,11 @@ export class PeersetCheck {
   }
 
   /**
-   * Requests the peerset of each connected member, and resolves when all these requests have succeeded or failed. This
-   * can take longer than the leader election.
+   * Requests the peersets of more connected members, and resolves when all requests so far have succeeded or failed.
+   * This can take longer than the leader election.
    */
   async settled(): Promise<void> {
-    this.#requestAll()
+    this.#requestMore()
     await Promise.all(this.#requests.values())
   }
 
@@ -53,14 +58,15 @@ export class PeersetCheck {
   }
 
   #poll(): void {
-    this.#requestAll()
+    this.#requestMore()
     this.#timer = this.#deps.clock.schedule(INTERVAL_MS, () => this.#poll())
   }
 
-  #requestAll(): void {
-    const { self, members, isConnected } = this.#deps
-    for (const peer of members())
-      if (peer !== self && !this.#requests.has(peer) && isConnected(peer)) this.#requests.set(peer, this.#request(peer))
+  #requestMore(): void {
+    const { self, members, isConnected, round = 0 } = this.#deps
+    const unasked = nearestFirst(members(), self).filter((peer) => !this.#requests.has(peer) && isConnected(peer))
+    for (const peer of inRotation(unasked, ASKED_PER_POLL, round + this.#polls++))
+      this.#requests.set(peer, this.#request(peer))
   }
 
   async #request(peer: PeerId): Promise<void> {

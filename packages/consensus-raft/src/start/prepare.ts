@@ -78,6 +78,7 @@ async function localFacts(deps: StartDeps, log: OwnLog, hasLog: boolean): Promis
     addresses: isResumed ? (intent?.addresses ?? []) : requested,
     isResumed,
     isRepeated: intent !== undefined,
+    clusterId: intent?.clusterId,
     joinedThrough: (content.members.includes(self) && (await folder.joinedThrough())) || [],
   }
   return { self, disk: { ...disk, group }, order, initPeerset }
@@ -95,14 +96,15 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
       case 'ask-target': {
         // Contacting the cluster has no side effects, so it can run while the join addresses are still being saved to
         // disk.
-        const pendingReply = replyOf(deps, step.addresses, waitForLeaderMs)
-        const [reply] = await Promise.all([pendingReply, folder.rememberJoin(step.addresses)])
+        const clusterId = facts.order?.clusterId
+        const pendingReply = replyOf(deps, step.addresses, waitForLeaderMs, clusterId)
+        const [reply] = await Promise.all([pendingReply, folder.rememberJoin(step.addresses, clusterId)])
         facts = { ...facts, reply }
         break
       }
       case 'ask-whether-removed': {
         const { peer, cluster } = step.target
-        const isRemoved = await wasRemoved(deps, cluster, signal)
+        const isRemoved = await wasRemoved(deps, cluster, { nonVoters: facts.disk.nonVoters, signal })
         const pinset = isRemoved ? await pinsetOnDisk(deps) : undefined
         const differsSince = await differenceFrom(deps, peer, { pinset, signal })
         facts = { ...facts, wasRemoved: isRemoved, differsSince }
@@ -187,8 +189,13 @@ async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, {
 }
 
 /** Contacts the peers at these addresses until one responds. Returns the error if none does. */
-const replyOf = (deps: StartDeps, addresses: readonly MultiaddrText[], timeoutMs: number): Promise<Reply> =>
-  contactTarget(deps, addresses, { timeoutMs, signal: deps.signal }).catch((err: unknown) => {
+const replyOf = (
+  deps: StartDeps,
+  addresses: readonly MultiaddrText[],
+  timeoutMs: number,
+  expected?: string,
+): Promise<Reply> =>
+  contactTarget(deps, addresses, { timeoutMs, expected, signal: deps.signal }).catch((err: unknown) => {
     if (isClusterError(err, 'PEER_UNREACHABLE')) return err
     throw err
   })

@@ -18,17 +18,17 @@ export async function unnotifiedRemoval(deps: StartDeps, peer: RaftSession): Pro
   const { clock, signal } = deps
   const { membership } = peer
   const isLeaderless = () => (membership.leader() === undefined ? true : undefined)
-  for (;;) {
+  for (let round = 0; ; round++) {
     await membership.until(isLeaderless, { signal })
     await pause(clock, LEADERLESS_MS, signal)
-    if (isLeaderless() && (await isUnlisted(deps, peer)) && isLeaderless()) return
+    if (isLeaderless() && (await isUnlisted(deps, peer, round)) && isLeaderless()) return
   }
 }
 
-async function isUnlisted(deps: StartDeps, peer: RaftSession): Promise<boolean> {
+async function isUnlisted(deps: StartDeps, peer: RaftSession, round: number): Promise<boolean> {
   const { logger, signal } = deps
   const found: Mismatch[] = []
-  const check = checkPeerset(deps, peer.membership, (mismatch) => found.push(mismatch))
+  const check = checkPeerset(deps, peer.membership, (mismatch) => found.push(mismatch), round)
   await check.settled()
   check.end()
   const unlisted = found.find(({ isListed }) => !isListed)

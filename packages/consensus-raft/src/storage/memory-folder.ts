@@ -2,6 +2,7 @@ import type { MultiaddrText } from '@cluster/interface'
 import { memoryStores, type StateStores } from '@cluster/pinset'
 import { MemoryDisk } from '@cluster/raft'
 import type { JoinIntent, StartRecord } from './raft-folder.ts'
+import type { VoterRecord } from './voter-record.ts'
 
 /**
  * The counterpart of `RaftFolder` for a peer without a disk; see that class for the methods. If it is passed to
@@ -15,12 +16,18 @@ export class MemoryFolder {
   #joinedThrough: readonly MultiaddrText[] | undefined
   #intent: JoinIntent | undefined
   #record: StartRecord | undefined
+  #voters: VoterRecord | undefined
 
   readonly hasGoData = (): boolean => false
   readonly clusterId = async (): Promise<string | undefined> => this.#clusterId
   readonly joinIntent = async (): Promise<JoinIntent | undefined> => this.#intent
   readonly joinedThrough = async (): Promise<readonly MultiaddrText[] | undefined> => this.#joinedThrough
   readonly startNote = async (): Promise<StartRecord | undefined> => this.#record
+  readonly voterRecord = async (): Promise<VoterRecord | undefined> => this.#voters
+
+  async keepVoterRecord(record: VoterRecord): Promise<void> {
+    this.#voters = record
+  }
 
   async keepName(clusterId: string): Promise<void> {
     this.#clusterId = clusterId
@@ -35,8 +42,8 @@ export class MemoryFolder {
     this.#joinedThrough = addresses
   }
 
-  async rememberJoin(addresses: readonly MultiaddrText[]): Promise<void> {
-    this.#intent = { addresses }
+  async rememberJoin(addresses: readonly MultiaddrText[], clusterId?: string): Promise<void> {
+    this.#intent = { addresses, clusterId }
   }
 
   rememberRemoval(): Promise<void> {
@@ -59,6 +66,7 @@ export class MemoryFolder {
   async replace(): Promise<undefined> {
     this.disk = new MemoryDisk()
     this.stateStores = memoryStores()
+    this.#voters = undefined
     await this.disown()
     return undefined
   }

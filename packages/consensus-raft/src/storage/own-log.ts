@@ -56,6 +56,7 @@ export interface LogContent {
   readonly log: 'none' | 'founding' | 'member'
   /** The latest peerset in the log. */
   readonly members: readonly PeerId[]
+  readonly nonVoters?: readonly PeerId[]
   /** The log has a term but no entries. Raft refuses to bootstrap a cluster in that state. */
   readonly hasTermOnly: boolean
 }
@@ -63,10 +64,11 @@ export interface LogContent {
 export function contentOf({ entries, snapshot, hardState }: StoredLog): LogContent {
   const latest = entries.findLast((entry) => entry.configuration)?.configuration ?? snapshot?.configuration
   const members = latest?.servers.map(({ id }) => id) ?? []
+  const nonVoters = latest?.servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [] : id)) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
   // A log with `hasTermOnly` gets discarded, so do not set that flag if `hardState.since` is set. `since` means that
   // this peer lost its log and was then readmitted to its cluster. Its log also has a term but no entries, and that
   // term must be kept.
-  return { log, members, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
+  return { log, members, nonVoters, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
 }

@@ -7,6 +7,7 @@ import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/fi
 import * as z from 'zod'
 import { initPeerOf } from '../config/init-peerset.ts'
 import { FolderSwap } from './folder-swap.ts'
+import { type VoterRecord, voterRecord } from './voter-record.ts'
 
 /** The file in which a Go peer keeps its log. */
 const GO_LOG = 'raft.db'
@@ -18,6 +19,8 @@ const Addresses = z.strictObject({
     z.string().refine((text) => initPeerOf(text)?.address !== undefined, 'not a multiaddress of a peer'),
   ),
 })
+
+const Intent = Addresses.extend({ clusterId: z.string().optional() })
 
 const Start = z.strictObject({
   format: z.literal(1),
@@ -54,6 +57,8 @@ export interface StartRecord {
 export interface JoinIntent {
   /** The addresses to join through. Empty for a peer that has left or was removed, until an operator supplies some. */
   readonly addresses: readonly MultiaddrText[]
+  /** The cluster that a join token named. The peer joins no other. */
+  readonly clusterId?: string | undefined
 }
 
 /**
@@ -67,6 +72,7 @@ export interface JoinIntent {
  * | `sizes` | a cache of the sizes of pins |
  * | `orphans.txt` | CIDs that a cluster once pinned in IPFS, but that are not in the current pinset |
  * | `cluster.json` | the cluster ID |
+ * | `voters.json` | the cluster's `max_voters` (`VoterRecord`) |
  * | `joined.json` | the addresses through which the peer has joined |
  *
  * | next to it | |
@@ -87,6 +93,7 @@ export class RaftFolder {
   readonly historyPath: string
   readonly #identityFile: string
   readonly #joinedFile: string
+  readonly #votersFile: string
   readonly #intentFile: string
   readonly #startFile: string
   readonly #swap: FolderSwap
@@ -99,6 +106,7 @@ export class RaftFolder {
     this.historyPath = join(path, 'history')
     this.#identityFile = join(path, 'cluster.json')
     this.#joinedFile = join(path, 'joined.json')
+    this.#votersFile = join(path, 'voters.json')
     this.#intentFile = `${path}.join`
     this.#startFile = `${path}.start`
     this.#swap = new FolderSwap(path)
@@ -153,13 +161,24 @@ export class RaftFolder {
   }
 
   /** Throws DATA_DAMAGED. */
+  voterRecord(): Promise<VoterRecord | undefined> {
+    return readJson(this.#votersFile, voterRecord)
+  }
+
+  /** Throws DISK_FAILED. */
+  keepVoterRecord(record: VoterRecord): Promise<void> {
+    return this.#writeBeside(this.#votersFile, { format: 1, ...record })
+  }
+
+  /** Throws DATA_DAMAGED. */
   async joinIntent(): Promise<JoinIntent | undefined> {
-    return readJson(this.#intentFile, Addresses)
+    return readJson(this.#intentFile, Intent)
   }
 
   /** Records a pending join. Call this before asking a member to add this peer. */
-  async rememberJoin(addresses: readonly MultiaddrText[]): Promise<void> {
-    await this.#writeAddresses(this.#intentFile, addresses)
+  async rememberJoin(addresses: readonly MultiaddrText[], clusterId?: string): Promise<void> {
+    const intent = { format: 1, addresses: [...addresses], clusterId } satisfies z.infer<typeof Intent>
+    await this.#writeBeside(this.#intentFile, intent)
   }
 
   /** Records that this peer has left or was removed. Call this before its directory is renamed. */

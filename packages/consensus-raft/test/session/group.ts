@@ -10,6 +10,8 @@ import { CommitWatch } from '../../src/session/commit-watch.ts'
 import { Freshness } from '../../src/session/freshness.ts'
 import { Membership } from '../../src/session/membership.ts'
 import { type LeaderService, RaftConsensus } from '../../src/session/raft-consensus.ts'
+import { VoterPolicy } from '../../src/session/voter-policy.ts'
+import type { VoterRecord } from '../../src/storage/voter-record.ts'
 
 export interface Peer {
   readonly id: PeerId
@@ -18,6 +20,14 @@ export interface Peer {
   readonly membership: Membership
   readonly consensus: RaftConsensus
   readonly freshness: Freshness
+  readonly policy: VoterPolicy | undefined
+}
+
+/** A peer's settings for the choice of voters. */
+export interface Voting {
+  readonly maxVoters?: number
+  readonly neverVote?: boolean
+  readonly tags?: Record<string, string>
 }
 
 export interface GroupOptions {
@@ -27,6 +37,8 @@ export interface GroupOptions {
   /** Returns a peer's data directory. If this option is omitted, all state is kept in memory. */
   readonly folderOf?: (id: PeerId) => string
   readonly seed?: number
+  /** If this returns undefined or is omitted, the peer behaves like an earlier release, in which every member votes. */
+  readonly votingOf?: (id: PeerId) => Voting | undefined
 }
 
 /** An in-process cluster in virtual time: raft over a memory network, plus RPC calls subject to the same partitions. */
@@ -41,6 +53,7 @@ export class Group {
   intercept: (from: PeerId, to: PeerId, method: keyof LeaderService) => Promise<void> | void = () => undefined
   readonly #options: GroupOptions
   readonly #disks = new Map<PeerId, { raft: MemoryDisk; state: StateStores }>()
+  readonly #voterRecords = new Map<PeerId, VoterRecord>()
   readonly #isolated = new Set<PeerId>()
   readonly #onCut = new Set<() => void>()
   readonly #virtual = new VirtualClock()
@@ -73,11 +86,14 @@ export class Group {
     if (servers.length > 0) await raft.bootstrap({ servers })
     await raft.start()
     const isConnected = (peer: PeerId) => this.#reaches(id, peer)
-    const membership = new Membership({ raft, watch, isConnected, logger: this.logger })
+    const policy = this.#policyOf(raft)
+    const voting = policy && { policy, clock: this.clock }
+    const membership = new Membership({ raft, watch, isConnected, voting, logger: this.logger })
     const consensus = new RaftConsensus({
       raft,
       membership,
       state,
+      policy,
       remote: this.#remoteOf(id),
       clock: this.clock,
       logger: this.logger,
@@ -86,7 +102,7 @@ export class Group {
       commitRetries: 1,
     })
     const freshness = new Freshness({ raft, watch, clock: this.clock })
-    const peer = { id, state, raft, membership, consensus, freshness }
+    const peer = { id, state, raft, membership, consensus, freshness, policy }
     this.peers.set(id, peer)
     return peer
   }
@@ -99,8 +115,9 @@ export class Group {
 
   /** Stops a peer cleanly, transferring leadership. */
   async stop(id: PeerId): Promise<void> {
-    const { consensus, raft, state, freshness } = this.at(id)
+    const { consensus, raft, state, freshness, policy } = this.at(id)
     consensus.stop()
+    await policy?.stop()
     freshness.stop()
     await this.outcome(raft.stop())
     await state.close()
@@ -169,6 +186,28 @@ export class Group {
     return promise
   }
 
+  #policyOf(raft: RaftNode): VoterPolicy | undefined {
+    const { id } = raft
+    const voting = this.#options.votingOf?.(id)
+    if (voting === undefined) return undefined
+    return new VoterPolicy({
+      ...voting,
+      raft,
+      tags: () => voting.tags ?? {},
+      clock: this.clock,
+      logger: this.logger,
+      record: this.#voterRecords.get(id) ?? { replaceable: [] },
+      save: async (record) => void this.#voterRecords.set(id, record),
+      ask: async (peer, message) => {
+        await undefined
+        if (!this.#reaches(id, peer)) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+        const { policy } = this.at(peer)
+        if (policy === undefined) throw new ClusterError('BAD_REQUEST', { why: 'not a log status' })
+        return policy.answer(id, message)
+      },
+    })
+  }
+
   #filesOf(id: PeerId): { storage: RaftStorage; stores: StateStores } {
     const folder = this.#options.folderOf?.(id)
     if (folder !== undefined) {
@@ -210,6 +249,11 @@ export class Group {
       logPin: (to, pin, options) =>
         cancellable(
           call(to, 'logPin', (leader) => leader.logPin(pin, pointOf(options))),
+          options,
+        ),
+      logEntries: (to, entries, options) =>
+        cancellable(
+          call(to, 'logEntries', (leader) => leader.logEntries(entries.map((entry) => entry.slice()))),
           options,
         ),
       logUnpin: (to, pin, options) =>

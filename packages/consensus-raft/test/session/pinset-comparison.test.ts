@@ -22,6 +22,7 @@ class Peers {
   readonly all = new Map<PeerId, Peer>()
   /** Each peer's view of the peerset. */
   readonly members = new Map<PeerId, readonly PeerId[]>()
+  readonly nonVoters = new Set<PeerId>()
   readonly offline = new Set<PeerId>()
   readonly diverged = new Map<PeerId, PinsetDivergence>()
   asked = 0
@@ -45,7 +46,10 @@ class Peers {
     const comparison = new PinsetComparison({
       self,
       members: () => this.members.get(self) ?? [],
-      majority: { voters: () => this.members.get(self) ?? [], onDiverged: (found) => this.diverged.set(self, found) },
+      majority: {
+        voters: () => (this.members.get(self) ?? []).filter((peer) => !this.nonVoters.has(peer)),
+        onDiverged: (found) => this.diverged.set(self, found),
+      },
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
           this.asked++
@@ -105,6 +109,18 @@ it('peers with the same log agree, regardless of how much of it they have applie
   await peers.clock.advance(MINUTE)
   expect(peers.asked).toBe(12)
   for (const peer of peers.all.values()) expect(errorsOf(peer)).toEqual([])
+})
+
+it('non-voters do not compare with each other, and a difference is still detected', async () => {
+  const peers = await Peers.start('a', 'x', 'y', 'z')
+  for (const id of ['x', 'y', 'z']) peers.nonVoters.add(id)
+  await peers.write(['a', 'x', 'y', 'z'], 1)
+  await peers.look()
+  expect(peers.asked).toBe(6)
+  await peers.write(['a', 'x', 'y'], 2)
+  await peers.write(['z'], 3)
+  await peers.clock.advance(MINUTE)
+  expect(peers.differing()).toEqual({ a: 'z@2', x: '', y: '', z: 'a@2' })
 })
 
 it('both sides detect a difference within a minute, whichever is ahead, and log it once', async () => {

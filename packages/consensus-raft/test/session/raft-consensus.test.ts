@@ -2,6 +2,7 @@ import { type AbortOptions, ClusterError, isClusterError, type Pin, pinOf } from
 import { stateHash } from '@cluster/pinset'
 import { pause } from '@cluster/runtime'
 import { describe, expect, test } from 'vitest'
+import { encodeLogOp } from '../../src/log/log-op.ts'
 import { cidOf } from '../commands.ts'
 import { Group, type Peer } from './group.ts'
 
@@ -37,6 +38,20 @@ describe('writes', () => {
     expect(group.calls).toEqual([`${follower.id}->${leader.id} logPin`, `${follower.id}->${leader.id} logUnpin`])
     expect([...(await Array.fromAsync(leader.state.list()))].flat().map(({ cid }) => cid)).toEqual([cidOf(2)])
     await untilEqual(group)
+  })
+
+  test('of a batch take one forwarded call, which the leader refuses whole if an entry is invalid', async () => {
+    const group = await Group.start(ids)
+    const leader = await group.untilLeader()
+    const follower = await group.untilFollower()
+    const writes = [1, 2].map((n) => ({ type: 'pin' as const, pin: pin(n) }))
+    expect(await group.outcome(follower.consensus.logBatch(writes))).toBe(true)
+    expect(group.calls).toEqual([`${follower.id}->${leader.id} logEntries`])
+    expect(follower.state.count).toBe(2)
+    const entries = [encodeLogOp({ type: 'pin', pin: pin(3) }), Uint8Array.of(1)]
+    await expect(leader.consensus.asLeader.logEntries(entries)).rejects.toMatchObject({ code: 'PIN_INVALID' })
+    await untilEqual(group)
+    expect(leader.state.count).toBe(2)
   })
 
   test('are readable on the peer that acknowledged them', async () => {

@@ -42,6 +42,15 @@ describe('without a leader', () => {
     expect(text).toContain('on a `ipfs-cluster-service state recover --readmit c,d,e`')
   })
 
+  test('advises recovering from a non-voter that has the only log', () => {
+    const of = (log: LogStatus['log']): LogStatus => ({
+      ...status(log),
+      members: [...members, { id: 'd', suffrage: 'non-voter' }],
+    })
+    const text = advice('a', { a: of('lost'), b: of('lost'), c: of('lost'), d: of('member') })
+    expect(text).toContain('on d `ipfs-cluster-service state recover --readmit a,b,c`')
+  })
+
   test('advises starting the other peers if no reachable peer has a log', () => {
     expect(advice('b', { b: status('lost'), c: status('lost') })).toMatch(
       /^b, c lost their logs.*Start the other peers/,

@@ -30,3 +30,28 @@ test('the check waits for a slow member that connects between two polls', async 
   check.end()
   expect(found).toEqual([{ peer: 'b', onlyHere: ['c'], onlyThere: [], isListed: true, address: '/p2p/b' }])
 })
+
+test('the check asks a few members of a large cluster at a time, and all of them in the end', async () => {
+  const members = Array.from({ length: 100 }, (_, i) => `peer ${i}`)
+  const asked: string[] = []
+  const clock = new VirtualClock()
+  const check = new PeersetCheck({
+    self: 'peer 0',
+    remote: {
+      async id(peer) {
+        asked.push(peer)
+        return infoOf(peer, members)
+      },
+    },
+    members: () => members,
+    isConnected: () => true,
+    addressesOf: () => [],
+    onMismatch: () => {},
+    clock,
+    logger: new MemoryLogger(),
+  })
+  expect(asked).toHaveLength(8)
+  await clock.advance(10_000)
+  check.end()
+  expect(asked.sort()).toEqual(members.slice(1).sort())
+})

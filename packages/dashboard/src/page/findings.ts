@@ -1,4 +1,4 @@
-import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
+import { type ClusterOverview, millisOf, type PeerOverview, type QuorumStatus } from '@cluster/interface'
 import { bytes, peerName, span } from './format.ts'
 import { texts } from './texts.ts'
 
@@ -30,14 +30,20 @@ export const workOf = ({ peers }: ClusterOverview) => {
   }
 }
 
+/** The leader's view of the voters, or else that of any peer. */
+export const quorumOf = ({ peers }: Pick<ClusterOverview, 'peers'>): QuorumStatus | undefined =>
+  peers.find(({ status }) => status?.role === 'leader')?.status?.quorum ??
+  peers.find(({ status }) => status?.quorum)?.status?.quorum
+
 /** The cluster's problems, most severe first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, replicas } = overview
   const found: Finding[] = []
   const reachable = peers.filter(({ status }) => status !== undefined)
   const isLeaderless = reachable.length > 0 && reachable.every(({ status }) => status?.leader === undefined)
+  const voters = quorumOf(overview)?.voters.length ?? peers.length
   if (isLeaderless)
-    found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(peers.length / 2) + 1, peers.length) })
+    found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })
   for (const peer of peers) found.push(...ofPeer(peer, peers, isLeaderless))
   const { underReplicated = 0, unavailable = 0 } = replicas ?? {}
   if (unavailable > 0)

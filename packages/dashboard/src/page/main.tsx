@@ -1,7 +1,14 @@
-import { render } from 'preact'
+import { options, render } from 'preact'
 import { App } from './app.tsx'
 import { followChanges } from './changes.ts'
+import { escapeText } from './escape-text.ts'
 import { applyTheme } from './theme.tsx'
+
+const { vnode: next } = options
+options.vnode = (node) => {
+  escapeText(node)
+  next?.(node)
+}
 
 applyTheme()
 const root = document.querySelector('#app')

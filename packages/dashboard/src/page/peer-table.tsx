@@ -1,6 +1,6 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { Badge } from './components.tsx'
-import { isNearlyFull, isOfflineForMaintenance } from './findings.ts'
+import { isNearlyFull, isOfflineForMaintenance, quorumOf } from './findings.ts'
 import { bytes, peerName } from './format.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
@@ -46,49 +46,60 @@ const workText = ({ work }: PeerOverview): string | undefined => {
 export const PeerTable = ({ peers }: ClusterOverview) => {
   const newest = Math.max(0, ...peers.map(({ status }) => status?.commitIndex ?? 0))
   const lagOf = ({ status }: PeerOverview) => (status === undefined ? undefined : newest - status.appliedIndex)
+  const quorum = quorumOf({ peers })
   return (
-    <table class="cards">
-      <thead>
-        <tr>
-          <th scope="col">{t.name}</th>
-          <th scope="col">{t.role}</th>
-          <th scope="col">{t.ipfs}</th>
-          <th scope="col">{t.space}</th>
-          <th scope="col">{t.queue}</th>
-          <th scope="col">{t.version}</th>
-        </tr>
-      </thead>
-      <tbody>
-        {peers.map((peer) => {
-          const lag = lagOf(peer)
-          return (
-            <tr key={peer.peer}>
-              <th scope="row">
-                <a href={to(['peers', peer.peer])}>{peerName(peer.peer, peer.peername)}</a>
-              </th>
-              <td data-label={t.role}>
-                <RoleBadge {...peer} /> <StateBadge {...peer} />
-                {lag !== undefined && lag > 0 && <small>{t.behind(lag)}</small>}
-              </td>
-              <td data-label={t.ipfs}>
-                {peer.error === '' &&
-                  (peer.ipfsError === '' ? (
-                    t.ipfsOnline
-                  ) : (
-                    <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsUnreachable}</Badge>
-                  ))}
-              </td>
-              <td data-label={t.space}>
-                {peer.usedBytes !== undefined && peer.freeBytes !== undefined && (
-                  <SpaceBar used={peer.usedBytes} free={peer.freeBytes} />
-                )}
-              </td>
-              <td data-label={t.queue}>{workText(peer)}</td>
-              <td data-label={t.version}>{peer.version || undefined}</td>
-            </tr>
-          )
-        })}
-      </tbody>
-    </table>
+    <>
+      <table class="cards">
+        <thead>
+          <tr>
+            <th scope="col">{t.name}</th>
+            <th scope="col">{t.role}</th>
+            <th scope="col">{t.ipfs}</th>
+            <th scope="col">{t.space}</th>
+            <th scope="col">{t.queue}</th>
+            <th scope="col">{t.version}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {peers.map((peer) => {
+            const lag = lagOf(peer)
+            return (
+              <tr key={peer.peer}>
+                <th scope="row">
+                  <a href={to(['peers', peer.peer])}>{peerName(peer.peer, peer.peername)}</a>
+                </th>
+                <td data-label={t.role}>
+                  <RoleBadge {...peer} /> <StateBadge {...peer} />
+                  {peer.status === undefined && quorum && (
+                    <small>{quorum.voters.includes(peer.peer) ? t.voter : t.roles['non-voter']}</small>
+                  )}
+                  {lag !== undefined && lag > 0 && <small>{t.behind(lag)}</small>}
+                </td>
+                <td data-label={t.ipfs}>
+                  {peer.error === '' &&
+                    (peer.ipfsError === '' ? (
+                      t.ipfsOnline
+                    ) : (
+                      <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsUnreachable}</Badge>
+                    ))}
+                </td>
+                <td data-label={t.space}>
+                  {peer.usedBytes !== undefined && peer.freeBytes !== undefined && (
+                    <SpaceBar used={peer.usedBytes} free={peer.freeBytes} />
+                  )}
+                </td>
+                <td data-label={t.queue}>{workText(peer)}</td>
+                <td data-label={t.version}>{peer.version || undefined}</td>
+              </tr>
+            )
+          })}
+        </tbody>
+      </table>
+      {quorum && (
+        <p class="note">
+          {t.quorum(quorum.voters.length - quorum.down.length, quorum.voters.length, quorum.failureTolerance)}
+        </p>
+      )}
+    </>
   )
 }

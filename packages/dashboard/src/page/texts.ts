@@ -336,7 +336,7 @@ export const texts = {
       'Check that the peer is running and reachable. If it is permanently lost, remove it so that other peers take over its pins.',
     noLeader: 'No leader: the cluster cannot accept writes',
     noLeaderFix: (needed: number, all: number) =>
-      `A quorum of ${needed} of ${all} peers must be running and able to reach each other.`,
+      `A quorum of ${needed} of ${all} voters must be running and able to reach each other.`,
     splitBrain: (name: string) => `The pinset of ${name} has diverged`,
     splitBrainFix: 'The cluster has a split brain. See docs/operations/split-brain.md for how to merge the pinsets.',
     notReady: (name: string) => `${name} is not ready`,
@@ -383,6 +383,9 @@ export const texts = {
     offline: 'Offline',
     states: { draining: 'Draining', leaving: 'Leaving', maintenance: 'Maintenance', full: 'Full' },
     roleUnknown: 'Unknown',
+    voter: 'Voter',
+    quorum: (up: number, all: number, tolerance: number) =>
+      `${up} of ${count(all, 'voter', 'voters')} up. Writes survive ${count(tolerance, 'more voter failure', 'more voter failures')}.`,
     behind: (n: number) => count(n, 'entry behind', 'entries behind'),
     queueEmpty: 'Empty',
     ipfsOnline: 'Online',

@@ -1,16 +1,25 @@
 import { ROUTES } from '@cluster/rest-api/contract'
-import { peerText } from '../../format/text.ts'
+import { peerText, quorumText, roleText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersLs extends BaseCommand {
   static override summary = 'list the nodes participating in the IPFS Cluster'
   static override description = `
 This command provides a list of the ID information of all the peers in the
-cluster. A peer that cannot be reached is listed with the error.`
+cluster. A peer that cannot be reached is listed with the error. The text
+output also shows which peers vote, and how many more voters may fail.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(PeersLs)
     const { client, out } = await this.session(flags)
-    await out.stream(client.peers(), ROUTES.peers.answer.codec, peerText)
+    // The roles are optional: Go peers have no such route, and any other failure also fails the listing itself.
+    const asked = out.isJson ? undefined : client.ready().catch(() => undefined)
+    for await (const peer of client.peers()) {
+      const status = await asked
+      await out.item(peer, ROUTES.peers.answer.codec, peerText)
+      if (status?.quorum) out.line(roleText(peer.id, status, status.quorum))
+    }
+    const quorum = (await asked)?.quorum
+    if (quorum) out.line(quorumText(quorum))
   }
 }
