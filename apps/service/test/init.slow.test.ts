@@ -208,6 +208,7 @@ it('init --ipfs embedded writes that section instead of ipfshttp', async () => {
   expect(JSON.parse(readFileSync(at('service.json'), 'utf8')).ipfs_connector).toEqual({
     embedded: {
       folder: 'ipfs',
+      peering: [],
       listen_multiaddress: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
       announce_multiaddress: [],
       storage_max: '10GB',

@@ -120,14 +120,16 @@ it('an unwritable peerstore file does not prevent a join', async () => {
 it('a removal needs confirmation by a majority, since the first peer asked may be lagging', async () => {
   const { network, id: self } = await startNetwork()
   const remote = createRemotePeers(network.client)
-  const isRemoved = (answers: Record<PeerId, readonly PeerId[]>) => {
+  const isRemoved = (answers: Record<PeerId, readonly PeerId[]>, nonVoters: readonly PeerId[] = []) => {
     const id = async (peer: PeerId) => infoOf(peer, answers[peer] ?? [])
     const cluster = new Set(Object.keys(answers))
-    return wasRemoved({ self, network, remote: { ...remote, id }, clock, logger }, cluster, signal)
+    return wasRemoved({ self, network, remote: { ...remote, id }, clock, logger }, cluster, { nonVoters, signal })
   }
   expect(await isRemoved({ a: ['a', 'b'], b: ['a', 'b', self] })).toBe(false)
   expect(await isRemoved({ a: ['a', 'b'], b: ['a', 'b'] })).toBe(true)
   expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: ['a', 'b', 'c', self] })).toBe(true)
+  // Any number of non-voters may have been offline since before this peer joined.
+  expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: ['a', 'b', 'c', self] }, ['a', 'b'])).toBe(false)
 })
 
 it('an unlisted peer counts as removed, unless the members now have another cluster or an older log', async () => {
@@ -142,7 +144,7 @@ it('an unlisted peer counts as removed, unless the members now have another clus
       comparePinset: async () => point,
     }
     const mismatch = { peer: 'a', onlyHere: [self], onlyThere: [], isListed: false, address: '/p2p/a' }
-    const log = { members: ['a', 'b', self], group: 'one', pinset, hasBootstrapFlag: false, signal }
+    const log = { members: ['a', 'b', self], nonVoters: [], group: 'one', pinset, hasBootstrapFlag: false, signal }
     return missedRemoval({ self, network, remote: answering, clock, logger }, mismatch, log)
   }
   expect(await end('one')).toMatchObject({ code: 'REMOVED' })

@@ -14,6 +14,11 @@ A cluster secret is generated unless CLUSTER_SECRET is set or --custom-secret
 prompts for one. All peers of a cluster need the same secret. Values from
 CLUSTER_* environment variables are written to the file.
 
+--join makes this peer a new member of a running cluster. It exchanges a token from
+"ipfs-cluster-ctl peers invite" for the cluster secret and the cluster-wide
+settings. "daemon" then joins that cluster. If the token is refused, nothing is
+written.
+
 --peers fills the peerstore with the given multiaddresses, and
 consensus.raft.init_peerset with their peer ids.
 
@@ -36,7 +41,7 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
   }
 
   static override flags = {
-    consensus: Flags.string({ default: 'raft', description: "select consensus: 'raft'" }),
+    consensus: Flags.string({ default: 'raft', helpValue: ['raft'], description: "select consensus: 'raft'" }),
     datastore: Flags.string({
       default: 'pebble',
       hidden: true,
@@ -44,11 +49,17 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
     }),
     ipfs: Flags.string({
       default: 'kubo',
+      helpValue: ['kubo', 'embedded'],
       description: "IPFS node of this peer: 'kubo' (a separate daemon) or 'embedded' (in-process)",
     }),
     'custom-secret': Flags.boolean({
       char: 's',
       description: 'prompt for the cluster secret (when no source specified)',
+    }),
+    join: Flags.string({
+      helpValue: 'TOKEN',
+      description:
+        'join a cluster with a token from "ipfs-cluster-ctl peers invite". With "-", read the token from stdin, which keeps it out of the process list and the shell history [$CLUSTER_JOINTOKEN]',
     }),
     peers: Flags.string({ description: 'comma-separated list of multiaddresses to init with' }),
     'identity-seed': Flags.string({
@@ -67,6 +78,7 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
     randomports: Flags.boolean({ description: 'configure random ports to listen on instead of defaults' }),
     force: Flags.boolean({ char: 'f', description: 'overwrite configuration without prompting' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Init)
@@ -78,6 +90,7 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
       datastore: flags.datastore,
       ipfs: flags.ipfs,
       customSecret: flags['custom-secret'],
+      join: flags.join,
       peers: flags.peers,
       seed: {
         seed: flags['identity-seed'],

@@ -3,15 +3,16 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
-import { UsageError } from '@cluster/cli'
+import { readSecret, UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { parseSecret } from '@cluster/host/section'
 import { ClusterError, errorText } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
-import { applyEnvironment } from '../config/environment.ts'
+import { applyEnvironment, plainValue } from '../config/environment.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
 import { addAbsentObjects, CONFIG_FILE, legacyIdentityOf } from '../config/load.ts'
 import { problemTexts } from '../config/problems.ts'
@@ -23,6 +24,7 @@ import { isContainer } from '../container.ts'
 import { warningLine } from '../daemon/start-warnings.ts'
 import { during, Failure } from '../failure.ts'
 import {
+  findIdentity,
   generateIdentity,
   IDENTITY_FILE,
   type Identity,
@@ -32,8 +34,12 @@ import {
   saveIdentity,
   withEnvironment,
 } from '../identity.ts'
+import type { Offer } from '../invitations/messages.ts'
+import { parseToken, TOKEN_PREFIX } from '../invitations/token.ts'
+import { peerstorePath, raftFolderPath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
+import { checkJoiningConfig, inherit, joinWarnings, redeemInto, rejectUsedFolder } from './by-token.ts'
 import { fromSeed, type Seeded, type SeedOptions } from './from-seed.ts'
 import { joinLine } from './join-line.ts'
 import { type InitialPeer, parsePeers } from './peers.ts'
@@ -47,6 +53,8 @@ export interface InitOptions {
   ipfs: string
   customSecret: boolean
   peers: string | undefined
+  /** The value of `--join`: a token, or `-` for stdin. */
+  join?: string | undefined
   seed: SeedOptions
   randomPorts: boolean
   say(text: string): void
@@ -60,6 +68,8 @@ export async function initialise(options: InitOptions): Promise<void> {
   const ipfs = checkChoices(options)
   const seeded = await fromSeed(options.seed)
   if (seeded !== undefined) await checkSeeded(options, seeded)
+  const token = await tokenOf(options)
+  if (token !== undefined) return initialiseByToken(options, token, { ipfs, seeded })
   const peers = parsePeers(options.peers ?? '', '--peers', seeded?.initialPeers)
   const has = (name: string) => existsSync(join(session.folder, name))
   const isInitialized = has(CONFIG_FILE) || has(IDENTITY_FILE)
@@ -72,7 +82,8 @@ export async function initialise(options: InitOptions): Promise<void> {
     }
     const old = await identityInConfig(session.folder)
     if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
-    const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
+    const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
+    const config = await configOf(options, { ipfs, peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
       // Take the lock only now that all input has been validated, because taking it creates the configuration
@@ -81,10 +92,78 @@ export async function initialise(options: InitOptions): Promise<void> {
       if (has(CONFIG_FILE) || has(IDENTITY_FILE))
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))
     }
-    await write(options, content, { peers, identity })
+    await write(options, config, { peers, identity })
   } finally {
     await prompt.close()
     lock?.release()
+  }
+}
+
+/**
+ * Writes the files of a peer that joins with a token. The token is used only when nothing local can fail any more, and
+ * service.json is written last: without it the daemon does not start, and `init` can be repeated.
+ */
+async function initialiseByToken(
+  options: InitOptions,
+  token: string,
+  { ipfs, seeded }: Pick<Choices, 'ipfs' | 'seeded'>,
+): Promise<void> {
+  const { session, say } = options
+  const { folder, env } = session
+  const claims = await during('joining', () => parseToken(token))
+  await rejectUsedFolder(session)
+  const created = await newIdentity(session, seeded?.identity ?? (await identityInConfig(folder)))
+  const identity = created ?? (await findIdentity({ folder, env, legacy: undefined })).identity
+  const { checkToken } = await import('../invitations/redeem.ts')
+  const checked = await during('joining', () => checkToken(token, identity.privateKey, systemClock))
+  const peers = parsePeers(checked.addresses.join(), "the inviting peer's")
+  const draft = await configOf(options, { ipfs, peers: [], seeded: undefined, offer: checked.offer })
+  checkJoiningConfig(draft, checked.offer, env)
+  const raft = new RaftFolder(raftFolderPath(folder, draft))
+  await rejectUsedFolder(session, raft)
+  await redeemInto(session, created, checked, async (secret) => {
+    if (created !== undefined) say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
+    const config = { ...draft, cluster: { ...draft.cluster, secret: parseSecret(secret) } }
+    await during('saving the join', () => raft.rememberJoin(checked.addresses, claims.cluster))
+    await savePeerstore(options, config, peers)
+    await saveConfig(options, config)
+  })
+  for (const warning of joinWarnings(draft, checked.offer)) session.logger.child('config').warn(warningLine(warning))
+  say(`to join the cluster of ${claims.peer}, start this peer with: ipfs-cluster-service daemon`)
+}
+
+/** Returns the join token, if the peer is to join with one. */
+async function tokenOf(options: InitOptions): Promise<string | undefined> {
+  const { session, source, customSecret, peers, seed } = options
+  // Docker Compose turns an unset variable into an empty string.
+  const given = options.join ?? (plainValue(readSecret(session.env, 'CLUSTER_JOINTOKEN') ?? '') || undefined)
+  if (given === undefined) return undefined
+  const others = {
+    'a source URL': source,
+    '--custom-secret': customSecret,
+    '--peers': peers,
+    '--bootstrap-expect': seed.expect,
+  }
+  const [other] = Object.entries(others).find(([, value]) => value) ?? []
+  if (other !== undefined)
+    throw new UsageError(
+      `a join token cannot be combined with ${other}, because it supplies the secret and the peers. Fix: omit one of them`,
+    )
+  const token = (given === '-' ? await promptForToken(options) : given).trim()
+  if (token !== '') return token
+  throw new UsageError(
+    'the join token is empty. Fix: pass the token that `ipfs-cluster-ctl peers invite` prints (is an environment variable unset?)',
+  )
+}
+
+async function promptForToken({ input, output }: InitOptions): Promise<string> {
+  const prompt = new Prompt(input, output)
+  try {
+    const line = await prompt.ask('isTTY' in input && input.isTTY ? 'Enter the join token: ' : '')
+    // Accept the whole output of `peers invite` too.
+    return line?.trim().split(/\s/).at(-1) ?? ''
+  } finally {
+    await prompt.close()
   }
 }
 
@@ -104,6 +183,7 @@ function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): 'kub
   if (ipfs !== 'kubo' && ipfs !== 'embedded') {
     throw new UsageError(`error choosing IPFS: "${ipfs}": flag value must be set to 'kubo' or 'embedded'`)
   }
+  if (source?.startsWith(TOKEN_PREFIX)) throw new UsageError('the argument is a join token. Fix: put --join before it')
   if (source !== undefined && !/^https?:\/\//.test(source)) {
     throw new UsageError(`error in the source URL "${source}": it must start with http:// or https://`)
   }
@@ -161,25 +241,24 @@ interface Choices {
   ipfs: 'kubo' | 'embedded'
   peers: readonly InitialPeer[]
   seeded: Seeded | undefined
+  /** The secret that the user has typed. */
+  secret?: string | undefined
+  /** The settings of the cluster to join. */
+  offer?: Offer
 }
 
-interface Content {
-  config: ServiceConfig
-  text: string
-}
-
-async function contentOf(
-  { session, source, customSecret, randomPorts }: InitOptions,
-  { ipfs, peers, seeded }: Choices,
-  prompt: Prompt,
-): Promise<Content> {
+async function configOf(
+  { session, randomPorts }: InitOptions,
+  { ipfs, peers, seeded, secret, offer }: Choices,
+): Promise<ServiceConfig> {
   // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
   const file = structuredClone(initFile(ipfs)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
   if (randomPorts) await withRandomPorts(file)
+  if (offer !== undefined) inherit(file, offer)
   const { setBy, problems } = applyEnvironment(file, session.env)
-  if (customSecret && source === undefined) setAt(file, ['cluster', 'secret'], await promptForSecret(prompt))
+  if (secret !== undefined) setAt(file, ['cluster', 'secret'], secret)
   const first = seeded?.initialPeers.length ? seeded.initialPeers : peers.map(({ id }) => id)
   if (first.length > 0) setAt(file, ['consensus', 'raft', 'init_peerset'], [...new Set(first)])
   const result = serviceSchema.safeParse(file)
@@ -190,9 +269,7 @@ async function contentOf(
       new ClusterError('CONFIG_INVALID', { file: 'the environment', problems: all }),
     )
   }
-  const text =
-    source === undefined ? formatConfig(result.data, { $schema: `./${SCHEMA_FILE}` }) : formatJson({ source }, 2)
-  return { config: result.data, text }
+  return result.data
 }
 
 async function promptForSecret(prompt: Prompt): Promise<string> {
@@ -208,42 +285,54 @@ async function promptForSecret(prompt: Prompt): Promise<string> {
 
 async function write(
   options: InitOptions,
-  { config, text }: Content,
+  config: ServiceConfig,
   { peers, identity }: Pick<Choices, 'peers'> & { identity: Identity | undefined },
 ): Promise<void> {
   const { session, say, source } = options
-  const { logger } = session
-  for (const warning of variableWarnings(session.env)) logger.child('config').warn(warningLine(warning))
+  const { folder, env, logger } = session
+  await saveConfig(options, config)
+  if (identity !== undefined) {
+    logger.child('config').info('Saving identity')
+    await during('saving identity', () => saveIdentity(folder, identity))
+    say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
+  }
+  await savePeerstore(options, config, peers)
+  const { id } = identity ?? (await loadIdentity({ folder, env, legacy: undefined, notice: say }))
+  const machine = { ips: ownIps(), isContainer: isContainer(env) }
+  if (source === undefined) say(joinLine(id, config.cluster, join(folder, CONFIG_FILE), machine))
+}
+
+const save = (file: string, content: string, mode?: number) => onDisk(file, () => writeDurably(file, content, mode))
+
+async function saveConfig({ session, say, source }: InitOptions, config: ServiceConfig): Promise<void> {
+  const { folder, env, logger } = session
+  for (const warning of variableWarnings(env)) logger.child('config').warn(warningLine(warning))
   if (config.cluster.secret === undefined && source === undefined) {
     logger.child('cluster').warn('Cluster secret is empty, cluster will start on unprotected network.')
   }
-  const at = (name: string) => join(session.folder, name)
-  const save = (name: string, content: string, mode?: number) =>
-    onDisk(at(name), () => writeDurably(at(name), content, mode))
   logger.child('config').info('Saving configuration')
-  const schema = source === undefined ? JSON.stringify(editorSchema()) : undefined
+  const file = join(folder, CONFIG_FILE)
   await during('saving configuration', async () => {
-    if (schema !== undefined) await save(SCHEMA_FILE, schema, 0o666)
-    await save(CONFIG_FILE, text)
+    if (source !== undefined) return save(file, formatJson({ source }, 2))
+    await save(join(folder, SCHEMA_FILE), JSON.stringify(editorSchema()), 0o666)
+    await save(file, formatConfig(config, { $schema: `./${SCHEMA_FILE}` }))
   })
-  say(`configuration written to ${at(CONFIG_FILE)}.`)
-  if (identity !== undefined) {
-    logger.child('config').info('Saving identity')
-    await during('saving identity', () => saveIdentity(session.folder, identity))
-    say(`new identity written to ${at(IDENTITY_FILE)}`)
-  }
-  const peerstore = at(config.cluster.peerstore_file)
+  say(`configuration written to ${file}.`)
+}
+
+async function savePeerstore(
+  { session, say }: InitOptions,
+  config: ServiceConfig,
+  peers: readonly InitialPeer[],
+): Promise<void> {
+  const file = peerstorePath(session.folder, config)
   const lines = peers.map(({ address }) => `${address}\n`).join('')
-  await during('saving peerstore', () => save(config.cluster.peerstore_file, lines, 0o666))
+  await during('saving peerstore', () => save(file, lines, 0o666))
   say(
     peers.length === 0
-      ? `new empty peerstore written to ${peerstore}.`
-      : `peerstore written to ${peerstore} with ${peers.length} entries.`,
+      ? `new empty peerstore written to ${file}.`
+      : `peerstore written to ${file} with ${peers.length} entries.`,
   )
-  const { id } =
-    identity ?? (await loadIdentity({ folder: session.folder, env: session.env, legacy: undefined, notice: say }))
-  const machine = { ips: ownIps(), isContainer: isContainer(session.env) }
-  if (source === undefined) say(joinLine(id, config.cluster, at(CONFIG_FILE), machine))
 }
 
 /** Returns the identity to write to identity.json, or undefined if that file exists: it is never overwritten. */

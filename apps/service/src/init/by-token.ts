@@ -1,0 +1,108 @@
+import { existsSync } from 'node:fs'
+import { rm, rmdir } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { UsageError } from '@cluster/cli'
+import { RaftFolder } from '@cluster/core'
+import { secretFingerprint } from '@cluster/host/section'
+import { ClusterError, isClusterError } from '@cluster/interface'
+import { lockFolder } from '@cluster/runtime/lock'
+import type { Session } from '../commands/base-command.ts'
+import { allocationWarnings } from '../config/allocation-metrics.ts'
+import { type Environment, plainValue } from '../config/environment.ts'
+import { CONFIG_FILE } from '../config/load.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+import { isObject, type JsonObject, setAt, valueAt } from '../config/walk.ts'
+import type { ConfigWarning } from '../config/warning.ts'
+import { during, Failure, rootCauseOf } from '../failure.ts'
+import { IDENTITY_FILE, type Identity, saveIdentity } from '../identity.ts'
+import { INHERITED_KEYS, type Offer } from '../invitations/messages.ts'
+import type { CheckedToken } from '../invitations/redeem.ts'
+
+/** Throws if the directory belongs to a peer already. `--force` replaces a configuration, but never a pinset. */
+export async function rejectUsedFolder(
+  { folder, force }: Session,
+  raft = new RaftFolder(join(folder, 'raft')),
+): Promise<void> {
+  if (await raft.hasContent())
+    throw new UsageError(
+      `${raft.path} holds the state of a cluster. Fix: use another directory with --config, or run \`state cleanup\` and then repeat the command with --force`,
+    )
+  if (!force && existsSync(join(folder, CONFIG_FILE)))
+    throw new UsageError(
+      `${join(folder, CONFIG_FILE)} already exists. Fix: if \`init --join\` wrote it, run \`daemon\`. Otherwise add --force to overwrite it`,
+    )
+}
+
+/** Copies the cluster-wide settings into `file`. A key that the inviting peer leaves unset is unset here too. */
+export function inherit(file: JsonObject, { settings }: Offer): void {
+  for (const key of INHERITED_KEYS) {
+    const path = key.split('.')
+    const value = settings[key]
+    const section = valueAt(file, path.slice(0, -1))
+    if (value !== undefined) setAt(file, path, JSON.parse(value))
+    else if (isObject(section)) delete section[path.at(-1) ?? '']
+  }
+}
+
+/** Throws if an environment variable would keep the peer out of the cluster. */
+export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer: Offer, env: Environment): void {
+  const ours = cluster.secret && secretFingerprint(cluster.secret)
+  const isOverridden = ours === undefined || plainValue(env.CLUSTER_SECRET ?? '') !== ''
+  const problems = [
+    ...(isOverridden && ours !== offer.fingerprint
+      ? ['CLUSTER_SECRET is not the secret of the cluster to join, and would override it: unset the variable']
+      : []),
+    ...(consensus.raft.init_peerset.length > 0
+      ? ['CLUSTER_RAFT_INITPEERSET is for a new cluster, and cannot be combined with a join token: unset it']
+      : []),
+  ]
+  if (problems.length > 0)
+    throw new Failure('joining', new ClusterError('CONFIG_INVALID', { file: 'the environment', problems }))
+}
+
+export function joinWarnings(config: ServiceConfig, { hasUsers }: Offer): readonly ConfigWarning[] {
+  const users = {
+    text: 'the REST API of the inviting peer has users, but this one has none: credentials are never copied',
+    fix: 'set api.restapi.basic_auth_credentials',
+  }
+  const lacksUsers = hasUsers && config.api.restapi?.basic_auth_credentials === null
+  return [...allocationWarnings(config), ...(lacksUsers ? [users] : [])]
+}
+
+/**
+ * Locks the directory, uses the token and calls `write`. A new identity is saved first, because a used token only works
+ * again for the same peer. It is removed if the token is refused after all, because another machine was faster.
+ */
+export async function redeemInto(
+  session: Session,
+  created: Identity | undefined,
+  token: Pick<CheckedToken, 'redeem'>,
+  write: (secret: string) => Promise<void>,
+): Promise<void> {
+  const { folder } = session
+  const identityFile = join(folder, IDENTITY_FILE)
+  const newFolders = missingFolders(folder)
+  const lock = await during('obtaining execution lock', () => lockFolder(folder))
+  try {
+    // A concurrent `init` may have written its files before the lock was taken.
+    await rejectUsedFolder(session)
+    if (created !== undefined) {
+      if (existsSync(identityFile)) throw new Failure('saving identity', new ClusterError('LOCKED', { folder }))
+      await during('saving identity', () => saveIdentity(folder, created))
+    }
+    await write(await during('joining', () => token.redeem()))
+  } catch (err) {
+    if (!isClusterError(rootCauseOf(err), 'TOKEN_REFUSED')) throw err
+    if (created !== undefined) await rm(identityFile)
+    lock.release()
+    // A directory stays if another program has put something into it. The refusal is the error to report.
+    for (const path of newFolders) await rmdir(path).catch(() => undefined)
+    throw err
+  } finally {
+    lock.release()
+  }
+}
+
+/** The directories on a path that do not exist, innermost first. */
+const missingFolders = (path: string): readonly string[] =>
+  existsSync(path) || dirname(path) === path ? [] : [path, ...missingFolders(dirname(path))]
