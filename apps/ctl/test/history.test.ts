@@ -29,7 +29,7 @@ async function backupFile(cluster: string): Promise<string> {
 }
 
 async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
-  const { api, host } = await startCluster()
+  const { api, host } = await startCluster({ basic_auth_credentials: { alice: 'secret' } })
   api.readiness = { ...api.readiness, cluster: 'here' }
   const restores: RestoreOptions[] = []
   const mocks = {
@@ -49,7 +49,7 @@ async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
     purge: vi.fn(async (): Promise<Purged[]> => [{ peer: OTHER, pins: 12, error: '' }]),
   }
   Object.assign(api, mocks)
-  const run = (...args: string[]) => runProgram(['-l', host, ...args])
+  const run = (...args: string[]) => runProgram(['-l', host, '-f', '--basic-auth', 'alice:secret', ...args])
   return { ...mocks, restores, run, file: await backupFile('here') }
 }
 

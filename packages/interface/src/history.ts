@@ -46,15 +46,20 @@ export interface Purged {
 /** One change in a bulk request. The `pin` field is the same request that `ClusterApi.pin` accepts. */
 export type BulkChange = { readonly type: 'pin'; readonly pin: Pin } | { readonly type: 'unpin'; readonly cid: CidText }
 
-/** Bulk changes, and the history of unpins and overwrites (docs/operations/undo.md). */
+/** A line of a bulk request. An invalid line is passed on too, so that it gets its result in order. */
+export type BulkLine = BulkChange | { readonly type: 'invalid'; readonly cid: string; readonly error: string }
+
+/** Bulk changes (docs/operations/bulk.md), and the history of unpins and overwrites (docs/operations/undo.md). */
 export interface HistoryApi {
   /**
-   * Applies changes as one operation. Nothing is applied until the `changes` stream has ended without an error. Pins
-   * are applied before unpins; if any pin fails, every unpin is reported as failed. Unpinning a CID that is not pinned
-   * yields no result. `command` labels the operation in the history. Throws TOO_MANY_REMOVALS.
+   * Applies changes in order, as one operation, and yields one result for each once it is committed. Pins are applied
+   * as they arrive. The first unpin, and everything after it, waits until `changes` has ended without an error; with
+   * `maxRemovals`, everything does. Nothing is unpinned if any line is invalid or a pin is refused. `command`
+   * labels the operation in the history. Throws TOO_MANY_REMOVALS, and errors that affect every change, such as
+   * NO_LEADER.
    */
   bulk?(
-    changes: AsyncIterable<BulkChange>,
+    changes: AsyncIterable<BulkLine>,
     options?: { readonly command?: string } & BulkOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]>
   /** Streams the pins that were unpinned or overwritten, newest first. */

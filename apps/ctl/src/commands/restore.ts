@@ -50,6 +50,7 @@ override the replication factors.`
       description: 'Override the maximum replication factor of every restored pin',
     }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Restore)

@@ -2,8 +2,10 @@ import { divergedError } from '@cluster/core'
 import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf } from '../status/own-client.ts'
+import { checkPeerUsers } from './api-users.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
+import { voterFindings } from './voters.ts'
 
 /** Returns the status of the running peer, or undefined if the request fails. */
 export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus | undefined> {
@@ -15,7 +17,7 @@ export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus
   }
 }
 
-/** Asks the running peer whether any pinsets have diverged, and whether any pins lack replicas. */
+/** Asks the running peer whether any pinsets have diverged, any pins lack replicas, or any peers lack users. */
 export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
   let status: PeerStatus
@@ -25,7 +27,12 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
     return [warn('history', `cannot query the running peer: ${errorText(err)}`, 'check its log')]
   }
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
-  return [...historyFindings(status, self), ...replicaFindings(status)]
+  return [
+    ...historyFindings(status, self),
+    ...voterFindings(status, config.consensus.raft),
+    ...replicaFindings(status),
+    ...(await checkPeerUsers(clientOf(config).client)),
+  ]
 }
 
 function historyFindings({ differsFrom = [] }: PeerStatus, self: string): readonly Finding[] {

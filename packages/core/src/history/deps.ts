@@ -12,7 +12,7 @@ export interface UndoDeps {
   readonly history: History
   readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
-  readonly remote: Pick<RemotePeers, 'history' | 'purge'>
+  readonly remote: Pick<RemotePeers, 'history' | 'purge' | 'version'>
   readonly tracker: Pick<ControlledTracker, 'released'>
   readonly capacity: Pick<Capacity, 'sizes' | 'own'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>

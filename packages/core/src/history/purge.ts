@@ -2,9 +2,10 @@ import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Pu
 import { callAll } from '@cluster/runtime'
 import { assertWritable } from '../common/consensus.ts'
 import { logPurge } from '../common/log-lines.ts'
+import { lacksMethod } from '../rpc/lacks-method.ts'
+import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 import { completeHistory, listHistory } from './queries.ts'
-import { lacksHistory } from './sync.ts'
 
 /** The timeout is this long because IPFS may have to unpin a million CIDs. */
 const PURGE_TIMEOUT_MS = 3_600_000
@@ -22,12 +23,14 @@ export async function purgeAll(
   if (operation !== undefined) await assertExists(deps, operation, options)
   logPurge(deps, operation, options)
   const call = (peer: string, to: AbortOptions) =>
-    peer === self ? purgeHere(deps, operation, to) : remote.purge(peer, operation, to)
+    peer === self
+      ? purgeHere(deps, operation, to)
+      : callWhileResponsive(deps, peer, to, (watched) => remote.purge(peer, operation, watched))
   const results: Purged[] = []
   for await (const reply of callAll(peerSet.storagePeers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })
-    else if (!lacksHistory(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })
+    else if (!lacksMethod(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })
   }
   return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
 }

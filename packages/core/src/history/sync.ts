@@ -1,18 +1,14 @@
-import { type AbortOptions, assertNotDiverged, type CidText, isClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
+import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 
 const PAGE_BYTES = 1 << 20
 const PROBE_TIMEOUT_MS = 2_000
 const LOGGED_MAX = 1_000
-
-/** Whether the error comes from a Go peer or an earlier release, which lack the history methods. */
-export const lacksHistory = (err: unknown): boolean =>
-  isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
 
 /**
  * Returns the members that run Go or an earlier release, and so keep no history. Members that time out are not
@@ -21,7 +17,7 @@ export const lacksHistory = (err: unknown): boolean =>
 export async function peersWithoutHistory(deps: UndoDeps, options: AbortOptions): Promise<readonly PeerId[]> {
   const { peerSet, remote, clock, self } = deps
   const lacks = (peer: PeerId, to: AbortOptions) =>
-    remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
+    remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksMethod)
   const others = peerSet.storagePeers().filter((peer) => peer !== self)
   const replies = await Array.fromAsync(callAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
   return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
@@ -76,7 +72,7 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
       replied.add(peer)
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (lacksHistory(err)) replied.add(peer)
+      if (lacksMethod(err)) replied.add(peer)
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }

@@ -10,6 +10,7 @@ import {
   PIN_TYPE_NAMES,
   type Pin,
   PinType,
+  successorOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
@@ -34,12 +35,16 @@ export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptio
 }
 
 /**
- * Returns the options for writing a pin. If the request has a user name, the options tag the write as an operation, so
- * that the undo history records the name. Otherwise no tag is needed, because the history can derive all other details
- * from the pin.
+ * Returns the options for writing a pin. The undo history derives the details of an untagged write from the pin. So
+ * the write is tagged as an operation only if it has a user name, or if the pin's timestamp may not be its time.
  */
 const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =>
-  options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
+  options.by?.user === undefined && !options.keepsTimestamp ? options : asOperation(deps, 'pin', options)
+
+export interface PlanOptions extends ChangeOptions {
+  /** The size of the content, if the caller has already started to look it up. */
+  readonly size?: Promise<number | undefined> | undefined
+}
 
 /**
  * Validates a pin request and returns the resulting pin, with the cluster's defaults and the allocations filled in. Has
@@ -49,7 +54,7 @@ const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =
 export async function planPin(
   deps: WriteDeps,
   request: Pin,
-  options: AbortOptions = {},
+  options: PlanOptions = {},
 ): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
   assertWritable(deps)
   if (request.cid === '') throw refuse('bad pin object')
@@ -59,7 +64,8 @@ export async function planPin(
   const existing = await deps.state.get(request.cid)
   const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
-  const timestamp = now(deps.clock)
+  const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
+  const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
   const everywhere = pin.replicationFactorMin < 0
   if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
   // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
@@ -68,7 +74,7 @@ export async function planPin(
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
-  const size = await deps.capacity.sizes.peek(pin, options)
+  const size = await (options.size ?? deps.capacity.sizes.peek(pin, options))
   const allocations = await deps.placement.allocate(pin, before, { ...options, size }).catch((err: unknown) => {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
     // allocations rather than fail, because the content is already stored.

@@ -37,17 +37,19 @@ export interface UnpinOptions extends WriteOptions {
   readonly isWanted?: (options: AbortOptions) => Promise<boolean>
 }
 
+/** Throws PIN_INVALID for a shard or cluster DAG node, which is unpinned only together with its root. */
+export function assertIsRoot(pin: Pin): void {
+  if (!isPart(pin)) return
+  const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
+  throw new ClusterError('PIN_INVALID', { why: `cannot unpin ${what} directly. Unpin content root CID instead` })
+}
+
 /**
  * Unpins a pin. For sharded content, the shards and cluster DAG are unpinned first: they can only be found through the
  * root, so the root must still exist if the unpin is interrupted.
  */
 export async function unpinRoot(deps: WriteDeps, pin: Pin, options: UnpinOptions): Promise<void> {
-  if (isPart(pin)) {
-    const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
-    throw new ClusterError('PIN_INVALID', {
-      why: `cannot unpin ${what} directly. Unpin content root CID instead`,
-    })
-  }
+  assertIsRoot(pin)
   if (pin.type === PinType.meta) await unpinParts(deps, pin, options)
   const { isWanted } = options
   // A user's unpin is unconditional: it applies even if the pin was rewritten in the meantime.

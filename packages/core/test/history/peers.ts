@@ -33,6 +33,8 @@ export class Peers {
   readonly blocked = new Set<string>()
   /** Calls of these methods fail as they do with a Go peer. */
   readonly unknown = new Set<string>()
+  /** The methods of all calls between peers so far. */
+  readonly calls: string[] = []
   readonly #network = new MemoryNetwork()
   readonly #running = new Map<PeerId, ComposedPeer>()
   readonly #subscribers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
@@ -141,6 +143,7 @@ export class Peers {
 
   #client(from: PeerId): PeerClient {
     const handler = (peer: PeerId, name: string): Handler => {
+      this.calls.push(name)
       const local = this.#running.get(peer)?.local
       if (local === undefined || this.blocked.has(name))
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })

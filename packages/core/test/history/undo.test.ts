@@ -298,7 +298,7 @@ describe('a bulk change', () => {
     const { cluster } = peers.at(0)
     const unpin: BulkChange = { type: 'unpin', cid: b }
     const steps = await peers.all(cluster.bulk(each([unpin, { type: 'pin', pin: pinOf(a, { mode: 'direct' }) }])))
-    expect(steps[1]).toMatchObject({ cid: b, error: 'not removed, because 1 pin of the input failed' })
+    expect(steps[0]).toMatchObject({ cid: b, error: 'not removed, because 1 pin of the input failed' })
     const grown = peers.all(cluster.bulk(each([unpin]), { maxRemovals: 0 }))
     await expect(grown).rejects.toMatchObject({ code: 'TOO_MANY_REMOVALS' })
     expect(await pinset(peers)).toHaveLength(2)

@@ -21,6 +21,20 @@ describe('pin', () => {
     for (const { ipfs } of world.peers.values()) expect(ipfs.pinned.has(a)).toBe(true)
   })
 
+  it('keeps the timestamp on request, but only for the same pin', async () => {
+    world = await World.start(1)
+    const { cluster } = world.first
+    const secondsOfPin = async (options: Parameters<typeof pinOf>[1], keepsTimestamp: boolean) => {
+      await world.clock.advance(5_000)
+      const { timestamp = 0n } = await cluster.pin(pinOf(a, options), { keepsTimestamp })
+      return timestamp / 1_000_000_000n
+    }
+    const first = await secondsOfPin({ mode: 'direct' }, true)
+    expect(await secondsOfPin({}, true)).toBe(first + 5n)
+    expect(await secondsOfPin({ name: 'renamed' }, true)).toBe(first + 5n)
+    expect(await secondsOfPin({}, false)).toBe(first + 15n)
+  })
+
   it('allocates between min and max peers', async () => {
     world = await World.start(4)
     const { allocations } = await world.first.cluster.pin(pinOf(a, factors(2, 3)))

@@ -1,36 +1,10 @@
-import type {
-  BulkChange,
-  BulkOptions,
-  HistoryEntry,
-  HistoryFilter,
-  OperationSummary,
-  Purged,
-  RestoredPin,
-} from '@cluster/interface'
-import { encodeBulkChange, encodeBulkEnd } from '../contract/history-json.ts'
-import { NDJSON } from '../contract/in-band-error.ts'
+import type { HistoryEntry, HistoryFilter, OperationSummary, Purged, RestoredPin } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
-import { coalesced } from './coalesce.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { type Entry, queryText } from './to-query.ts'
+import { queryText } from './to-query.ts'
 
-type Changes = Iterable<BulkChange> | AsyncIterable<BulkChange>
-
-/**
- * Methods for bulk changes, and for the history of unpinned and overwritten pins. Go peers and older releases respond
- * with 404.
- */
+/** Methods for the history of unpinned and overwritten pins. Go peers and older releases respond with 404. */
 export interface HistoryCalls {
-  /**
-   * Pins and unpins many CIDs as one operation, and yields the result of each change. Nothing is applied unless the
-   * `changes` iterable ends without an error and every change is valid. All pinning is done first; if any of it fails,
-   * nothing is unpinned. A failed change does not throw, but is yielded with an `error`. `command` is the operation's
-   * label in the history.
-   */
-  bulk(
-    changes: Changes,
-    options?: { readonly command?: string } & BulkOptions & CallOptions,
-  ): AsyncIterable<RestoredPin>
   /** The previous versions of unpinned and overwritten pins, newest first. */
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
   /** Lists the latest operations that unpinned or overwrote pins, newest first. `limit` defaults to 100. */
@@ -45,30 +19,7 @@ export interface HistoryCalls {
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }
 
-export const bulkEntries = ({ isDryRun, purges, maxRemovals }: BulkOptions): readonly Entry[] => [
-  ['dry-run', isDryRun || undefined],
-  ['purge', purges || undefined],
-  ['max-removals', maxRemovals],
-]
-
-async function* bulkLines(changes: Changes): AsyncGenerator<Uint8Array> {
-  const encoder = new TextEncoder()
-  let count = 0
-  for await (const change of changes) {
-    yield encoder.encode(`${encodeBulkChange(change)}\n`)
-    count++
-  }
-  yield encoder.encode(`${encodeBulkEnd(count)}\n`)
-}
-
 export const historyCalls = (exchange: Exchange): HistoryCalls => ({
-  bulk: (changes, o = {}) =>
-    exchange.uploaded('bulk', ROUTES.bulk.answer.codec, {
-      signal: o.signal,
-      body: coalesced(bulkLines(changes)),
-      headers: { 'content-type': NDJSON },
-      query: queryText([['command', o.command], ...bulkEntries(o)]),
-    }),
   history: ({ cid, operation, signal } = {}) =>
     exchange.stream('history', ROUTES.history.answer.codec, {
       signal,

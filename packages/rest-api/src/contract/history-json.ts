@@ -6,12 +6,16 @@ import {
   millisOf,
   type OperationInfo,
   type OperationSummary,
+  type Pin,
+  type PinOptions,
   PinType,
   type Purged,
+  type RestoredPin,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asNumber, asObject, asString, asTime, type JsonObject, orNull } from './json-values.ts'
 import { storedPin } from './pin-json.ts'
+import { restoredPin } from './restore-json.ts'
 
 const encodeTime = (ms: number): string => `"${new Date(ms).toISOString()}"`
 const decodeTime = (json: unknown): number | undefined => {
@@ -60,29 +64,61 @@ export const purged: Codec<Purged> = {
   },
 }
 
+/** A pin or unpin of the CID that the peer resolves `path` to: `/ipfs/…`, `/ipns/…` or `/ipld/…`. */
+export type BulkPathChange =
+  | { readonly type: 'pin'; readonly path: string; readonly options?: Partial<PinOptions> }
+  | { readonly type: 'unpin'; readonly path: string }
+
 /**
  * Encodes one line of a `POST /bulk` body. A pin is sent as its CID and options, as in a request for a single pin.
  * Throws TypeError for a pin that is part of sharded content, because the server would store it as an ordinary pin.
  */
-export function encodeBulkChange(change: BulkChange): string {
-  if (change.type !== 'pin') return JSON.stringify({ type: change.type, cid: change.cid })
-  const { pin } = change
-  if (pin.type !== PinType.data)
-    throw new TypeError(`${pin.cid} is sharded content: bulk changes only accept plain pins`)
-  return JSON.stringify({
-    type: 'pin',
-    cid: pin.cid,
-    name: pin.name,
-    mode: pin.mode,
-    replication_factor_min: pin.replicationFactorMin,
-    replication_factor_max: pin.replicationFactorMax,
-    shard_size: String(pin.shardSize),
-    user_allocations: pin.userAllocations,
-    expire_at: pin.expireAt === undefined ? undefined : formatTime(pin.expireAt),
-    metadata: pin.metadata,
-    pin_update: pin.pinUpdate,
-    origins: pin.origins,
-  })
+export function encodeBulkChange(change: BulkChange | BulkPathChange): string {
+  const { type } = change
+  if ('path' in change)
+    return JSON.stringify({ type, path: change.path, ...(type === 'pin' && optionsJson(change.options ?? {})) })
+  if (type !== 'pin') return JSON.stringify({ type, cid: change.cid })
+  assertPlainPin(change.pin)
+  return JSON.stringify({ type, cid: change.pin.cid, ...optionsJson(change.pin) })
+}
+
+export function assertPlainPin({ cid, type }: Pin): void {
+  if (type !== PinType.data) throw new TypeError(`${cid} is sharded content: bulk changes only accept plain pins`)
+}
+
+const unlessEmpty = <T extends object>(value: T | undefined): T | undefined =>
+  Object.keys(value ?? {}).length === 0 ? undefined : value
+
+/** Omits the default values, which would make up most of a line. */
+const optionsJson = (options: Partial<PinOptions>) => ({
+  name: options.name || undefined,
+  mode: options.mode === 'recursive' ? undefined : options.mode,
+  replication_factor_min: options.replicationFactorMin || undefined,
+  replication_factor_max: options.replicationFactorMax || undefined,
+  shard_size: options.shardSize ? String(options.shardSize) : undefined,
+  user_allocations: unlessEmpty(options.userAllocations),
+  expire_at: options.expireAt === undefined ? undefined : formatTime(options.expireAt),
+  metadata: unlessEmpty(options.metadata),
+  pin_update: options.pinUpdate,
+  origins: unlessEmpty(options.origins),
+})
+
+/** The last line of a response to `POST /bulk`. A response without it is incomplete. */
+export interface BulkEnd {
+  readonly type: 'end'
+  readonly changes: number
+  readonly failed: number
+}
+
+export const bulkResult: Codec<RestoredPin | BulkEnd> = {
+  name: 'BulkResult',
+  encode: (line) =>
+    'type' in line ? `{"type":"end","changes":${line.changes},"failed":${line.failed}}` : restoredPin.encode(line),
+  decode: (json) => {
+    const o = asObject(json)
+    if (o.type !== 'end') return restoredPin.decode(o)
+    return { type: o.type, changes: asNumber(o.changes), failed: asNumber(o.failed) }
+  },
 }
 
 /**

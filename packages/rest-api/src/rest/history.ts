@@ -1,4 +1,4 @@
-import { type BulkOptions, type Clock, type ClusterApi, ClusterError } from '@cluster/interface'
+import { type BulkOptions, type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
 import {
   COMMAND,
   DRY_RUN,
@@ -16,7 +16,7 @@ import { parseCidText } from '../http/ids.ts'
 import { type Query, repeatedNames } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
-import { bulkChangesOf } from './bulk-body.ts'
+import { bulkLinesOf } from './bulk-body.ts'
 import type { Handlers } from './handler-types.ts'
 
 const OPERATIONS_MAX = 10_000
@@ -57,6 +57,10 @@ const bulkOptionsOf = (query: Query): BulkOptions => ({
   maxRemovals: integerOf(query, MAX_REMOVALS, 0),
 })
 
+/** Hides the names of users, who belong to other peers or to an earlier configuration, from an anonymous request. */
+const withVisibleUsers = <T extends OperationInfo>({ user }: RestRequest, items: readonly T[]): readonly T[] =>
+  user === undefined ? items.map((item) => ({ ...item, user: '' })) : items
+
 type HistoryHandlers = Pick<Handlers, 'restore' | 'bulk' | 'history' | 'operations' | 'undo' | 'purge' | 'purgeAll'>
 
 /** Handlers for bulk changes, and for the history that can undo them. */
@@ -94,19 +98,33 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
         })
       }),
     bulk: (request) =>
-      upload(request, () => {
+      upload(request, async function* () {
         const { query, signal, stream } = request
+        // Status 501 makes the typed client fall back to single requests.
+        if (api.bulk === undefined)
+          throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'apply a bulk change', capability: 'bulk writes' })
         const options = { ...commandOf(query), ...bulkOptionsOf(query), signal, by: request }
-        return supported(api.bulk?.bind(api))(bulkChangesOf(stream, clock), options)
+        const lines = bulkLinesOf(stream, { clock, resolve: (path) => api.resolve(path, { signal }) })
+        const end = { type: 'end' as const, changes: 0, failed: 0 }
+        for await (const results of api.bulk(lines, options)) {
+          end.changes += results.length
+          end.failed += results.filter(({ error }) => error !== '').length
+          yield results
+        }
+        yield [end]
       }),
-    history: ({ query, signal }) => {
+    async *history(request) {
+      const { query, signal } = request
       const cid = query.get(HISTORY_CID.name)
       const filter = { cid: cid ? parseCidText(cid) : undefined, operation: query.get(OPERATION.name) || undefined }
-      return supported(api.history?.bind(api))({ ...filter, signal })
+      for await (const entries of supported(api.history?.bind(api))({ ...filter, signal }))
+        yield withVisibleUsers(request, entries)
     },
-    async *operations({ query, signal }) {
+    async *operations(request) {
+      const { query, signal } = request
       const limit = integerOf(query, OPERATIONS_LIMIT, 1, OPERATIONS_MAX)
-      yield await supported(api.operations?.bind(api))({ ...(limit !== undefined && { limit }), signal })
+      const operations = await supported(api.operations?.bind(api))({ ...(limit !== undefined && { limit }), signal })
+      yield withVisibleUsers(request, operations)
     },
     undo: (request) => {
       const { params, query, signal } = request

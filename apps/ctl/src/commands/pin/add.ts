@@ -8,6 +8,7 @@ import {
   metadataArgument,
   modeArgument,
   pathArgument,
+  readsList,
 } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
@@ -35,7 +36,11 @@ are prioritized over automatically-determined ones, but replication factors
 would still be respected.
 
 With --dry-run nothing is pinned: the command prints the resulting pin with its
-allocations, or the error that the request would fail with.`
+allocations, or the error that the request would fail with.
+
+With - as the only argument, the command reads CIDs or paths from the standard
+input, one per line, and pins them in bulk with the given options. It prints the
+lines that failed and a summary, and exits with 0 only if every line was pinned.`
   static override argsUsage = '<CID|Path> [CID2|Path2]...'
   static override args = { path: Args.string() }
   static override flags = {
@@ -50,13 +55,18 @@ allocations, or the error that the request would fail with.`
       description: 'Comma-separated multiaddresses, with /p2p/<id>, of IPFS peers that have the content',
     }),
     'dry-run': Flags.boolean({ description: 'Print the resulting pin without pinning anything' }),
-    mode: Flags.string({ default: 'recursive', description: 'Select a way to pin: recursive or direct' }),
+    mode: Flags.string({
+      default: 'recursive',
+      helpValue: ['recursive', 'direct'],
+      description: 'Select a way to pin: recursive or direct',
+    }),
     ...statusFlags,
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinAdd)
-    const paths = eachArgument(argv, pathArgument)
+    const isList = readsList(argv, flags)
+    const paths = isList ? [] : eachArgument(argv, pathArgument)
     const options = {
       replicationFactorMin: flags.replication || flags['replication-min'],
       replicationFactorMax: flags.replication || flags['replication-max'],
@@ -68,6 +78,10 @@ allocations, or the error that the request would fail with.`
       origins: listArgument(flags.origins),
     }
     const session = await this.session(flags)
+    if (isList) {
+      const { pinList } = await import('../../pin-list.ts')
+      return pinList(session, options, { isDryRun: flags['dry-run'] })
+    }
     await this.forEach(paths, async (path) => {
       if (flags['dry-run']) {
         const { client, out } = session

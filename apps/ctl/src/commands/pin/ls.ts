@@ -20,6 +20,7 @@ information about the pins, use "status".`
   static override flags = {
     filter: Flags.string({
       default: 'all',
+      helpValue: ['all', 'pin', 'meta-pin', 'clusterdag-pin', 'shard-pin'],
       description: 'Comma separated list of pin types: all, pin, meta-pin, clusterdag-pin, shard-pin',
     }),
     ...selectionFlags,

@@ -1,6 +1,7 @@
-import { Args } from '@cluster/cli'
+import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { eachArgument, pathArgument } from '../../arguments.ts'
+import { eachArgument, pathArgument, readsList } from '../../arguments.ts'
+import { ClientError } from '../../client-error.ts'
 import { statusFlags } from '../../flags.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter } from './status-after.ts'
@@ -13,13 +14,34 @@ unpinning operations in all the IPFS nodes holding the content.
 
 When the request has succeeded, the command returns the status of the CID in the
 cluster. The CID should disappear from the list offered by "pin ls", although
-unpinning operations in the cluster may take longer or fail.`
+unpinning operations in the cluster may take longer or fail.
+
+With - as the only argument, the command reads CIDs or paths from the standard
+input, one per line, and unpins them as one operation, which "undo" can revert.
+Their content is kept for a grace period. Nothing is unpinned if a line is
+invalid. On a terminal, the command asks for confirmation. It exits with 0 only
+if every line was unpinned.`
   static override argsUsage = '<CID|Path> [CID2|Path2]...'
   static override args = { path: Args.string() }
-  static override flags = { ...statusFlags }
+  static override flags = {
+    ...statusFlags,
+    'dry-run': Flags.boolean({ description: 'With -: print what would be unpinned, without unpinning anything' }),
+    yes: Flags.boolean({ char: 'y', description: 'With -: unpin without asking' }),
+    purge: Flags.boolean({
+      description: 'With -: allow garbage collection of the unpinned content now, without a grace period',
+    }),
+  }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinRm)
+    if (readsList(argv, flags)) {
+      const { unpinList } = await import('../../pin-list.ts')
+      const options = { isDryRun: flags['dry-run'], purges: flags.purge, isConfirmed: flags.yes }
+      return unpinList(await this.session(flags), options)
+    }
+    const listFlag = (['dry-run', 'purge'] as const).find((name) => flags[name])
+    if (listFlag !== undefined)
+      throw new ClientError('', `--${listFlag} needs - as the argument, and the CIDs on the standard input`)
     const paths = eachArgument(argv, pathArgument)
     const session = await this.session(flags)
     const { codec } = ROUTES.unpinPath.answer

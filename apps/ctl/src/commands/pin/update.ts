@@ -23,6 +23,7 @@ depth, the later expiry and the higher replication factors of the two pins.
     'expire-in': pinOptionFlags['expire-in'],
     ...statusFlags,
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinUpdate)

@@ -33,6 +33,7 @@ no downtime.`
         'replace the maximum replication factor of every pin, except pins that are replicated to all peers. A minimum above this value is lowered to it',
     }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(StateRestore)

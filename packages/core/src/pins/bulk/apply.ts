@@ -1,25 +1,34 @@
 import {
+  type BatchedWrite,
   type BulkOptions,
   type ChangeOptions,
   ClusterError,
+  type ErrorCode,
   errorText,
   isClusterError,
   isEverywhere,
+  isOneOf,
   type PeerId,
   type Pin,
   PinType,
   type RestoredPin,
   type WriteOptions,
 } from '@cluster/interface'
+import { differingKeys, isPart } from '@cluster/pinset'
 import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
-import { planPin, storedPin } from '../pin.ts'
-import { unpinRoot } from '../unpin.ts'
-import { Plan, type Step } from './plan.ts'
-import { restorePin } from './restore-pin.ts'
+import { type PlanOptions, planPin, refuse } from '../pin.ts'
+import { assertIsRoot, unpinRoot } from '../unpin.ts'
+import { PHASES, Plan, type Step } from './plan.ts'
+import { planRestoredPin, restorePin } from './restore-pin.ts'
 import { ShardCheck } from './shard-check.ts'
+
+/** The number of concurrent writes, for those that cannot be part of a batch. */
+const SINGLE_WRITES_MAX = 64
+/** Errors that end the operation: the following writes would fail too, or could be committed before this one. */
+const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 'PINSET_DIVERGED']
 
 export interface BulkRequest {
   /** Labels the operation in the history. */
@@ -30,57 +39,221 @@ export interface BulkRequest {
   readonly mayLackShards?: boolean
 }
 
-type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
-
 /**
- * Applies a bulk change to the pinset. The whole input is read and verified first. Then pins are added, and finally
- * pins are removed. Nothing is removed if an addition has failed. An interrupted change can safely be repeated.
+ * Applies a bulk change whose steps may be reordered. The whole input is read and verified first. Then pins are added,
+ * and finally pins are removed. An interrupted change can safely be repeated.
  */
 export async function* applyBulkChange(
   deps: BulkDeps,
-  request: BulkRequest,
-  { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
+  { command, plan: fill, mayLackShards }: BulkRequest,
+  options: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const { history } = deps
   assertWritable(deps)
   await catchUp(deps, options)
-  const shards = new ShardCheck(deps, request.mayLackShards ? undefined : deps.consensus.stateAge().appliedIndex)
-  await using plan = await Plan.create(history.stores)
-  await request.plan(plan)
+  const shards = new ShardCheck(deps, mayLackShards ? undefined : deps.consensus.stateAge().appliedIndex)
+  await using plan = await Plan.create(deps.history.stores)
+  await fill(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
-  if (maxRemovals !== undefined && removals > maxRemovals)
-    throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
+  using operation = new BulkOperation(deps, command, options, shards)
+  await operation.allowRemovals({ removals, invalid: 0 })
+  for (const phase of PHASES) for await (const steps of plan.steps(phase, options)) yield* operation.apply(steps)
+}
 
-  const withoutHistory = removals === 0 ? [] : await deps.undo.peersWithoutHistory(options)
-  const operation = newOperation(deps, request.command, { ...options, hasGrace: !purges })
-  const writes = { ...options, isDryRun, operation: formatOperation(operation) }
-  const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
-  let isRecorded = false
-  const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
-    const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
+/** A step on its way to the log. */
+interface Task {
+  readonly result: { -readonly [K in keyof RestoredPin]: RestoredPin[K] }
+  /** Set if the step is a plain write, which can be part of a batch. */
+  write?: BatchedWrite
+  /** Carries out the step on its own. Undefined if there is nothing to write. */
+  run?: () => Promise<void>
+}
+
+/**
+ * One operation in the history that changes many pins. Every bulk change writes through this class. Once an addition
+ * has failed, it removes nothing, because the failed pin may be the new version of what would be removed.
+ */
+export class BulkOperation implements Disposable {
+  readonly #deps: BulkDeps
+  readonly #command: string
+  readonly #options: BulkOptions & ChangeOptions
+  readonly #shards: ShardCheck | undefined
+  readonly #id: string
+  readonly #writes: WriteOptions
+  readonly #counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
+  #withoutHistory: readonly PeerId[] = []
+  /** The number of lines in the whole input that are known to fail, and of lines that have failed so far. */
+  #invalid = 0
+  #failed = 0
+  #isRecorded = false
+  #fatal: unknown
+
+  constructor(deps: BulkDeps, command: string, options: BulkOptions & ChangeOptions, shards?: ShardCheck) {
+    const { purges, signal } = options
+    const operation = newOperation(deps, command, { ...options, hasGrace: !purges })
+    this.#deps = deps
+    this.#command = command
+    this.#options = options
+    this.#shards = shards
+    this.#id = operation.id
+    this.#writes = { ...(signal && { signal }), operation: formatOperation(operation) }
+  }
+
+  [Symbol.dispose](): void {
+    const counts = this.#counts
+    if (!this.#options.isDryRun && Object.values(counts).some((count) => count > 0))
+      logBulkChange(this.#deps, this.#command, { operation: this.#id, ...counts }, this.#options)
+  }
+
+  /** Call this before the first removal, with the counts of the complete input. Throws TOO_MANY_REMOVALS. */
+  async allowRemovals({ removals, invalid }: { readonly removals: number; readonly invalid: number }): Promise<void> {
+    const { maxRemovals: max = Number.POSITIVE_INFINITY } = this.#options
+    if (removals > max) throw new ClusterError('TOO_MANY_REMOVALS', { removals, max })
+    this.#invalid = invalid
+    if (removals > 0) this.#withoutHistory = await this.#deps.undo.peersWithoutHistory(this.#options)
+  }
+
+  /**
+   * Commits steps that do not depend on each other, and yields their results in order. Then throws if the operation
+   * cannot go on.
+   */
+  async *apply(steps: readonly Step[]): AsyncGenerator<readonly RestoredPin[]> {
+    assertWritable(this.#deps)
+    // Sizes may come from IPFS, so look them up concurrently. Allocation is sequential, so that it sees the space that
+    // the earlier pins have reserved.
+    const sizes = steps.map((step) => this.#sizeOf(step))
+    await Promise.allSettled(sizes.filter((size) => size !== undefined))
+    const tasks: Task[] = []
+    for (const [i, step] of steps.entries()) {
+      const { pin, change, what } = step
+      const task: Task = { result: { cid: pin.cid, name: pin.name, change, what, error: '' } }
+      tasks.push(task)
+      await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))
+    }
+    if (!this.#options.isDryRun) await this.#commit(tasks)
     // Report the operation ID only once the undo history has recorded the operation. A Go leader strips the ID from the
     // log entries, and in that case the operation cannot be undone.
-    isRecorded ||= history.hasRecorded(operation.id)
-    return steps.map(({ pin, change, what }, i): RestoredPin => {
-      const { cid, name } = pin
-      const outcome = outcomes[i] ?? { error: '' }
-      counts[outcome.error === '' ? change : 'failed']++
-      const note = change === 'remove' ? removalNote(deps, pin, withoutHistory) : what
-      return { cid, name, change, what: note, ...outcome, ...(isRecorded && { operation: operation.id }) }
+    this.#isRecorded ||= this.#deps.history.hasRecorded(this.#id)
+    yield tasks.map(({ result }) => {
+      this.#counts[result.error === '' ? result.change : 'failed']++
+      if (this.#isRecorded) result.operation = this.#id
+      return result
     })
+    if (this.#fatal !== undefined) throw this.#fatal
   }
-  try {
-    for (const phase of ['parts', 'pins'] as const)
-      for await (const steps of plan.steps(phase, options))
-        yield await apply(steps, (step) => addPin(deps, step, shards, writes))
-    for await (const steps of plan.steps('kept', options)) yield await apply(steps, async () => ({}))
-    const { failed } = counts
-    const error = `not removed, because ${failed} ${failed === 1 ? 'pin' : 'pins'} of the input failed`
-    for (const phase of ['removals', 'sharded removals'] as const)
-      for await (const steps of plan.steps(phase, options))
-        yield await apply(steps, async ({ pin }) => (failed > 0 ? { error } : removePin(deps, pin, writes)))
-  } finally {
-    if (!isDryRun) logBulkChange(deps, request.command, { operation: operation.id, ...counts }, options)
+
+  #sizeOf({ change, pin }: Step): Promise<number | undefined> | undefined {
+    const { settings, capacity } = this.#deps
+    const isAllocated = (pin.replicationFactorMin || settings.replicationFactorMin) > 0 && pin.type === PinType.data
+    return isAllocated && (change === 'add' || change === 'change') ? capacity.sizes.peek(pin, this.#writes) : undefined
+  }
+
+  async #attempt(task: Task, run: () => Promise<void>): Promise<void> {
+    try {
+      if (this.#fatal !== undefined) throw this.#fatal
+      await run()
+    } catch (err) {
+      this.#options.signal?.throwIfAborted()
+      if (isOneOf(err, FATAL)) this.#fatal ??= err
+      this.#fail(task, err)
+    }
+  }
+
+  #fail({ result }: Task, err: unknown): void {
+    result.error = errorText(err)
+    if (isClusterError(err)) result.code = err.code
+    if (result.change !== 'remove') this.#failed++
+  }
+
+  async #prepare(task: Task, step: Step, size: PlanOptions['size']): Promise<void> {
+    if (step.error !== undefined) throw new ClusterError('BAD_REQUEST', { why: step.error })
+    if (step.change === 'keep') return
+    if (step.change === 'remove') return this.#prepareRemoval(task, step)
+    const options = { ...this.#writes, size }
+    return step.isRequest ? this.#preparePin(task, step.pin, options) : this.#prepareRestore(task, step.pin, options)
+  }
+
+  async #preparePin(task: Task, request: Pin, options: PlanOptions): Promise<void> {
+    const deps = this.#deps
+    if (request.type !== PinType.data)
+      throw refuse(`${request.cid} is part of sharded content, which can only be pinned by adding it`)
+    const stored = await deps.state.get(request.cid)
+    if (stored !== undefined) task.result.change = 'change'
+    const { pin, gained, size } = await planPin(deps, request, options)
+    if (stored !== undefined) task.result.what = differingKeys(stored, pin).join(', ')
+    if (!this.#options.isDryRun) deps.placement.reserve(gained, size)
+    this.#setWrite(task, { type: 'pin', pin })
+  }
+
+  async #prepareRestore(task: Task, former: Pin, options: PlanOptions): Promise<void> {
+    const deps = this.#deps
+    const { pin, gained, isUnderReplicated } = await planRestoredPin(deps, former, options)
+    if (isUnderReplicated) task.result.isUnderReplicated = true
+    if (pin.type === PinType.data) {
+      if (!this.#options.isDryRun) deps.placement.reserve(gained)
+      return this.#setWrite(task, { type: 'pin', pin })
+    }
+    task.run = async () => {
+      await restorePin(deps, former, this.#writes)
+      if (!isPart(pin)) await this.#shards?.complete(former, this.#writes)
+    }
+  }
+
+  async #prepareRemoval(task: Task, { pin: { cid }, isRequest }: Step): Promise<void> {
+    const { result } = task
+    const pin = await this.#deps.state.get(cid)
+    // Not a failure, so that an interrupted change can be repeated.
+    if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
+    result.name = pin.name
+    result.what = removalNote(this.#deps, pin, this.#withoutHistory)
+    this.#assertMayRemove()
+    assertIsRoot(pin)
+    if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })
+    // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
+    task.run = () => unpinRoot(this.#deps, pin, { operation: this.#writes.operation })
+  }
+
+  #assertMayRemove(): void {
+    const failed = Math.max(this.#failed, this.#invalid)
+    if (failed > 0)
+      throw new Error(`not removed, because ${failed} ${failed === 1 ? 'pin' : 'pins'} of the input failed`)
+  }
+
+  #setWrite(task: Task, write: BatchedWrite): void {
+    task.write = write
+    task.run = () => this.#deps.consensus[write.type === 'pin' ? 'logPin' : 'logUnpin'](write.pin, this.#writes)
+  }
+
+  async #commit(tasks: readonly Task[]): Promise<void> {
+    const isBatched = await this.#commitBatch(tasks.filter(({ write }) => write !== undefined))
+    const left = tasks.filter(({ write, run }) => run !== undefined && !(isBatched && write !== undefined))
+    const additions = left.filter(({ result }) => result.change !== 'remove')
+    const removals = left.filter(({ result }) => result.change === 'remove')
+    const failedBefore = this.#failed
+    const commit = (task: Task) =>
+      this.#attempt(task, async () => {
+        if (task.result.change === 'remove' && this.#failed > failedBefore) this.#assertMayRemove()
+        await task.run?.()
+      })
+    for (const group of [additions, removals.filter(({ write }) => write !== undefined)])
+      for (let i = 0; i < group.length; i += SINGLE_WRITES_MAX)
+        await Promise.all(group.slice(i, i + SINGLE_WRITES_MAX).map(commit))
+    // Sharded content is removed one root at a time, because a shard that several roots share is unpinned only with the
+    // last of those roots.
+    for (const task of removals) if (task.write === undefined) await commit(task)
+  }
+
+  /** Returns false if the tasks must be written one by one, as with a Go leader. */
+  async #commitBatch(tasks: readonly Task[]): Promise<boolean> {
+    if (tasks.length === 0 || this.#fatal !== undefined) return false
+    const writes = tasks.flatMap(({ write }) => write ?? [])
+    try {
+      return (await this.#deps.consensus.logBatch?.(writes, this.#writes)) ?? false
+    } catch (err) {
+      this.#options.signal?.throwIfAborted()
+      this.#fatal = err
+      for (const task of tasks) this.#fail(task, err)
+      return true
+    }
   }
 }
 
@@ -94,40 +267,4 @@ function removalNote({ consensus }: BulkDeps, pin: Pin, withoutHistory: readonly
   if (withoutHistory.includes(consensus.status().leader ?? '')) return 'no undo'
   if (isEverywhere(pin)) return ''
   return pin.allocations.every((peer) => withoutHistory.includes(peer)) ? 'no grace period' : ''
-}
-
-async function outcomeOf(run: () => Promise<Partial<Outcome>>, { signal }: ChangeOptions): Promise<Outcome> {
-  try {
-    return { error: '', ...(await run()) }
-  } catch (err) {
-    signal?.throwIfAborted()
-    return { error: errorText(err) }
-  }
-}
-
-type StepOptions = WriteOptions & { readonly isDryRun: boolean }
-
-async function addPin(deps: BulkDeps, step: Step, shards: ShardCheck, options: StepOptions): Promise<Partial<Outcome>> {
-  if (!('isRequest' in step && step.isRequest)) {
-    const isUnderReplicated = await restorePin(deps, step.pin, options)
-    if (step.pin.type === PinType.meta && !options.isDryRun) await shards.complete(step.pin, options)
-    return isUnderReplicated ? { isUnderReplicated } : {}
-  }
-  const { pin, gained, size } = await planPin(deps, step.pin, options)
-  if (options.isDryRun) return {}
-  deps.placement.reserve(gained, size)
-  await deps.consensus.logPin(pin, options)
-  return {}
-}
-
-async function removePin(deps: BulkDeps, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
-  // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
-  const { signal: _, ...uninterrupted } = options
-  try {
-    if (!options.isDryRun) await unpinRoot(deps, await storedPin(deps, cid, options), uninterrupted)
-  } catch (err) {
-    // PIN_NOT_FOUND is not a failure: a concurrent request has unpinned the CID since the plan was made.
-    if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
-  }
-  return {}
 }

@@ -1,53 +1,124 @@
 import {
-  type BulkChange,
+  type BulkLine,
   type BulkOptions,
   type ChangeOptions,
+  type CidText,
   ClusterError,
+  pinOf,
   type RestoredPin,
 } from '@cluster/interface'
-import { differingKeys, isPart } from '@cluster/pinset'
+import { CidSet } from '@cluster/pinset'
+import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { isCommand, SINGLE_COMMANDS } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
-import { applyBulkChange } from './apply.ts'
-import type { Plan, Step } from './plan.ts'
+import { planPin } from '../pin.ts'
+import { BulkOperation } from './apply.ts'
+import { Backlog } from './backlog.ts'
+import { BATCH_MAX, type Step } from './plan.ts'
 
-const CHUNK = 256
+/**
+ * If the caller takes no results for this long, the rest of the input is read to disk. Many HTTP clients, among them
+ * all browsers, read nothing until they have sent everything, so backpressure would block both sides forever.
+ */
+const UNREAD_MS = 1_000
 
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
-
-/** Applies a client's list of pins and unpins as one operation. */
-export function applyChanges(
+/**
+ * Applies a stream of pins and unpins in order, as one operation. Pins are applied as they arrive. The first unpin
+ * waits until the rest of the input has been read, because nothing may be removed unless the input is complete and
+ * valid.
+ */
+export async function* applyChanges(
   deps: BulkDeps,
-  changes: AsyncIterable<BulkChange>,
+  lines: AsyncIterable<BulkLine>,
   { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const plan = async (plan: Plan): Promise<void> => {
-    if (!isCommand(command))
-      throw badRequest(`invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`)
-    let steps: Step[] = []
-    for await (const change of changes) {
-      if (steps.push(...(await stepsOf(deps, change))) < CHUNK) continue
-      await plan.add(steps)
-      steps = []
+  if (!isCommand(command))
+    throw new ClusterError('BAD_REQUEST', {
+      why: `invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`,
+    })
+  assertWritable(deps)
+  await catchUp(deps, options)
+  const counts = { pin: 0, unpin: 0, invalid: 0 }
+  let hasPinAfterUnpin = false
+  async function* counted(): AsyncGenerator<BulkLine> {
+    for await (const line of lines) {
+      counts[line.type]++
+      hasPinAfterUnpin ||= line.type === 'pin' && counts.unpin > 0
+      yield line
     }
-    await plan.add(steps)
-    for (const phase of ['removals', 'sharded removals'] as const)
-      for await (const removals of plan.steps(phase, options))
-        for (const { pin } of removals)
-          if (plan.has('pins', pin.cid))
-            throw badRequest(
-              `${pin.cid} is both pinned and unpinned in this request: send only the pin or only the unpin`,
-            )
   }
-  return applyBulkChange(deps, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
+  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, batchMax: BATCH_MAX })
+  using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options)
+  let isVerified = false
+  const verify = async (current: readonly BulkLine[]) => {
+    await backlog.readAll()
+    await catchUp(deps, options)
+    const refused = hasPinAfterUnpin ? await countRefusedPins(deps, [[current], backlog.waiting()], options) : 0
+    await operation.allowRemovals({ removals: counts.unpin, invalid: counts.invalid + refused })
+    isVerified = true
+  }
+  // With a limit, nothing at all may change if the limit is exceeded.
+  if (options.maxRemovals !== undefined) await verify([])
+  for (let batch = await backlog.next(); batch.length > 0; batch = await backlog.next())
+    for (const steps of independentRuns(batch.map(stepOf), isVerified)) {
+      if (!isVerified && steps[0]?.change === 'remove') await verify(batch)
+      for await (const results of operation.apply(steps)) {
+        const unread = deps.clock.schedule(UNREAD_MS, () => backlog.spool(true))
+        try {
+          yield results
+        } finally {
+          unread.cancel()
+          backlog.spool(false)
+        }
+      }
+    }
 }
 
-async function stepsOf({ state }: BulkDeps, change: BulkChange): Promise<readonly Step[]> {
-  const stored = await state.get(change.type === 'pin' ? change.pin.cid : change.cid)
-  if (change.type === 'unpin') return stored === undefined ? [] : [{ change: 'remove', pin: stored, what: '' }]
-  const { pin } = change
-  if (isPart(pin))
-    throw badRequest(`${pin.cid} is a shard or cluster DAG node, which can only be pinned by adding its content`)
-  const what = stored === undefined ? '' : differingKeys(stored, pin).join(', ')
-  return [{ change: stored === undefined ? 'add' : 'change', pin, what, isRequest: true }]
+type Batches = Iterable<readonly BulkLine[]> | AsyncIterable<readonly BulkLine[]>
+
+/**
+ * Counts the pins after the first unpin that the cluster would refuse, so that their failure can prevent the unpins
+ * before them. Pins whose outcome depends on an earlier line are not checked.
+ */
+async function countRefusedPins(deps: BulkDeps, sources: readonly Batches[], options: ChangeOptions): Promise<number> {
+  let unpinned: CidSet | undefined
+  let refused = 0
+  const unknownSize = { ...options, size: Promise.resolve(undefined) }
+  for (const source of sources)
+    for await (const batch of source)
+      for (const line of batch) {
+        if (line.type === 'unpin') {
+          unpinned ??= new CidSet()
+          unpinned.add(line.cid)
+        }
+        if (line.type !== 'pin' || unpinned?.has(line.pin.cid) !== false || line.pin.pinUpdate !== undefined) continue
+        // The error is reported when the line's turn comes.
+        await planPin(deps, line.pin, unknownSize).catch(() => refused++)
+      }
+  return refused
+}
+
+function stepOf(line: BulkLine): Step {
+  if (line.type === 'pin') return { change: 'add', pin: line.pin, what: '', isRequest: true }
+  if (line.type === 'unpin') return { change: 'remove', pin: pinOf(line.cid), what: '', isRequest: true }
+  return { change: 'keep', pin: pinOf(line.cid), what: '', error: line.error }
+}
+
+/**
+ * Splits steps before each one that depends on an earlier step of its run, so that it is planned with that step
+ * committed. Until the input is verified, the first removal also starts a run.
+ */
+function* independentRuns(steps: readonly Step[], isVerified: boolean): Generator<readonly Step[]> {
+  const firstRemoval = isVerified ? -1 : steps.findIndex(({ change }) => change === 'remove')
+  const cids = new Set<CidText | undefined>()
+  let start = 0
+  for (const [i, { pin }] of steps.entries()) {
+    if (i > start && (i === firstRemoval || cids.has(pin.cid) || cids.has(pin.pinUpdate))) {
+      yield steps.slice(start, i)
+      start = i
+      cids.clear()
+    }
+    cids.add(pin.cid)
+  }
+  yield steps.slice(start)
 }

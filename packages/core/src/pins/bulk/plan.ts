@@ -3,23 +3,32 @@ import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, Pin
 import { isPart } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
 
-export type Step =
+export interface Step {
+  readonly change: 'add' | 'change' | 'keep' | 'remove'
+  readonly pin: Pin
+  readonly what: string
   /**
-   * `isRequest` is true for a new pin request. Otherwise the pin is being restored, and keeps its timestamp and
-   * allocations.
+   * True for a client's pin or unpin, which has not been compared with the pinset yet. Otherwise a pin is being
+   * restored, and keeps its timestamp and allocations.
    */
-  | { readonly change: 'add' | 'change'; readonly pin: Pin; readonly what: string; readonly isRequest?: boolean }
-  | { readonly change: 'keep' | 'remove'; readonly pin: Pin; readonly what: string }
+  readonly isRequest?: boolean
+  /** Why the client's line is invalid. */
+  readonly error?: string
+}
 
 /**
- * The phases of a bulk change, in execution order. The root of sharded content is pinned after its `parts` (shards and
- * cluster DAG nodes), so the root never exists without them. Sharded content is removed one root at a time, because a
- * shard that several roots share is unpinned only with the last of those roots.
+ * The phases of a plan, in execution order. The root of sharded content is pinned after its `parts` (shards and cluster
+ * DAG nodes), so the root never exists without them. Removing sharded content is slow, so each root is reported on its
+ * own.
  */
-const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
+export const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
 export type Phase = (typeof PHASES)[number]
 
-const CHUNK = 64
+/**
+ * The number of steps that are committed together. A peer plans, encodes or applies a batch without yielding, which
+ * delays raft's heartbeats. Larger batches would gain little, since the costs per pin already dominate.
+ */
+export const BATCH_MAX = 250
 
 function phaseOf({ change, pin }: Step): Phase {
   if (change === 'keep') return 'kept'
@@ -60,10 +69,6 @@ export class Plan implements AsyncDisposable {
     }
   }
 
-  has(phase: Phase, cid: CidText): boolean {
-    return this.#store.level.getSync(keyOf(phase, cid)) !== undefined
-  }
-
   async count(phase: Phase): Promise<number> {
     await using keys = this.#store.level.keys(rangeOf(phase))
     let count = 0
@@ -75,7 +80,7 @@ export class Plan implements AsyncDisposable {
   async *steps(phase: Phase, { signal }: AbortOptions): AsyncGenerator<readonly Step[]> {
     const range = { ...rangeOf(phase), highWaterMarkBytes: 1 << 20 }
     await using values = this.#store.level.values(range)
-    const size = phase === 'sharded removals' ? 1 : CHUNK
+    const size = phase === 'sharded removals' ? 1 : BATCH_MAX
     for (let chunk = await values.nextv(size); chunk.length > 0; chunk = await values.nextv(size)) {
       signal?.throwIfAborted()
       yield chunk.map((value): Step => deserialize(value))

@@ -1,20 +1,19 @@
-import { isClusterError, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import { isClusterError, type PeerId, type Pin, PinType, type WriteOptions } from '@cluster/interface'
 import { isPart, needsOf, withNeeds } from '@cluster/pinset'
 import type { WriteDeps } from '../deps.ts'
-import { planPin } from '../pin.ts'
+import { type PlanOptions, planPin } from '../pin.ts'
 import { changePart } from '../shards/part-changes.ts'
 
 /**
- * Restores a pin with its original timestamp, on its original peers if they are still members. If too few peers are
- * available, the pin is restored anyway, with its replication factors unchanged. Returns whether the pin is
- * under-replicated.
+ * Returns a former pin with its original timestamp, on its original peers if they are still members. If too few peers
+ * are available, the pin keeps its replication factors, and is under-replicated. Has no side effects.
  */
-export async function restorePin(
+export async function planRestoredPin(
   deps: WriteDeps,
   former: Pin,
-  { isDryRun = false, ...options }: WriteOptions & { readonly isDryRun?: boolean },
-): Promise<boolean> {
-  const { state, consensus, peerSet, placement } = deps
+  options: PlanOptions,
+): Promise<{ pin: Pin; gained: readonly PeerId[]; isUnderReplicated: boolean }> {
+  const { state, peerSet } = deps
   const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
   const members = peerSet.storagePeers()
   const stored = await state.get(cid)
@@ -34,12 +33,14 @@ export async function restorePin(
   })
   const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
   const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin
-  if (isDryRun) return isUnderReplicated
-  placement.reserve(gained)
-  if (!isPart(pin)) await consensus.logPin(restored, options)
-  else {
-    const rooted = (now: Pin | undefined) => withNeeds(now ?? restored, now, { ...needsOf(now), isRooted: true })
-    await changePart(deps, cid, (now) => ({ type: 'pin', pin: rooted(now) }), options)
-  }
-  return isUnderReplicated
+  return { pin: restored, gained, isUnderReplicated }
+}
+
+/** Restores one pin of sharded content: the root, a shard or a cluster DAG node. */
+export async function restorePin(deps: WriteDeps, former: Pin, options: WriteOptions): Promise<void> {
+  const { pin, gained } = await planRestoredPin(deps, former, options)
+  deps.placement.reserve(gained)
+  if (!isPart(pin)) return deps.consensus.logPin(pin, options)
+  const rooted = (now: Pin | undefined) => withNeeds(now ?? pin, now, { ...needsOf(now), isRooted: true })
+  await changePart(deps, pin.cid, (now) => ({ type: 'pin', pin: rooted(now) }), options)
 }

@@ -1,0 +1,77 @@
+import { Readable } from 'node:stream'
+import { pinOf } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
+const [A, B] = [cidOf(1), cidOf(2)]
+
+async function start(...pinned: string[]) {
+  const { api, host } = await startCluster()
+  for (const cid of pinned) api.pinset.set(cid, pinOf(cid))
+  const pin = (input: string | Buffer, ...words: string[]) => {
+    // `add` gets one byte at a time, to split every character and line break. `rm` would write each byte to disk.
+    const whole = Buffer.from(input)
+    const bytes = words[0] === 'add' ? [...whole].map((byte) => Buffer.of(byte)) : [whole]
+    const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from(bytes) as never)
+    onTestFinished(() => stdin.mockRestore())
+    return runProgram(['-l', host, 'pin', ...words])
+  }
+  return { pin, api, pinned: () => [...api.pinset.keys()].sort() }
+}
+
+const WINDOWS = `\uFEFF${A}\r\n\r\n# a comment\r\n /ipfs/${B} \r\n`
+
+it.each([
+  ['UTF-8 with CRLF', Buffer.from(WINDOWS)],
+  ['UTF-16', Buffer.from(WINDOWS, 'utf16le')],
+  ['no final line break', Buffer.from(`${A}\n${B}`)],
+])('pin add and pin rm read a list: %s', async (_, list) => {
+  const { pin, api, pinned } = await start()
+  expect(await pin(list, 'add', '--name', 'n', '-')).toEqual({ code: 0, stdout: '2 pinned, 0 failed\n', stderr: '' })
+  expect([...api.pinset.values()].map(({ name }) => name)).toEqual(['n', 'n'])
+  expect(await pin(list, 'rm', '--dry-run', '-')).toMatchObject({ code: 0, stdout: expect.stringContaining('2 to be') })
+  expect(await pin(list, 'rm', '-')).toEqual({
+    code: 0,
+    stdout: '2 unpinned, 0 failed\n',
+    stderr: expect.stringContaining('there is no undo'),
+  })
+  expect(pinned()).toEqual([])
+})
+
+it('pin add pins the valid lines, and fails', async () => {
+  const { pin, pinned } = await start()
+  expect(await pin(`${A}\r\n${B} a name\r\n`, 'add', '-')).toEqual({
+    code: 1,
+    stdout: '1 pinned, 1 failed\n',
+    stderr: expect.stringMatching(/^error on line 2: .*use "pin import"\n$/),
+  })
+  expect(pinned()).toEqual([A])
+})
+
+it('pin rm unpins nothing if a line is invalid', async () => {
+  const { pin, pinned } = await start(A)
+  expect(await pin(`${A}\nnonsense!`, 'rm', '-')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('nothing was unpinned, because of 1 invalid line'),
+  })
+  expect(pinned()).toEqual([A])
+})
+
+it('pin rm fails for a CID that is not pinned, and unpins the others', async () => {
+  const { pin, pinned } = await start(B)
+  const { code, stdout } = await pin(`${A}\n${B}\n`, 'rm', '-')
+  expect([code, stdout]).toEqual([1, `remove ${A}: ERROR: pin is not part of the pinset\n1 unpinned, 1 failed\n`])
+  expect(pinned()).toEqual([])
+})
+
+it.each([[['rm']], [['rm', '-', A]], [['rm', '--wait', '-']], [['rm', '--dry-run', A]], [['rm', '--purge', A]]])(
+  'pin %j is refused',
+  async (words) => {
+    const { pin, pinned } = await start(A)
+    expect(await pin(`${A}\n`, ...words)).toMatchObject({ code: 1 })
+    expect(pinned()).toEqual([A])
+  },
+)
