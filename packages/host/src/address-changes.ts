@@ -19,7 +19,7 @@ const ownAddresses = (): ReadonlySet<string> =>
 
 /**
  * Closes dead connections quickly after an IP address change. When a machine's address changes, its connections die
- * without either end being notified, and libp2p's pings would take 15 seconds to notice. So a peer probes its
+ * without either end being notified, and keep-alive pings would take 15 seconds to notice. So a peer probes its
  * connections as soon as it loses a local address. Likewise, when a remote peer connects again, its older connections
  * are probed.
  */

@@ -7,7 +7,7 @@ import {
   selfDialGater,
 } from '@cluster/interface'
 import { AddressBook, observedAddresses, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
-import { silentLogger } from '@cluster/runtime'
+import { silentLogger, systemClock } from '@cluster/runtime'
 import { gossipsub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
 import type { IdentifyResult, PrivateKey } from '@libp2p/interface'
@@ -25,6 +25,7 @@ import { defaultHostConfig, type HostConfig } from './config.ts'
 import { lanAddresses, publicAddresses } from './dht-addresses.ts'
 import { gossipOptions } from './gossip.ts'
 import { watchInstances } from './instances.ts'
+import { type JoinListener, joinNoise, joinServer } from './join-exchange.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
@@ -32,6 +33,7 @@ import { renewGossip } from './renew-gossip.ts'
 import { secretMismatchReporter } from './secret-mismatch.ts'
 import type { Host } from './services.ts'
 import { pacedYamux } from './yamux/index.ts'
+import { KeepAlive } from './yamux/keep-alive.ts'
 
 export interface HostDeps {
   privateKey: PrivateKey
@@ -44,6 +46,8 @@ export interface HostDeps {
   bandwidth?: BandwidthCounter
   /** Resolves `/dnsaddr` names. Default: the system resolver. */
   dns?: DNS
+  /** Answers machines that have a join token instead of the secret. Default: they are disconnected. */
+  joins?: JoinListener | undefined
 }
 
 /**
@@ -73,9 +77,10 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     },
     transports: [tcp()],
     ...withMetrics(deps.bandwidth),
-    ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger) } : {}),
+    ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger, deps.joins) } : {}),
     connectionEncrypters: [fastNoise()],
-    streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX })],
+    streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX }, new KeepAlive(systemClock))],
+    connectionMonitor: { enabled: false },
     ...(deps.dns ? { dns: deps.dns } : {}),
     connectionGater: selfDialGater(() => host.getMultiaddrs()),
     connectionManager: {
@@ -137,8 +142,13 @@ export async function startHost(host: Host, config: HostConfig): Promise<void> {
   }
 }
 
-const protectorOf = (secret: Uint8Array, logger: Logger) =>
-  privateNetwork(secret, { onStranger: secretMismatchReporter(logger.child('cluster')) })
+const protectorOf =
+  (secret: Uint8Array, logger: Logger, joins: JoinListener | undefined) =>
+  (components: Parameters<typeof joinNoise>[0]) =>
+    privateNetwork(secret, {
+      onStranger: secretMismatchReporter(logger.child('cluster')),
+      onJoin: joins && joinServer(joins, joinNoise(components)),
+    })()
 
 const withMetrics = (bandwidth: BandwidthCounter | undefined) =>
   bandwidth === undefined ? {} : { metrics: () => bandwidth.metrics() }

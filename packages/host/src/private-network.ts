@@ -2,6 +2,7 @@ import { ClusterError } from '@cluster/interface'
 import type { AbortOptions, ConnectionProtector, Logger, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 import { AbstractMultiaddrConnection, byteStream } from '@libp2p/utils'
 import { fingerprintIn, fingerprintNonce, NONCE_BYTES, secretFingerprint } from './fingerprint-nonce.ts'
+import { invitationIn } from './join-exchange.ts'
 import { createXsalsa20, type StreamCipher } from './xsalsa20.ts'
 
 /** Default timeout for the nonce exchange. */
@@ -11,6 +12,8 @@ export interface PrivateNetworkOptions {
   nonceOf?: () => Uint8Array
   /** Called for an inbound connection from a peer with a different secret. The dialing side gets an error instead. */
   onStranger?: (connection: MultiaddrConnection, mismatch: ClusterError<'SECRET_MISMATCH'>) => void
+  /** Takes over an inbound connection that asks for a join exchange. libp2p never gets such a connection. */
+  onJoin?: ((connection: MultiaddrConnection, invitation: string) => Promise<void>) | undefined
 }
 
 /**
@@ -26,7 +29,7 @@ export const privateNetwork = (
   options: PrivateNetworkOptions = {},
 ): (() => ConnectionProtector) => {
   const ours = secretFingerprint(secret)
-  const { nonceOf = () => fingerprintNonce(ours), onStranger } = options
+  const { nonceOf = () => fingerprintNonce(ours), onStranger, onJoin } = options
   return () => ({
     async protect(connection, options = { signal: AbortSignal.timeout(NONCE_TIMEOUT_MS) }) {
       if (!isConnection(connection)) throw new TypeError('only a connection can be protected, not a stream')
@@ -38,6 +41,11 @@ export const privateNetwork = (
         bytes.write(localNonce, options),
       ])
       const received = remoteNonce.slice()
+      const invitation = connection.direction === 'inbound' ? invitationIn(received) : undefined
+      if (invitation !== undefined) {
+        await onJoin?.(bytes.unwrap(), invitation)
+        throw new Error('a connection without the cluster secret ends after the join exchange')
+      }
       const theirs = fingerprintIn(received)
       if (theirs !== undefined && theirs !== ours) {
         const mismatch = new ClusterError('SECRET_MISMATCH', { ours, theirs })

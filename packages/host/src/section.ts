@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { defaultHostConfig, defaultPubSubConfig, type HostConfig } from './config.ts'
 import { clusterSecret } from './secret.ts'
 
+export { secretFingerprint } from './fingerprint-nonce.ts'
 export { parseSecret } from './secret.ts'
 
 const connectionManager = about(

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Clock, PeerId } from '@cluster/interface'
 import { eventually, freePort, MemoryLogger, systemClock, VirtualClock } from '@cluster/testkit'
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { HostPubSub, MdnsDiscovery, secretFingerprint } from '../src/index.ts'
 import { SECRET, startPeer, type TestPeer } from './hosts.ts'
@@ -35,6 +36,21 @@ describe('connections to members', () => {
     await eventually(() => expect(a.connections.isConnected(b.id)).toBe(true))
     await a.host.getConnections()[0]?.close()
     await eventually(() => expect(a.connections.isConnected(b.id)).toBe(true))
+  })
+
+  it('are opened in turn in a large cluster, and last to a member whose address is not known yet', async () => {
+    const waits: number[] = []
+    const schedule = (delayMs: number) => {
+      waits.push(delayMs)
+      return { cancel: () => {} }
+    }
+    await using a = await startPeer({}, { clock: { ...systemClock, schedule } })
+    const keys = await Promise.all(Array.from({ length: 9 }, () => generateKeyPair('Ed25519')))
+    const ids = keys.map((key) => peerIdFromPrivateKey(key).toString())
+    await a.book.learn(ids.slice(0, 8).map((id) => `${a.addresses()[0]?.split('/p2p/')[0]}/p2p/${id}`))
+    a.connections.keep(ids.slice(0, 8))
+    a.connections.keep(ids)
+    expect(waits).toEqual([0, 0, 0, 0, 0, 200, 400, 600, 1_600])
   })
 
   it('are reopened with backoff if each one closes immediately', async () => {

@@ -76,6 +76,13 @@ const WARN_AFTER_SHORT_LIVED = 3
 const WARN_AFTER_MS = 10_000
 
 /**
+ * Of the members that are added together, this many are dialed at once, and the others one per `DIAL_SPACING_MS`. A
+ * handshake takes CPU time at both ends, and a starting peer needs only the voters.
+ */
+const DIALS_AT_ONCE = 5
+const DIAL_SPACING_MS = 200
+
+/**
  * Keeps a connection to every member, and opens streams to any peer. A new stream uses an existing connection if there
  * is one. Otherwise this class dials the peer's known addresses, and then any addresses found in the DHT. The errors of
  * the last failed dial are recorded.
@@ -104,7 +111,7 @@ export class PeerConnections implements Startable {
     const { libp2p } = this.#deps
     libp2p.addEventListener('peer:disconnect', this.#onDisconnect)
     libp2p.addEventListener('peer:connect', this.#onConnect)
-    for (const peer of this.#state.keys()) this.#retryNow(peer)
+    this.#dialInTurn([...this.#state.keys()])
   }
 
   async stop(): Promise<void> {
@@ -118,7 +125,7 @@ export class PeerConnections implements Startable {
     await Promise.allSettled(this.#dialing.values())
   }
 
-  /** Sets the peers to stay connected to. */
+  /** Sets the peers to stay connected to, the most important first. */
   keep(peers: readonly PeerId[]): void {
     const wanted = new Set(peers.filter((peer) => peer !== this.#deps.libp2p.peerId.toString()))
     for (const [peer, { timer }] of this.#state) {
@@ -127,8 +134,8 @@ export class PeerConnections implements Startable {
       this.#state.delete(peer)
       this.#failures.delete(peer)
     }
-    for (const peer of wanted) {
-      if (this.#state.has(peer)) continue
+    const added = [...wanted].filter((peer) => !this.#state.has(peer))
+    for (const peer of added)
       this.#state.set(peer, {
         failures: 0,
         shortLived: 0,
@@ -137,8 +144,7 @@ export class PeerConnections implements Startable {
         unreachableSinceMs: undefined,
         hasWarned: false,
       })
-      if (this.#started) this.#retryNow(peer)
-    }
+    if (this.#started) this.#dialInTurn(added)
   }
 
   isConnected(peer: PeerId): boolean {
@@ -315,6 +321,16 @@ export class PeerConnections implements Startable {
     this.#retryLater(peer, state)
     if (++state.shortLived === WARN_AFTER_SHORT_LIVED)
       logger.warn(`connections to ${peer} keep closing right after they open; check that peer's log. Retrying`)
+  }
+
+  #dialInTurn(peers: readonly PeerId[]): void {
+    for (const [i, peer] of peers.entries()) {
+      const state = this.#state.get(peer)
+      // A member without an address has just joined, and will dial this peer in its turn. Wait for that, or all members
+      // would search the DHT for it at once.
+      const turn = this.#deps.book.addressesOf(peer).length === 0 ? 2 * this.#state.size - DIALS_AT_ONCE : i + 1
+      if (state !== undefined) this.#schedule(peer, state, Math.max(0, turn - DIALS_AT_ONCE) * DIAL_SPACING_MS)
+    }
   }
 
   #retryNow(peer: PeerId): void {

@@ -1,8 +1,9 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
 import { expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
-import { describeEachGo, MixedCluster } from '../src/mixed.ts'
-import { call, pin, pinset } from '../src/rest.ts'
+import { NEEDS_GO_SERVICE } from '../src/go-service.ts'
+import { describeEachGo, leaderOf, MixedCluster } from '../src/mixed.ts'
+import { call, pin, pinset, type RestPeer } from '../src/rest.ts'
 
 needsGo()
 
@@ -35,4 +36,26 @@ describeEachGo('%s', (kind) => {
       expect(group.map(({ id }) => [id])).toContainEqual(allocated)
     })
   })
+})
+
+it('peers that relay their metrics gossip them again when a Go peer joins', NEEDS_GO_SERVICE, async () => {
+  await using cluster = await MixedCluster.create()
+  const settings = { 'cluster.monitor_ping_interval': '5s' }
+  const ours = await cluster.bootstrapOurs(1, settings)
+  while (ours.length < 6) ours.push(await cluster.joinOurs(await leaderOf(ours), settings))
+  const metricsOn = async (peer: RestPeer, name: string): Promise<{ peer: string; value: string }[]> =>
+    JSON.parse(await call(peer, 'GET', `/monitor/metrics/${name}`))
+  for (const peer of ours)
+    await cluster.within(20_000, async () => {
+      const pings = await metricsOn(peer, 'ping')
+      expect(pings.map(({ value }) => JSON.parse(value).relayed)).toEqual(ours.map(() => true))
+    })
+  const go = await cluster.addGo('ipfs-cluster-service')
+  await go.join((await leaderOf(ours)).address)
+  const ids = [...ours, go].map(({ id }) => id).sort()
+  for (const name of NAMES)
+    for (const peer of [go, ...ours])
+      await cluster.within(30_000, async () =>
+        expect((await metricsOn(peer, name)).map((one) => one.peer).sort(), `${name} on ${peer.name}`).toEqual(ids),
+      )
 })

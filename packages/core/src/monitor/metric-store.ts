@@ -9,6 +9,8 @@ export interface StoredMetric {
   /** When the metric expires, in monotonic milliseconds. */
   expiresAt: number
   readonly arrivals: Arrivals
+  /** Counts the metrics in the order of their arrival. 0 for a metric that is not meant for other peers. */
+  readonly position: number
   alerted: boolean
 }
 
@@ -17,11 +19,11 @@ export class MetricStore {
   readonly #byPeer = new Map<PeerId, Map<string, StoredMetric>>()
 
   /** Stores a metric. Returns false instead if its peer already has too many metrics with different names. */
-  put({ metric, expiresAt, arrivals }: Omit<StoredMetric, 'alerted'>): boolean {
-    const { peer, name } = metric
+  put(stored: Omit<StoredMetric, 'alerted'>): boolean {
+    const { peer, name } = stored.metric
     const own = this.#byPeer.get(peer) ?? new Map<string, StoredMetric>()
     if (!own.has(name) && own.size >= NAMES_MAX) return false
-    own.set(name, { metric, expiresAt, arrivals, alerted: false })
+    own.set(name, { ...stored, alerted: false })
     this.#byPeer.set(peer, own)
     return true
   }

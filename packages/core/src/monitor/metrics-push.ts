@@ -12,12 +12,14 @@ import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { AdminStates } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
+import type { MetricRelay } from './relay.ts'
 
 export interface MetricsPushDeps {
   self: PeerId
   identity: OwnIdentity
   informers: readonly Informer[]
-  monitor: Monitor
+  monitor: Pick<Monitor, 'receive'>
+  relay: Pick<MetricRelay, 'publish' | 'isRelayed'>
   pingIntervalMs: number
   /** The cluster-wide tasks that this peer opts out of. */
   leavesToOthers: () => readonly string[]
@@ -27,7 +29,7 @@ export interface MetricsPushDeps {
    */
   isInSync: () => boolean
   adminStates: AdminStates
-  capacity: Pick<Capacity, 'own'>
+  capacity: { readonly own: Pick<Capacity['own'], 'onNews' | 'report'> }
   clock: Clock
   logger: Logger
 }
@@ -44,17 +46,18 @@ export class MetricsPush implements Startable {
   readonly #refresh: Loop
   readonly #pushes: readonly Loop[]
   readonly #ping: Loop
+  #isStarted = false
   #claimedInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: MetricsPushDeps) {
-    const { identity, informers, pingIntervalMs, monitor, clock, logger } = deps
+    const { identity, informers, pingIntervalMs, relay, clock, logger } = deps
     this.#clock = clock
     const loop = (name: string, intervalMs: number, run: (signal: AbortSignal) => Promise<number | undefined>) =>
       new Loop({ name, intervalMs, clock, logger, run })
     const ping = loop('ping', pingIntervalMs, async () => {
       this.#claimedInSync = deps.isInSync()
-      await monitor.publish(pingMetric(deps))
+      await relay.publish(pingMetric(deps))
       return undefined
     })
     this.#refresh = loop('refresh of the IPFS id', pingIntervalMs, async (signal) => {
@@ -72,6 +75,7 @@ export class MetricsPush implements Startable {
   }
 
   async start(): Promise<void> {
+    this.#isStarted = true
     for (const loop of [this.#refresh, ...this.#pushes]) await loop.start()
   }
 
@@ -97,6 +101,8 @@ export class MetricsPush implements Startable {
 
   /** Publishes all metrics again, because their values have changed. */
   again(): void {
+    // A joining peer is asked for its ID before it knows the members. Its ping would make all of them gossip.
+    if (!this.#isStarted) return
     for (const loop of this.#pushes) loop.trigger()
   }
 }
@@ -108,6 +114,7 @@ const pingMetric = ({
   isInSync,
   adminStates,
   capacity,
+  relay,
   clock,
   pingIntervalMs,
 }: MetricsPushDeps): Metric => ({
@@ -117,6 +124,7 @@ const pingMetric = ({
     leavesToOthers: leavesToOthers(),
     upkeep: adminStates.records,
     isInSync: isInSync(),
+    isRelayed: relay.isRelayed,
     space: capacity.own.report(),
   }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),
@@ -133,14 +141,13 @@ const pingMetric = ({
  */
 async function inform(
   informer: Informer,
-  { self, adminStates, monitor, logger }: MetricsPushDeps,
+  { self, adminStates, monitor, relay, logger }: MetricsPushDeps,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const metrics = await informer.metrics({ signal })
   try {
     const isDrained = adminStates.peers('drain').includes(self)
-    for (const metric of metrics)
-      if (metric.valid) await (isDrained ? monitor.receive(metric) : monitor.publish(metric))
+    for (const metric of metrics) if (metric.valid) await (isDrained ? monitor.receive(metric) : relay.publish(metric))
     return undefined
   } catch (err) {
     logger.warn('cannot publish metrics', { names: informer.names, err })

@@ -10,6 +10,7 @@ import {
   type PeerId,
   type Timer,
 } from '@cluster/interface'
+import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
 import { MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'
@@ -22,6 +23,9 @@ const NON_MEMBER_METRICS_MAX = 1_000
 const OLD_PREFIX = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')])
 /** Minimum interval between two warnings about the same peer. */
 const WARN_INTERVAL_MS = 3_600_000
+
+/** The age of a relayed metric omits its time in transit, which is assumed to be below this fraction of the TTL. */
+const TRANSIT_MAX = 1 / 10
 
 const METRICS_EXPIRED = 'the metrics of a peer have expired: it gets no new pins'
 
@@ -52,10 +56,12 @@ export class PubSubMonitor implements Monitor {
   readonly #deps: MonitorDeps
   readonly #store = new MetricStore()
   readonly #metricListeners = new Set<(metric: Metric) => void>()
+  readonly #changeListeners = new Set<(position: number) => void>()
   readonly #alertListeners = new Set<(alert: Alert) => void>()
   readonly #warned = new Map<string, number>()
   /** The peers whose expired metrics have been logged, and when. */
   readonly #expiredSince = new Map<PeerId, number>()
+  #position = 1
   #timer: Timer | undefined
 
   constructor(deps: MonitorDeps) {
@@ -71,27 +77,80 @@ export class PubSubMonitor implements Monitor {
     this.#timer?.cancel()
   }
 
+  get shortestTtlMs(): number {
+    return Math.min(USUAL_TTL_MS, ...this.#deps.ttlMs.values())
+  }
+
+  /** A metric of this peer itself is not passed on to other peers. */
   receive(metric: Metric): void {
+    this.#keep({ metric, ageMs: 0 }, { isShared: metric.peer !== this.#deps.self })
+  }
+
+  /** Stores a metric as if it had arrived when it was published, unless gossip has brought it or a later one. */
+  receiveRelayed(aged: AgedMetric): void {
+    const { clock, ttlMs } = this.#deps
+    const { name, peer, expire, value } = aged.metric
+    const known = this.#store.get(name, peer)
+    if (known !== undefined) {
+      // Expiry times order only metrics that were published close together, since a clock can be set back.
+      const laterByMs = clock.monotonic() - aged.ageMs - known.arrivals.arrivedAt
+      const isClose = laterByMs < TRANSIT_MAX * (ttlMs.get(name) ?? USUAL_TTL_MS)
+      if (expire === known.metric.expire ? value === known.metric.value : isClose && expire < known.metric.expire)
+        return
+    }
+    this.#keep(aged, { isShared: true })
+  }
+
+  /** Stores a metric of this peer, for `sharedAfter`. Unlike `publish`, this does not gossip it. */
+  share(metric: Metric): void {
+    this.#keep({ metric, ageMs: 0 }, { isShared: true })
+  }
+
+  /** The unexpired metrics of `peers` that were stored after a position. */
+  sharedAfter(after: number, peers: readonly PeerId[]): MetricTable {
+    const now = this.#deps.clock.monotonic()
+    const metrics: AgedMetric[] = []
+    for (const peer of peers)
+      for (const { metric, position, expiresAt, arrivals } of this.#store.of(peer))
+        if (position > after && expiresAt > now) metrics.push({ metric, ageMs: Math.round(now - arrivals.arrivedAt) })
+    return { position: this.#position, metrics }
+  }
+
+  /**
+   * Calls `listener` for a metric that other peers must act on at once: one that they lack, or a changed ping or tag.
+   * Measurements such as the free space change all the time, and do not count.
+   */
+  onChange(listener: (position: number) => void): void {
+    this.#changeListeners.add(listener)
+  }
+
+  #keep({ metric, ageMs }: AgedMetric, { isShared }: { isShared: boolean }): void {
     const { clock, ttlMs, logger, self } = this.#deps
     const { name, peer } = metric
     if (!this.#hasRoomFor(metric)) return
-    const arrivedAt = clock.monotonic()
+    const arrivedAt = clock.monotonic() - ageMs
+    const nowMs = clock.now() - ageMs
+    const before = this.#store.get(name, peer)
     const { lifetimeMs, skewMs, arrivals } = lifetimeOf({
       metric,
-      nowMs: clock.now(),
+      nowMs,
       arrivedAt,
       expectedMs: ttlMs.get(name) ?? USUAL_TTL_MS,
-      before: this.#store.get(name, peer)?.arrivals,
+      before: before?.arrivals,
     })
     if (skewMs !== 0 && peer !== self)
       this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
-    const received = { ...metric, receivedAt: nanosOf(clock.now()) }
-    if (!this.#store.put({ metric: received, expiresAt: arrivedAt + lifetimeMs, arrivals })) {
+    const received = { ...metric, receivedAt: nanosOf(nowMs) }
+    const position = isShared ? ++this.#position : 0
+    if (!this.#store.put({ metric: received, expiresAt: arrivedAt + lifetimeMs, arrivals, position })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
     }
     this.#logRecovery(metric)
     for (const listener of this.#metricListeners) listener(received)
+    const isNew = before === undefined || before.position === 0 || before.expiresAt <= clock.monotonic()
+    const hasChanged = (name === 'ping' || metric.partitionable) && metric.value !== before?.metric.value
+    if (isShared && (isNew || hasChanged)) for (const listener of this.#changeListeners) listener(position)
   }
 
   async publish(metric: Metric): Promise<void> {
@@ -100,7 +159,7 @@ export class PubSubMonitor implements Monitor {
       logger.warn('not publishing an invalid metric', { name: metric.name })
       return
     }
-    this.receive(metric)
+    this.share(metric)
     await pubsub.publish(METRICS_TOPIC, codec.encode(metric))
   }
 
@@ -112,6 +171,12 @@ export class PubSubMonitor implements Monitor {
       if (stored?.metric.valid && stored.expiresAt > now) good.push(stored.metric)
     }
     return good
+  }
+
+  /** Whether a peer has a valid metric of this name that has not expired. */
+  isValid(name: string, peer: PeerId): boolean {
+    const stored = this.#store.get(name, peer)
+    return stored !== undefined && stored.metric.valid && stored.expiresAt > this.#deps.clock.monotonic()
   }
 
   latestOf(name: string, peer: PeerId): Metric | undefined {
@@ -152,9 +217,9 @@ export class PubSubMonitor implements Monitor {
    * secret could send metrics under any number of peer IDs.
    */
   #hasRoomFor({ name, peer }: Metric): boolean {
+    if (this.#store.get(name, peer) !== undefined) return true
     const members = new Set(this.#deps.members())
-    if (members.has(peer) || this.#store.get(name, peer) !== undefined) return true
-    return this.#store.countWithout(members) < NON_MEMBER_METRICS_MAX
+    return members.has(peer) || this.#store.countWithout(members) < NON_MEMBER_METRICS_MAX
   }
 
   #schedule(): void {

@@ -1,22 +1,30 @@
-import type { Alert, Metric, MetricHistory, PeerSet } from '@cluster/interface'
+import type { Alert, Metric, MetricHistory, PeerStatus } from '@cluster/interface'
 import { AlertLog } from '../common/alert-log.ts'
 import { MetricHistories } from './history.ts'
+import { MetricHub } from './hub.ts'
 import { MetricsPush, type MetricsPushDeps } from './metrics-push.ts'
+import { MetricRelay, type RelayDeps } from './relay.ts'
 
-export interface MonitorServiceDeps extends MetricsPushDeps {
-  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+export interface MonitorServiceDeps extends Omit<MetricsPushDeps & RelayDeps, 'relay' | 'hub'> {
+  readonly consensus: { status(): Pick<PeerStatus, 'leader'> }
 }
 
 /** Publishes this peer's metrics, and answers questions about the metrics of all peers. */
 export class MonitorService {
   readonly push: MetricsPush
+  readonly relay: MetricRelay
+  readonly hub: MetricHub
   readonly #deps: MonitorServiceDeps
   readonly #histories = new MetricHistories()
   readonly #alerts = new AlertLog()
 
   constructor(deps: MonitorServiceDeps) {
     this.#deps = deps
-    this.push = new MetricsPush(deps)
+    // The leader is the one peer that all members agree on and stay connected to.
+    const hub = () => deps.consensus.status().leader
+    this.hub = new MetricHub({ ...deps, hub })
+    this.relay = new MetricRelay({ ...deps, hub }, () => this.push.again())
+    this.push = new MetricsPush({ ...deps, relay: this.relay })
     deps.monitor.onMetric((metric) => this.#histories.take(metric))
     deps.monitor.onAlert((alert) => this.#alerts.add(alert))
   }

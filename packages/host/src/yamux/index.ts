@@ -10,6 +10,7 @@ import {
 } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import { type Bytes, frameOf, HeaderReader, parseFrame, RST } from './frames.ts'
+import type { KeepAlive, Watched } from './keep-alive.ts'
 import { Outbox } from './outbox.ts'
 import { Pace } from './pace.ts'
 import { FIRST_WINDOW, Windows } from './windows.ts'
@@ -33,15 +34,16 @@ const LARGEST_WINDOW = 16 * 2 ** 20
  * - Data is sent in small frames, and only as fast as the link can carry it (`Outbox`, `Pace`).
  * - A stream's receive window only grows until it saturates the link, and small messages do not each trigger a window
  * update (`Windows`).
+ * - With `keepAlive`, a connection whose remote end has gone is closed.
  */
 export const pacedYamux =
-  (init: YamuxInit = {}): (() => StreamMuxerFactory) =>
+  (init: YamuxInit = {}, keepAlive?: KeepAlive): (() => StreamMuxerFactory) =>
   () => {
     const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
     const factory = yamux({ ...init, streamOptions })()
     return {
       protocol: factory.protocol,
-      createStreamMuxer: (connection) => new ShapedConnection(connection, factory).muxer,
+      createStreamMuxer: (connection) => new ShapedConnection(connection, factory, keepAlive).muxer,
       [Symbol.toStringTag]: '@cluster/host/yamux',
       [serviceCapabilities]: ['@libp2p/stream-multiplexing'],
     }
@@ -54,7 +56,7 @@ class ShapedConnection extends AbstractMessageStream {
   readonly #windows: Windows
   readonly #outbox: Outbox
 
-  constructor(inner: MessageStream, factory: YamuxFactory) {
+  constructor(inner: MessageStream, factory: YamuxFactory, keepAlive: KeepAlive | undefined) {
     super({ log: inner.log, direction: inner.direction })
     this.#inner = inner
     const pace = new Pace({
@@ -73,6 +75,17 @@ class ShapedConnection extends AbstractMessageStream {
     })
     this.muxer = factory.createStreamMuxer(this)
     this.#listen()
+    if (keepAlive !== undefined) this.#watch(keepAlive)
+  }
+
+  #watch(keepAlive: KeepAlive): void {
+    const watched: Watched = {
+      ping: () => void this.muxer.ping().catch((err: unknown) => this.log('cannot send a keep-alive ping: %e', err)),
+      abort: (err) => this.#inner.abort(err),
+    }
+    keepAlive.add(watched)
+    this.#inner.addEventListener('message', () => keepAlive.heard(watched))
+    this.#inner.addEventListener('close', () => keepAlive.delete(watched))
   }
 
   #listen(): void {
