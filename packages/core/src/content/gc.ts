@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type Clock,
   ClusterError,
   type ConsensusSession,
   errorText,
@@ -17,6 +18,7 @@ import type { PinService } from '../pins/index.ts'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
+import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { hasAllBlocks, hasRoot } from '../tracker/root-checks.ts'
@@ -31,8 +33,9 @@ export interface GcDeps extends UploadsDeps {
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
   readonly replicas: Pick<ReplicaObserver, 'survey'>
   readonly ipfs: IpfsConnector
-  readonly remote: Pick<RemotePeers, 'repoGcLocal'>
+  readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'version'>
   readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly clock: Clock
 }
 
 /**
@@ -56,7 +59,8 @@ export async function collectGarbage(deps: GcDeps, options: LocalOption = {}): P
   const results: RepoGc[] = []
   for (const peer of peerSet.storagePeers()) {
     try {
-      results.push(peer === self ? await collectLocalGarbage(deps, options) : await remote.repoGcLocal(peer, options))
+      if (peer === self) results.push(await collectLocalGarbage(deps, options))
+      else results.push(await callWhileResponsive(deps, peer, options, (to) => remote.repoGcLocal(peer, to)))
     } catch (err) {
       options.signal?.throwIfAborted()
       const { peerName } = decodePing(monitor.latestOf('ping', peer)?.value)

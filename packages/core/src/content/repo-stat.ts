@@ -1,5 +1,5 @@
 import type { AbortOptions, Clock, IpfsConnector, PeerId, PeerSet, RepoStat } from '@cluster/interface'
-import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { callAll } from '@cluster/runtime'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 
@@ -17,20 +17,16 @@ const REPORT_SIZE = 'report its IPFS repository size for the total'
 /** Sums the repository stats of all members, omitting unreachable ones. */
 export async function totalRepoStat(deps: RepoStatDeps, options: AbortOptions = {}): Promise<RepoStat> {
   const { self, peerSet, remote, ipfs, clock, failureLog } = deps
-  const statOf = async (peer: PeerId): Promise<RepoStat> => {
-    try {
-      const stat = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
-        peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to),
-      )
-      failureLog.recovered(peer, REPORT_SIZE)
-      return stat
-    } catch (err) {
-      options.signal?.throwIfAborted()
-      failureLog.failed(peer, REPORT_SIZE, err)
-      return { repoSize: 0n, storageMax: 0n }
+  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
+  const stats: RepoStat[] = []
+  for await (const reply of callAll(peerSet.storagePeers(), call, { clock, ...options })) {
+    options.signal?.throwIfAborted()
+    if ('error' in reply) failureLog.failed(reply.peer, REPORT_SIZE, reply.error)
+    else {
+      failureLog.recovered(reply.peer, REPORT_SIZE)
+      stats.push(reply.value)
     }
   }
-  const stats = await Promise.all(peerSet.storagePeers().map(statOf))
   return stats.reduce(
     (sum, { repoSize, storageMax }) => ({
       repoSize: sum.repoSize + repoSize,

@@ -24,6 +24,7 @@ import { partsOf } from '../common/cluster-dag.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { decodePing, type OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 
 export interface VerifyDeps {
@@ -33,7 +34,7 @@ export interface VerifyDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
-  readonly remote: Pick<RemotePeers, 'verifyLocal'>
+  readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
   readonly monitor: Pick<Monitor, 'latestOf'>
   readonly random: Random
   readonly clock: Clock
@@ -65,7 +66,8 @@ export async function* verifyAll(
   }
   const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {
-      return await (peer === self ? verifyHere(deps, wanted, to) : remote.verifyLocal(peer, wanted, to))
+      if (peer === self) return await verifyHere(deps, wanted, to)
+      return await callWhileResponsive(deps, peer, to, (watched) => remote.verifyLocal(peer, wanted, watched))
     } catch (err) {
       to.signal?.throwIfAborted()
       return failedCheck(peer, err)

@@ -152,6 +152,7 @@ export class AdminStates {
 
   /** Merges records received from another member. Invalid records are ignored. */
   merge(received: readonly unknown[]): void {
+    if (received.length === 0) return
     const members = new Set(this.#deps.members())
     const newer = received.flatMap((item) => {
       const { success, data } = adminRecord.safeParse(item)

@@ -4,6 +4,7 @@ import type {
   ConfigValue,
   ConsensusSession,
   IpfsConnector,
+  LocalInvitations,
   Logger,
   Monitor,
   MultiaddrText,
@@ -18,6 +19,8 @@ import type { OwnIdentity } from './identity.ts'
 
 /** What the cluster logic needs from the libp2p host. */
 export interface HostInfo {
+  /** Without it, this peer cannot invite others. */
+  readonly invitations?: LocalInvitations
   /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
@@ -41,7 +44,8 @@ export interface PeersDeps {
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>
   readonly host: HostInfo
   readonly ipfs: Pick<IpfsConnector, 'swarmPeers'>
-  readonly remote: Pick<RemotePeers, 'id' | 'peers' | 'swarmPeers' | 'log' | 'config'>
+  readonly remote: Pick<RemotePeers, 'id' | 'info' | 'peers' | 'swarmPeers' | 'links' | 'version' | 'log' | 'config'>
+  readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly logger: Logger
 }

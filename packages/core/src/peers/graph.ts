@@ -1,51 +1,81 @@
-import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
+import type { AbortOptions, ConnectGraph, PeerId } from '@cluster/interface'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { lacksMethod } from '../rpc/lacks-method.ts'
+import type { PeerLinks } from '../rpc/peer-links.ts'
 import type { PeersDeps } from './deps.ts'
-import { allPeers } from './peers.ts'
 
 /**
- * Twice the usual timeout, because each queried peer itself calls all other peers, and may wait a full timeout for one
- * that hangs.
+ * Twice the usual timeout, because a Go peer or an earlier release itself calls all other peers, and may wait a full
+ * timeout for one that hangs.
  */
 const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
-
-interface Links {
-  peers: readonly PeerInfo[]
-  swarm: readonly PeerId[]
-}
+/** How long a peer waits for another peer, or for IPFS, while it lists its links. */
+const CHECK_TIMEOUT_MS = 5_000
 
 /** The connections between the peers, as each member sees them (docs/go/cluster.md#connections). */
 export async function connectGraph(deps: PeersDeps, options: AbortOptions = {}): Promise<ConnectGraph> {
-  const { self, peerSet, clock } = deps
+  const { self, peerSet, remote, clock } = deps
   const members = peerSet.storagePeers()
-  const idToPeername = new Map<PeerId, string>()
-  const ipfsLinks = new Map<PeerId, readonly PeerId[]>()
-  const clusterLinks = new Map<PeerId, readonly PeerId[]>(members.map((peer) => [peer, []]))
-  const clusterToIpfs = new Map<PeerId, PeerId>()
-  const call = (peer: PeerId, to: AbortOptions) => linksOf(deps, peer, to)
-  for await (const reply of callAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options })) {
-    if (!('value' in reply)) continue
-    const { peer, value } = reply
-    const own = value.peers.find(({ id }) => id === peer)
-    const others = value.peers.filter(({ id, error }) => id !== peer && error === '')
-    clusterLinks.set(
-      peer,
-      others.map(({ id }) => id),
-    )
-    idToPeername.set(peer, own?.peername ?? '')
-    if (own?.ipfs.id === undefined || own.ipfs.error !== '') continue
-    clusterToIpfs.set(peer, own.ipfs.id)
-    ipfsLinks.set(own.ipfs.id, value.swarm)
+  const links = new Map<PeerId, PeerLinks>()
+  /** The peers that listed their open connections, without calling the other ends. */
+  const unchecked: PeerId[] = []
+  const request = (peer: PeerId, silent: readonly PeerId[], to: AbortOptions) =>
+    peer === self ? ownLinks(deps, silent, to) : remote.links(peer, silent, to)
+  const call = async (peer: PeerId, to: AbortOptions) => {
+    try {
+      links.set(peer, await within(clock, PEER_TIMEOUT_MS, to, (limited) => request(peer, [], limited)))
+      unchecked.push(peer)
+    } catch (err) {
+      if (!lacksMethod(err)) throw err
+      links.set(peer, await linksByPeerList(deps, peer, to))
+    }
   }
-  const clusterTrustLinks = new Map(members.map((peer) => [peer, peerSet.isTrusted(peer)]))
-  return { clusterId: self, idToPeername, ipfsLinks, clusterLinks, clusterTrustLinks, clusterToIpfs }
+  await Array.fromAsync(callAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options }))
+  // A frozen peer keeps its connections open. So a connection to a peer that has not replied counts only if a call
+  // over it succeeds.
+  const silent = members.filter((peer) => !links.has(peer))
+  const doubtful = unchecked.filter((peer) => links.get(peer)?.peers.some((other) => silent.includes(other)))
+  for await (const reply of callAll(doubtful, (peer, to) => request(peer, silent, to), { clock, ...options })) {
+    if ('value' in reply) links.set(reply.peer, reply.value)
+    else links.delete(reply.peer)
+  }
+  const withIpfs = [...links].flatMap(([peer, { ipfs }]) => (ipfs === undefined ? [] : { peer, ...ipfs }))
+  return {
+    clusterId: self,
+    idToPeername: new Map([...links].map(([peer, { peername }]) => [peer, peername])),
+    ipfsLinks: new Map(withIpfs.map(({ id, swarm }) => [id, swarm])),
+    clusterLinks: new Map(members.map((peer) => [peer, links.get(peer)?.peers ?? []])),
+    clusterTrustLinks: new Map(members.map((peer) => [peer, peerSet.isTrusted(peer)])),
+    clusterToIpfs: new Map(withIpfs.map(({ peer, id }) => [peer, id])),
+  }
 }
 
-async function linksOf(deps: PeersDeps, peer: PeerId, options: AbortOptions): Promise<Links> {
-  const { self, remote, ipfs, clock } = deps
-  const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) =>
-    peer === self ? ipfs.swarmPeers(to) : remote.swarmPeers(peer, to),
-  ).catch(() => [])
-  const peers = await Array.fromAsync(peer === self ? allPeers(deps, options) : remote.peers(peer, options))
-  return { peers, swarm: await swarm }
+/** The links of this peer. It calls only the members that it has no connection to, and those in `silent`. */
+export async function ownLinks(deps: PeersDeps, silent: readonly PeerId[], options: AbortOptions): Promise<PeerLinks> {
+  const { self, peerSet, identity, isConnected, ipfs, remote, clock } = deps
+  const others = peerSet.storagePeers().filter((peer) => peer !== self)
+  const doubtful = others.filter((peer) => silent.includes(peer) || !isConnected(peer))
+  const [replies, node, swarm] = await Promise.all([
+    Array.fromAsync(callAll(doubtful, remote.version, { clock, limitMs: CHECK_TIMEOUT_MS, ...options })),
+    identity.ipfsIdentity(),
+    within(clock, CHECK_TIMEOUT_MS, options, (to) => ipfs.swarmPeers(to)).catch(() => []),
+  ])
+  const failed = new Set(replies.flatMap((reply) => ('error' in reply ? reply.peer : [])))
+  return {
+    peername: identity.current.peername,
+    peers: others.filter((peer) => !failed.has(peer)),
+    ipfs: node.id === undefined || node.error !== '' ? undefined : { id: node.id, swarm },
+  }
+}
+
+/** The fallback for Go peers and earlier releases, which makes the peer call every other member. */
+async function linksByPeerList({ remote, clock }: PeersDeps, peer: PeerId, options: AbortOptions): Promise<PeerLinks> {
+  const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) => remote.swarmPeers(peer, to)).catch(() => [])
+  const peers = await Array.fromAsync(remote.peers(peer, options))
+  const own = peers.find(({ id }) => id === peer)
+  return {
+    peername: own?.peername ?? '',
+    peers: peers.filter(({ id, error }) => id !== peer && error === '').map(({ id }) => id),
+    ipfs: own?.ipfs.id === undefined || own.ipfs.error !== '' ? undefined : { id: own.ipfs.id, swarm: await swarm },
+  }
 }

@@ -104,8 +104,9 @@ export const encodePing = (
     leavesToOthers,
     upkeep,
     isInSync,
+    isRelayed,
     space,
-  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync'> & { space?: SpaceReport | undefined },
+  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed'> & { space?: SpaceReport | undefined },
 ): string =>
   JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
@@ -114,6 +115,7 @@ export const encodePing = (
     ...(leavesToOthers.length > 0 && { leaves_to_others: leavesToOthers }),
     ...(upkeep.length > 0 && { upkeep }),
     ...(isInSync && { in_sync: true }),
+    ...(isRelayed && { relayed: true }),
     space,
   })
 
@@ -133,6 +135,7 @@ export const decodePing = (value: string | undefined): PingValue => {
     leavesToOthers: stringsOf(left),
     upkeep: Array.isArray(upkeep) ? upkeep : [],
     ...(fields.in_sync === true && { isInSync: true }),
+    ...(fields.relayed === true && { isRelayed: true }),
   }
 }
 

@@ -36,7 +36,7 @@ export async function ownInfo(deps: PeersDeps, options: AbortOptions = {}): Prom
 /** Yields all members in the order they reply. For an unreachable peer, only the ID and the error are set. */
 export async function* allPeers(deps: PeersDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
   const { self, peerSet, remote, clock } = deps
-  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.id(peer, to))
+  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.info(peer, to))
   for await (const reply of callAll(peerSet.storagePeers(), call, { clock, ...options })) {
     yield 'value' in reply ? reply.value : unreachablePeer(reply.peer, reply.error, hintFor(deps, reply))
   }

@@ -11,8 +11,9 @@ import {
 } from '@cluster/interface'
 import { assertWritable } from '../common/consensus.ts'
 import { logAdminState, logPeerRequest } from '../common/log-lines.ts'
+import type { PeerLinks } from '../rpc/peer-links.ts'
 import type { PeersDeps } from './deps.ts'
-import { connectGraph } from './graph.ts'
+import { connectGraph, ownLinks } from './graph.ts'
 import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
 
 /** Who the members are, how to reach them, and which of them are drained or in maintenance. */
@@ -37,6 +38,10 @@ export class PeerService {
 
   graph(options?: AbortOptions): Promise<ConnectGraph> {
     return connectGraph(this.#deps, options)
+  }
+
+  links(silent: readonly PeerId[], options: AbortOptions): Promise<PeerLinks> {
+    return ownLinks(this.#deps, silent, options)
   }
 
   async add(peer: PeerId, options: ChangeOptions = {}): Promise<PeerInfo> {

@@ -6,7 +6,7 @@ import {
   type PeerId,
   TrackerStatus,
 } from '@cluster/interface'
-import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { nearestFirst, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { HOLDINGS, type Holding, type Sources } from '../tracker/holders.ts'
 
@@ -68,8 +68,18 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Source
     // The peer rejected every method, so it does not trust this peer.
     return []
   }
+  let known: readonly PeerId[] = []
+  let others: readonly PeerId[] = []
   return {
-    members: () => members().filter((peer) => peer !== self),
+    members() {
+      // This runs for every pin that is not local, so sort only when the members have changed.
+      const current = members()
+      if (current.length !== known.length || current.some((peer, i) => peer !== known[i])) {
+        known = [...current]
+        others = nearestFirst(current, self)
+      }
+      return others
+    },
     holdings: (peer, cids, options) =>
       within(clock, PEER_TIMEOUT_MS, options, (to) => queryWithFallback(peer, cids, to)),
   }

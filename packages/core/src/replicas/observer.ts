@@ -1,5 +1,14 @@
-import type { AbortOptions, Clock, PeerId, PinTracker, StateChange, StateReader } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  isEverywhere,
+  type PeerId,
+  type PinTracker,
+  type StateChange,
+  type StateReader,
+} from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { callAll } from '@cluster/runtime'
 import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
@@ -34,7 +43,7 @@ export interface SurveyOptions extends AbortOptions {
   readonly isVerified?: boolean
   /**
    * The members that have stated in their pings that their IPFS node matches their allocations. They are not queried
-   * again while the pinset is unchanged.
+   * again until a pin that is allocated to them is written.
    */
   readonly inSync?: ReadonlySet<PeerId>
 }
@@ -49,7 +58,10 @@ export class ReplicaObserver {
   readonly #written = new Set<CidSet>()
   readonly #listeners = new Set<() => void>()
   #revision = 0
-  #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
+  /** The revision at which a pin was last written that is allocated to a peer, or to all of them. */
+  readonly #writtenAt = new Map<PeerId, number>()
+  #allWrittenAt = 0
+  #latest: ReadonlyMap<PeerId, Report> = new Map()
   /** When each member stopped confirming its replicas, in monotonic milliseconds. */
   readonly #downSince = new Map<PeerId, number>()
   /**
@@ -79,7 +91,7 @@ export class ReplicaObserver {
 
   /** The most recently collected replica report of each member. */
   get reports(): ReadonlyMap<PeerId, Report> {
-    return this.#latest.reports
+    return this.#latest
   }
 
   /**
@@ -114,7 +126,7 @@ export class ReplicaObserver {
    * must dispose of the result.
    */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
-    const { members, log, adminStates } = this.#deps
+    const { members, adminStates } = this.#deps
     const written = new CidSet()
     this.#written.add(written)
     const release = () => {
@@ -122,14 +134,13 @@ export class ReplicaObserver {
       written.clear()
     }
     try {
-      const index = log.appliedIndex()
       const revision = this.#revision
-      const all = await Promise.all(members().map((peer) => this.#reportOf(peer, index, options)))
+      const all = await this.#reportsOf(members(), options)
       const departing = adminStates.peers('drain')
       const rank = ({ peer }: Report) => `${departing.includes(peer)} ${peer}`
       discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
       const reports = new Map(all.map((report) => [report.peer, report]))
-      this.#remember(index, reports)
+      this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const healthy = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
       return new Survey(this.#surveyDeps, { reports, healthy, revision, written, release }, options)
@@ -139,23 +150,49 @@ export class ReplicaObserver {
     }
   }
 
-  async #reportOf(peer: PeerId, index: number, options: SurveyOptions): Promise<Report> {
-    const { state, adminStates, isConnected } = this.#deps
-    const { isVerified = false, inSync, signal } = options
-    const last = this.#latest.reports.get(peer)
-    if (last?.isInSync && index === this.#latest.index && inSync?.has(peer) && isConnected(peer)) return last
+  /** Returns a report for each member, and queries only those whose last report may be outdated. */
+  async #reportsOf(members: readonly PeerId[], options: SurveyOptions): Promise<readonly Report[]> {
+    const { inSync } = options
+    const revision = this.#revision
+    const reports = new Map<PeerId, Report>()
+    const written = new Set<PeerId>()
+    for (const peer of members) {
+      const last = this.#latest.get(peer)
+      if (last === undefined) continue
+      if (last.revision < Math.max(this.#writtenAt.get(peer) ?? 0, this.#allWrittenAt)) written.add(peer)
+      else if (last.isInSync && inSync?.has(peer) && this.#deps.isConnected(peer)) reports.set(peer, last)
+    }
+    const query = async (isDue: (last: Report | undefined) => boolean) => {
+      const due = members.filter((peer) => isDue(reports.get(peer)))
+      const { clock } = this.#deps
+      for await (const reply of callAll(due, (peer) => this.#query(peer, options), { clock, limitMs: 0 })) {
+        if ('error' in reply) throw reply.error
+        reports.set(reply.peer, reply.value)
+      }
+    }
+    await query((last) => last === undefined)
+    // A written pin may lack a replica. Any member may have retained one from an earlier allocation of that pin.
+    if ([...written].some((peer) => !reports.get(peer)?.isInSync))
+      await query((last) => (last?.revision ?? 0) < revision)
+    return members.flatMap((peer) => reports.get(peer) ?? [])
+  }
+
+  async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
+    const { state, log, adminStates } = this.#deps
+    const last = this.#latest.get(peer)
     const report = new Report(peer, listedMaxOf(state))
+    report.revision = this.#revision
     report.ipfsId = last?.ipfsId
     await collect(this.#collectDeps, report, {
-      request: { index, isVerified, notes: adminStates.records },
+      request: { index: log.appliedIndex(), isVerified, notes: adminStates.records },
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
     return report
   }
 
-  #remember(index: number, reports: ReadonlyMap<PeerId, Report>): void {
-    this.#latest = { index, reports }
+  #remember(reports: ReadonlyMap<PeerId, Report>): void {
+    this.#latest = reports
     for (const peer of reports.keys()) this.#everMembers.add(peer)
     const now = this.#deps.clock.monotonic()
     for (const peer of this.#downSince.keys()) if (reports.get(peer)?.confirms !== false) this.#downSince.delete(peer)
@@ -166,6 +203,11 @@ export class ReplicaObserver {
   #apply(changes: readonly StateChange[]): void {
     this.#revision++
     this.#surveyDeps.suspects.apply(changes)
+    for (const change of changes) {
+      if (change.type === 'unpin') continue
+      if (change.type === 'replaced' || isEverywhere(change.pin)) this.#allWrittenAt = this.#revision
+      else for (const peer of change.pin.allocations) this.#writtenAt.set(peer, this.#revision)
+    }
     for (const written of this.#written)
       for (const change of changes) if (change.type === 'pin') written.add(change.pin.cid)
     for (const listener of this.#listeners) listener()

@@ -7,6 +7,8 @@ import type { ReplicaState } from './observed.ts'
 /** One member's report about its replicas. */
 export class Report {
   readonly peer: PeerId
+  /** The number of pinset changes that had been applied when the report was requested. */
+  revision = 0
   isReachable = false
   /** Why the member's replicas could not be confirmed. Empty if they were confirmed. */
   error = 'it has not replied'

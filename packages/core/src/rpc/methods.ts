@@ -1,9 +1,34 @@
 import type { PinsetPoint, VerifyOptions } from '@cluster/interface'
-import { array, bool, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
-import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
+import {
+  array,
+  bool,
+  bytes,
+  bytesView,
+  type Codec,
+  empty,
+  field,
+  int,
+  mapped,
+  own,
+  struct,
+  text,
+  uint,
+} from '@cluster/msgpack'
+import {
+  clusterMethods,
+  defineMethods,
+  pinCodec,
+  pinInfoListCodec,
+  requiredCid,
+  requiredPeerId,
+  streaming,
+  unary,
+} from '@cluster/rpc'
 import * as z from 'zod'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import { historyPage, historyRequest } from './history.ts'
+import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
+import { decodePeerLinks } from './peer-links.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
@@ -70,6 +95,9 @@ const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
 const CHECK_BYTES_MAX = 16 << 20
 /** Maximum number of CIDs per `Cluster.PinSizes` request. */
 export const SIZES_PER_CALL = 200
+/** Limits for a batch of log entries. */
+const ENTRIES_MAX = 1_024
+const ENTRIES_BYTES_MAX = 5 << 20
 const SIZES_BYTES_MAX = 256 << 10
 const pinSizes = z
   .array(z.object({ depth: z.int(), bytes: z.int().nonnegative() }).nullable())
@@ -81,8 +109,20 @@ const LOG_BYTES_MAX = 8 << 20
 const configValues = z.array(z.object({ key: z.string(), value: z.string(), origin: z.string() })).readonly()
 /** Size limit for a configuration, which may contain long lists of peers and tags. */
 const CONFIG_BYTES_MAX = 1 << 20
+const invitation = z.object({
+  id: z.string(),
+  peer: z.string(),
+  state: z.enum(['open', 'used', 'revoked', 'expired']),
+  expiresAt: z.int(),
+  uses: z.int(),
+  usedBy: z.array(z.string()).readonly(),
+})
+/** Size limit for a peer's invitations, each with the peers that have used it. */
+const INVITATIONS_BYTES_MAX = 8 << 20
 /** Size limit for a peer's summary of its own state, which may contain a long error message. */
 const OVERVIEW_BYTES_MAX = 64 << 10
+/** Size limit for the IDs of all members, and of the nodes that IPFS is connected to. */
+const LINKS_BYTES_MAX = 4 << 20
 /** Size limit for the status of a peer's raft log, which may list a few hundred members. */
 const LOG_STATUS_BYTES_MAX = 64 << 10
 
@@ -116,6 +156,15 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: OVERVIEW_BYTES_MAX,
   }),
+  /** Returns the peer's part of the connection graph. It first calls the given members, to check that they respond. */
+  'Cluster.Links': unary({
+    as: 'links',
+    arg: array(requiredPeerId()),
+    reply: json(decodePeerLinks, JSON.stringify),
+    access: 'trusted',
+    argBytesMax: 64 << 10,
+    replyBytesMax: LINKS_BYTES_MAX,
+  }),
   /** Returns the peer's most recent log lines, or none if it does not share its log. */
   'Cluster.Log': unary({
     ...small,
@@ -133,6 +182,27 @@ export const peerMethods = defineMethods({
     reply: json((text) => configValues.parse(JSON.parse(text)), JSON.stringify),
     access: 'trusted',
     replyBytesMax: CONFIG_BYTES_MAX,
+  }),
+  /** Lists the invitations that the peer has created. */
+  'Cluster.Invitations': unary({
+    ...small,
+    as: 'invitations',
+    arg: empty(),
+    reply: json((text) => z.array(invitation).readonly().parse(JSON.parse(text)), JSON.stringify),
+    access: 'trusted',
+    replyBytesMax: INVITATIONS_BYTES_MAX,
+  }),
+  /** Revokes an invitation and returns it, if the peer has created it. */
+  'Cluster.RevokeInvitation': unary({
+    ...small,
+    as: 'revokeInvitation',
+    arg: text(),
+    reply: json(
+      (text) => invitation.nullable().parse(JSON.parse(text)) ?? undefined,
+      (value) => JSON.stringify(value ?? null),
+    ),
+    access: 'trusted',
+    replyBytesMax: INVITATIONS_BYTES_MAX,
   }),
   /** Explains a pin's status on the peer. */
   'PinTracker.Explain': unary({
@@ -210,10 +280,34 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     argBytesMax: 65_536,
   }),
+  /** Gives the caller's latest metrics to the hub, which relays them to all members. */
+  'Cluster.ReportMetrics': unary({
+    as: 'reportMetrics',
+    arg: agedMetrics,
+    reply: empty(),
+    access: 'trusted',
+    argBytesMax: 1 << 20,
+  }),
+  /** A long poll for the metrics of all members. Only the hub answers it. */
+  'Cluster.WatchMetrics': unary({
+    ...small,
+    as: 'watchMetrics',
+    arg: metricWatch,
+    reply: metricTable,
+    access: 'trusted',
+    replyBytesMax: 32 << 20,
+  }),
   /** Returns a log index that includes every write acknowledged before the call. Leader only. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
   /** Writes a pin or unpin, unless the pin has been written since the caller read it. */
   'Consensus.LogDecision': unary({ arg: decision, reply: empty(), access: 'trusted' }),
+  /** Commits a batch of encoded log entries, and returns the index of the last one. */
+  'Consensus.LogEntries': unary({
+    arg: array(bytesView(), { maxLength: ENTRIES_MAX }),
+    reply: uint(),
+    access: 'trusted',
+    argBytesMax: ENTRIES_BYTES_MAX,
+  }),
   /** Returns the cluster ID, if known, for a peer that is about to join. */
   'Consensus.ClusterID': unary({
     ...small,

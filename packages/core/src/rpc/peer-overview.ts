@@ -13,6 +13,15 @@ const large = orNone(
     .transform(BigInt),
 )
 
+const quorum = z
+  .object({
+    voters: z.array(z.string()),
+    down: z.array(z.string()),
+    failureTolerance: count,
+    maxVoters: count.optional(),
+  })
+  .transform(({ maxVoters, ...rest }) => ({ ...rest, ...(maxVoters !== undefined && { maxVoters }) }))
+
 const status = z
   .object({
     ready: z.boolean(),
@@ -22,13 +31,15 @@ const status = z
     commitIndex: count,
     leaderContactMs: orNone(z.number()),
     cluster: orNone(z.string()),
+    quorum: quorum.optional(),
     differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
     diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).optional(),
     scarcePins: count.optional(),
     replicas: z.object({ underReplicated: count, unavailable: count }).optional(),
   })
-  .transform(({ differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
+  .transform(({ quorum, differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
     ...rest,
+    ...(quorum !== undefined && { quorum }),
     ...(replicas !== undefined && { replicas }),
     ...(differsFrom !== undefined && { differsFrom }),
     ...(diverged !== undefined && { diverged }),

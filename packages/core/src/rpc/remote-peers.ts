@@ -9,6 +9,8 @@ import type { ReportChunk, ReportRequest } from './replica-report.ts'
  * itself through this interface.
  */
 export interface RemotePeers extends Callers<PeerMethods> {
+  /** Like `id`, but does not make the peer publish its metrics. */
+  info(peer: PeerId, options?: AbortOptions): Promise<PeerInfo>
   /** The members, as the remote peer sees them. */
   peers(peer: PeerId, options?: AbortOptions): AsyncIterable<PeerInfo>
   statusAll(peer: PeerId, filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
@@ -18,10 +20,13 @@ export interface RemotePeers extends Callers<PeerMethods> {
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
+  /** Resolves to undefined if the peer lacks the method. */
+  logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */
 export interface LocalPeer extends Answers<PeerMethods> {
+  info(options: CallerOptions): Promise<PeerInfo>
   peers(options: CallerOptions): AsyncIterable<PeerInfo>
   statusAll(filter: StatusFilter, options: CallerOptions): AsyncIterable<readonly PinInfo[]>
   recoverAllLocal(options: CallerOptions): AsyncIterable<readonly PinInfo[]>
@@ -29,6 +34,7 @@ export interface LocalPeer extends Answers<PeerMethods> {
   blockStream(blocks: AsyncIterable<Block>, options: CallerOptions): Promise<void>
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
+  logEntries?(entries: readonly Uint8Array[], options: CallerOptions): Promise<number>
 }
 
 /** With `local`, a request is answered by this peer alone. */

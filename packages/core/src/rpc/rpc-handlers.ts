@@ -23,7 +23,7 @@ export function peerHandlers(
   return {
     ...answers(peerMethods, local),
     'Cluster.IDStream': async function* (_, context) {
-      yield await local().id(context)
+      yield await local().info(context)
     },
     'Cluster.Peers': async function* (_, context) {
       yield* local().peers(context)
@@ -53,6 +53,11 @@ export function peerHandlers(
         throw new ClusterError('BAD_REQUEST', { why: `unknown write type "${type}"` })
       const options = { ...context, trace, operation, decidedAt: decidedAt === UNCONDITIONAL ? undefined : decidedAt }
       return noReply(type === 'pin' ? local().logPin(pin, options) : local().logUnpin(pin, options))
+    },
+    'Consensus.LogEntries': async (entries, context) => {
+      const peer = local()
+      if (peer.logEntries !== undefined) return peer.logEntries(entries, context)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'commit a batch', capability: 'batch writes' })
     },
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }

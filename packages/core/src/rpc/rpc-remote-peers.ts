@@ -1,7 +1,8 @@
 import type { LogOptions } from '@cluster/interface'
-import { type AbortOptions, type Block, isClusterError, type PeerId, type Pin } from '@cluster/interface'
+import { type AbortOptions, type Block, ClusterError, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { callers, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
+import { lacksMethod } from './lacks-method.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
@@ -11,6 +12,12 @@ export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOur
 export function createRemotePeers(client: PeerClient): RemotePeers {
   return {
     ...callers(client, peerMethods),
+    async info(peer, options) {
+      if (!client.isOurs(peer)) return client.call(peer, 'Cluster.ID', undefined, options)
+      const [info] = await Array.fromAsync(client.stream(peer, 'Cluster.IDStream', [], options))
+      if (info === undefined) throw new ClusterError('RPC_LOST', { peer, method: 'Cluster.IDStream', why: 'no reply' })
+      return info
+    },
     peers: (peer, options) => client.stream(peer, 'Cluster.Peers', [], options),
     statusAll: (peer, filter, options) =>
       client.isOurs(peer)
@@ -21,6 +28,11 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     blockStream: (peer, blocks, options) => sendBlocks(client, peer, blocks, options),
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
+    logEntries: (peer, entries, options) =>
+      client.call(peer, 'Consensus.LogEntries', entries, options).catch((err: unknown) => {
+        if (!lacksMethod(err)) throw err
+        return undefined
+      }),
   }
 }
 

@@ -6,6 +6,7 @@ import {
   errorText,
   type GlobalPinInfo,
   type IpfsConnector,
+  isAllocatedTo,
   isEverywhere,
   type Monitor,
   type PeerId,
@@ -18,14 +19,17 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import { now } from '../common/time.ts'
 import { decodePing } from '../peers/index.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
+import { streamWhileResponsive } from '../rpc/responsive.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { SlowPeers } from './slow-peers.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 
 export interface StatusQueryDeps {
@@ -34,16 +38,17 @@ export interface StatusQueryDeps {
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
-  readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal'>
+  readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly failureLog: FailureLog
+  readonly slowPeers: SlowPeers
   readonly clock: Clock
 }
 
 /**
- * Idle timeout for a peer's stream of pin statuses. The peer may have to scan much of a large pinset before it finds a
- * pin that matches the filter.
+ * Idle timeout for the pin statuses of a peer that still responds to other calls, for example because only its IPFS node
+ * hangs. A frozen peer times out earlier.
  */
 const STATUS_IDLE_MS = 30_000
 /**
@@ -72,7 +77,9 @@ export async function statusOfCid(
   options: LocalOption = {},
 ): Promise<GlobalPinInfo> {
   if (options.local) return globalOf([await deps.tracker.status(cid, options)])
-  return gather(deps, cid, { ...options, select: allocatedTo, call: requestStatus(deps, cid) })
+  const request = requestStatus(deps, cid)
+  const call: Query['call'] = (peer, to) => deps.slowPeers.call(peer, to, (limited) => request(peer, limited))
+  return gather(deps, cid, { ...options, select: allocatedTo, call })
 }
 
 /**
@@ -129,9 +136,10 @@ async function gather(
   const infos = members
     .filter((peer) => !peers.includes(peer))
     .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
+  const startedAt = clock.monotonic()
   for await (const reply of callAll(peers, call, { clock, ...options })) {
-    if ('value' in reply) infos.push(reply.value)
-    else infos.push(unreachable(deps, reply.peer, cid, pin, reply.error))
+    if ('error' in reply && !options.signal?.aborted) deps.slowPeers.failed(reply.peer, reply.error, startedAt)
+    infos.push('value' in reply ? reply.value : unreachable(deps, reply.peer, cid, pin, reply.error))
   }
   if (pin === undefined) return { ...globalOf(infos), cid, created: now(clock) }
   return { ...globalOf(infos), cid, name: pin.name }
@@ -174,10 +182,13 @@ async function* gatherAll(
   const { self, peerSet, settings, state, clock, failureLog } = deps
   const { filter } = options
   if (options.local || settings.followerMode) {
-    for await (const infos of call(self, options)) yield infos.map((info) => globalOf([info]))
+    for await (const infos of call(self, options)) if (infos.length > 0) yield infos.map((info) => globalOf([info]))
     return
   }
-  yield* mergeStatuses(peerSet.storagePeers(), call, {
+  const failures = new Map<PeerId, unknown>()
+  const probed: StatusStream = (peer, to) =>
+    peer === self ? call(peer, to) : streamWhileResponsive(deps, peer, to, (watched) => call(peer, watched))
+  const merged = mergeStatuses(peerSet.storagePeers(), probed, {
     ...options,
     clock,
     globalOf,
@@ -189,8 +200,41 @@ async function* gatherAll(
       }
       return unreachable(deps, peer, cid, pin, err)
     },
-    onFailure: (peer, err) => failureLog.failed(peer, 'report its statuses', err),
+    onFailure: (peer, err) => {
+      failures.set(peer, err)
+      failureLog.failed(peer, 'report its statuses', err)
+    },
   })
+  yield* (filter & TrackerStatus.clusterError) === 0 ? merged : withUnlisted(deps, merged, failures, options)
+}
+
+/**
+ * Appends the pins of failed peers that no other peer has listed, because the filter excludes them there. Otherwise a
+ * request for errors would find none while a peer is down.
+ */
+async function* withUnlisted(
+  deps: StatusQueryDeps,
+  merged: AsyncIterable<readonly GlobalPinInfo[]>,
+  failures: ReadonlyMap<PeerId, unknown>,
+  { signal }: AbortOptions,
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const listed = new CidSet()
+  using _ = { [Symbol.dispose]: () => listed.clear() }
+  for await (const infos of merged) {
+    for (const { cid } of infos) listed.add(cid)
+    yield infos
+  }
+  if (failures.size === 0) return
+  for await (const pins of deps.state.list(signal && { signal })) {
+    const infos = pins.flatMap((pin) => {
+      if (pin.type === PinType.meta || listed.has(pin.cid)) return []
+      const failed = [...failures].filter(([peer]) => isAllocatedTo(pin, peer))
+      return failed.length === 0
+        ? []
+        : globalOf(failed.map(([peer, err]) => unreachable(deps, peer, pin.cid, pin, err)))
+    })
+    if (infos.length > 0) yield infos
+  }
 }
 
 const unreachable = (deps: StatusQueryDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>

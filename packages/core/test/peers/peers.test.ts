@@ -1,4 +1,4 @@
-import { pinOf } from '@cluster/interface'
+import { ClusterError, pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
@@ -308,13 +308,12 @@ describe('the connection graph', () => {
 
   it('has the links of the other peers while one peer hangs', async () => {
     world = await World.start(3)
-    const third = world.peer(2)
-    third.local = {
-      ...third.local,
-      id: () => new Promise(() => {}),
-      peers: async function* () {
-        yield await new Promise<never>(() => {})
-      },
+    world.frozen.add(PEERS[2])
+    // This peer acts like a Go peer or an earlier release.
+    const second = world.peer(1)
+    second.local = {
+      ...second.local,
+      links: () => Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.Links' })),
     }
     const asking = world.first.cluster.connectGraph()
     await settle()

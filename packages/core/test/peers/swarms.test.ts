@@ -1,6 +1,6 @@
 import type { Metric, MultiaddrText } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { encodePing } from '../../src/peers/identity.ts'
 import { SwarmLinks } from '../../src/peers/swarms.ts'
 
@@ -59,6 +59,7 @@ const start = async (intervalMs: number): Promise<SwarmLinks> => {
     members: () => ['self', 'other'],
     addresses: { addressesOf: () => known },
     intervalMs,
+    hasStalledPins: () => false,
     onConnected: () => {
       notifications++
     },
@@ -142,4 +143,82 @@ it('connects nothing when disabled', async () => {
   receive(pingOf('other', [address]))
   await clock.advance(INTERVAL_MS)
   expect(dialled).toEqual([])
+})
+
+describe('the links of one peer', () => {
+  /** Starts the links of peer 0, whose IPFS node can reach all other nodes. */
+  async function startAmong(count: number) {
+    const members = Array.from({ length: count }, (_, i) => `peer ${String(i).padStart(2, '0')}`)
+    const node = { peered: new Set<string>(), ever: new Set<string>(), most: 0, checks: 0, isStalled: false }
+    const links = new SwarmLinks({
+      self: 'peer 00',
+      ipfs: {
+        async swarmPeers() {
+          node.checks++
+          return [...node.peered]
+        },
+        async connectSwarms(addresses) {
+          for (const each of addresses) for (const set of [node.peered, node.ever]) set.add(each.replace(/.*\//, ''))
+          node.most = Math.max(node.most, node.peered.size)
+        },
+        async releaseSwarms(nodes) {
+          for (const each of nodes) node.peered.delete(each)
+        },
+      },
+      monitor: {
+        latest: () => members.map((peer) => pingOf(peer, [address])),
+        onMetric(listener) {
+          receive = listener
+          return () => {}
+        },
+      },
+      members: () => members,
+      addresses: { addressesOf: () => [] },
+      intervalMs: INTERVAL_MS,
+      hasStalledPins: () => node.isStalled,
+      onConnected: () => {},
+      clock,
+      logger: new MemoryLogger(),
+    })
+    await links.start()
+    await clock.advance(INTERVAL_MS)
+    return { members, node, links }
+  }
+
+  it.each([
+    [10, 9],
+    [33, 32],
+    [100, 8],
+  ])('among %i idle peers are %i', async (count, expected) => {
+    expect((await startAmong(count)).node.ever.size).toBe(expected)
+  })
+
+  it('include the node of any member that has wanted content, and stay bounded', async () => {
+    const { members, node, links } = await startAmong(100)
+    const permanent = [...node.peered]
+    for (const peer of [...members.slice(5, 96), 'peer 05']) {
+      expect(await links.connectTo(peer)).toBe(true)
+      expect(await links.connectTo(peer)).toBe(false)
+      expect([...node.peered]).toEqual(expect.arrayContaining([...permanent, `ipfs of ${peer}`]))
+    }
+    expect(node.most).toBe(32)
+  })
+
+  it('reach every member in turn while a pin is stalled', async () => {
+    const { node } = await startAmong(100)
+    node.isStalled = true
+    await clock.advance(6 * INTERVAL_MS)
+    expect([node.ever.size, node.most]).toEqual([99, 32])
+  })
+
+  it('are not checked again for a ping in which only other values have changed', async () => {
+    const { node } = await startAmong(10)
+    const ping = pingOf('peer 01', [address])
+    receive(ping)
+    await settle()
+    const before = node.checks
+    receive({ ...ping, value: ping.value.replace('{', '{"in_sync":true,') })
+    await settle()
+    expect(node.checks).toBe(before)
+  })
 })

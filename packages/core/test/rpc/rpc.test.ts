@@ -25,6 +25,7 @@ import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
 import { requestLogStatus, rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { HistoryRequest } from '../../src/rpc/history.ts'
 import { peerMethods } from '../../src/rpc/methods.ts'
+import type { AgedMetric, MetricWatch } from '../../src/rpc/metric-table.ts'
 import type { ReportedOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
@@ -105,6 +106,12 @@ class RecordingPeer implements LocalPeer {
   async id() {
     return info(PEERS[0])
   }
+  async info() {
+    return info(PEERS[1])
+  }
+  async links(silent: readonly PeerId[]) {
+    return { peername: 'one', peers: silent }
+  }
   async *peers() {
     this.#take('peers')
     yield info(PEERS[0])
@@ -154,6 +161,12 @@ class RecordingPeer implements LocalPeer {
 
   async log() {
     return ['a line ☃']
+  }
+  async invitations() {
+    return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
+  }
+  async revokeInvitation(id: string) {
+    return (await this.invitations()).find((each) => each.id === id)
   }
   async config() {
     return [{ key: 'cluster.peername', value: '"☃"', origin: 'default' }]
@@ -218,6 +231,13 @@ class RecordingPeer implements LocalPeer {
     this.#take('comparePinset', from, theirs)
     return { index: theirs.index - 1, digest: '0123456789abcdef' }
   }
+  reported: readonly AgedMetric[] = []
+  async reportMetrics(metrics: readonly AgedMetric[]) {
+    this.reported = metrics
+  }
+  async watchMetrics({ after, waitMs }: MetricWatch) {
+    return { position: after + waitMs, metrics: this.reported }
+  }
   async readIndex() {
     this.#take('readIndex')
     return 2 ** 40
@@ -281,6 +301,13 @@ describe('peer RPC', () => {
     isTrusted = true
   })
 
+  test('relayed metrics arrive with every field and their age', async () => {
+    const fields = { name: 'tag:☃', peer: PEERS[0], value: 'v', expire: 2n ** 62n, weight: -5n, receivedAt: 1n }
+    const metrics = [{ metric: { ...fields, valid: true, partitionable: true }, ageMs: 70_000 }]
+    await remote.reportMetrics(to, metrics)
+    expect(await remote.watchMetrics(to, { after: 2 ** 40, waitMs: 5 })).toEqual({ position: 2 ** 40 + 5, metrics })
+  })
+
   test('writes arrive with every field', async () => {
     const pin = {
       ...pinOf(cidOf(1), {
@@ -323,6 +350,14 @@ describe('peer RPC', () => {
     ])
   })
 
+  test('requests the information of a Go peer by the unary call, and of others by the stream', async () => {
+    expect([(await remoteOfGo.info(to)).id, (await remote.info(to)).id]).toEqual([PEERS[0], PEERS[1]])
+  })
+
+  test('returns the links of a peer', async () => {
+    expect(await remote.links(to, [PEERS[2]])).toEqual({ peername: 'one', peers: [PEERS[2]] })
+  })
+
   test('returns the read index', async () => {
     expect(await remote.readIndex(to)).toBe(2 ** 40)
   })
@@ -363,6 +398,9 @@ describe('peer RPC', () => {
     expect(await remote.explain(to, cidOf(1))).toEqual(EXPLANATION)
     expect(await remote.log(to)).toEqual(await local.log())
     expect(await remote.config(to)).toEqual(await local.config())
+    expect(await remote.invitations(to)).toEqual(await local.invitations())
+    for (const id of ['a1', 'b2'])
+      expect(await remote.revokeInvitation(to, id)).toEqual(await local.revokeInvitation(id))
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])
   })
