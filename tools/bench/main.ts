@@ -11,6 +11,8 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],
   history: ['tests/e2e/bench/history.ts'],
+  scale: ['tests/e2e/bench/scale.ts'],
+  large: ['tests/e2e/bench/large-state.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [
     'tests/e2e/bench/pinning.ts',

@@ -9,6 +9,7 @@ import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
+import { bulkRate } from './bulk.ts'
 import { type BenchCluster, startBoth, startOurs, untilIdle } from './clusters.ts'
 import { createGoPeers, GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
@@ -19,19 +20,21 @@ import { cpuMs, memoryMb, timed } from './process-stats.ts'
  * Prints the table of measurements in docs/performance.md. Includes Go if GO_CLUSTER_SERVICE points to its
  * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations alternate. Needs a build.
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
- * `pnpm bench [--rounds N] [--seconds N] [--only idle,ctl,pins,reads,failover,adds]`.
+ * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover,adds]`.
  */
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
+    clients: { type: 'string', default: '1,16,64,256' },
     beside: { type: 'string' },
-    only: { type: 'string', default: 'idle,ctl,pins,reads,failover,adds' },
+    only: { type: 'string', default: 'idle,ctl,pins,bulk,reads,failover,adds' },
   },
   strict: false,
 })
 const ROUNDS = Number(values.rounds)
 const SECONDS = Number(values.seconds)
+const CLIENTS = String(values.clients).split(',').map(Number)
 const wanted = new Set(String(values.only).split(','))
 const GO_CTL = GO_SERVICE && join(dirname(GO_SERVICE), 'ipfs-cluster-ctl')
 const EARLIER =
@@ -115,14 +118,16 @@ async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
   row('`ctl id`, ms', rounds)
 }
 
-async function pins(clusters: readonly BenchCluster[]): Promise<void> {
-  for (const connections of [1, 16, 64, 256]) {
+const TWO_REPLICAS = '?replication-min=2&replication-max=2'
+
+async function pins(clusters: readonly BenchCluster[], counts: readonly number[], query = ''): Promise<void> {
+  for (const connections of counts) {
     const results: ReadonlyMap<Name, Load>[] = []
     for (let round = 0; round < ROUNDS; round++) {
       const loads = new Map<Name, Load>()
       for (const cluster of clusters) {
         const { restUrl: url } = await cluster.leader()
-        const path = (n: number) => `/pins/${cidOf(`${connections} ${round} ${n}`)}`
+        const path = (n: number) => `/pins/${cidOf(`${connections}${query} ${round} ${n}`)}${query}`
         loads.set(cluster.name, await load({ url, method: 'POST', connections, seconds: SECONDS, path }))
         await untilIdle(cluster)
       }
@@ -131,11 +136,22 @@ async function pins(clusters: readonly BenchCluster[]): Promise<void> {
     const of = (key: keyof Load): Rounds =>
       results.map((loads) => Object.fromEntries([...loads].map(([name, result]) => [name, result[key]])))
     const clients = connections === 1 ? '1 client' : `${connections} clients`
-    row(`write throughput, ${clients}, pins/s`, of('perSecond'))
-    if (connections !== 1 && connections !== 64) continue
+    row(`write throughput, ${clients}${query && ', two replicas'}, pins/s`, of('perSecond'))
+    if (query || (connections !== 1 && connections !== 64)) continue
     row(`write latency, ${clients}, p50, ms`, of('p50Ms'))
     row(`write latency, ${clients}, p99, ms`, of('p99Ms'))
   }
+}
+
+async function bulk(): Promise<void> {
+  await using running = new AsyncDisposableStack()
+  const clusters = (await startClusters()).map((cluster) => running.use(cluster))
+  for (const cluster of clusters) await untilIdle(cluster)
+  const before = new Map(clusters.map((cluster) => [cluster, cluster.changesOfLeader()]))
+  const rounds = await inRounds((round) => ofEach(clusters, (cluster) => bulkRate(cluster, round, SECONDS)))
+  row('pins in bulk (Go: best rate of single requests), pins/s', rounds)
+  const changes = await ofEach(clusters, async (cluster) => cluster.changesOfLeader() - (before.get(cluster) ?? 0))
+  row('changes of leader that the peers logged meanwhile', [changes])
 }
 
 /** Kills the leader, and returns the milliseconds until a follower acknowledges a pin. */
@@ -246,10 +262,12 @@ if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
     if (wanted.has('ctl')) await ctl(clusters)
     if (wanted.has('pins') || wanted.has('reads')) for (const cluster of clusters) await warmUp(cluster)
     if (wanted.has('reads')) await reads(clusters)
-    if (wanted.has('pins')) await pins(clusters)
+    if (wanted.has('pins')) await pins(clusters, CLIENTS)
+    if (wanted.has('pins')) await pins(clusters, [64], TWO_REPLICAS)
   } finally {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
   }
 }
+if (wanted.has('bulk')) await bulk()
 if (wanted.has('failover')) await failover()
 if (wanted.has('adds')) await adds()

@@ -8,9 +8,7 @@ import { cidOf } from '../src/pins.ts'
 const [, , count, preloaded] = process.argv
 const fakes = await Promise.all(Array.from({ length: Number(count) }, () => FakeKubo.start({ everythingExists: true })))
 for (let n = 0; n < Number(preloaded); n++) {
-  // Copy the CID through a Buffer to get a flat string. The original was built character by character, so V8 stores it
-  // as a tree of fragments that takes nearly 2 kB.
-  const cid = Buffer.from(cidOf(`pin ${n}`)).toString()
+  const cid = cidOf(`pin ${n}`)
   for (const { repo } of fakes) repo.pins.set(cid, 'recursive')
 }
 // Exit if the parent process is killed.

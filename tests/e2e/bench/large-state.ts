@@ -1,24 +1,43 @@
+import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { TestCluster } from '../src/cluster.ts'
+import { runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 import { freePorts } from '../src/ports.ts'
 import { untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
-import { cpuMs, memoryMb, seconds, timed } from './process-stats.ts'
+import { load } from './http-load.ts'
+import { cpuMs, type Measured, memoryMb, seconds, timed } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * Benchmarks one peer with a large, fully pinned pinset: import, export, restart, memory, disk usage, listing, and
- * traffic with a second peer.
- * `node --conditions=@cluster/source tests/e2e/bench/large-state.ts [--pins N]`. Needs a build.
+ * Benchmarks one peer with a large, fully pinned pinset: import, start, memory, lookups and disk usage. Optionally
+ * also export, listing, and traffic with a second peer. Needs a build.
+ * `pnpm bench large [--pins N,N] [--only export,lists,join] [--keep FOLDER]`. `--keep` keeps each peer's directory for
+ * later runs, which then skip the import and the first start. It rules out `join`, which would change the peerset.
  */
 
-const { values } = parseArgs({ options: { pins: { type: 'string', default: '1000000' } }, strict: false })
-const PINS = Number(values.pins)
+const { values } = parseArgs({
+  options: {
+    pins: { type: 'string', default: '1000000' },
+    only: { type: 'string', default: 'export,lists,join' },
+    keep: { type: 'string' },
+  },
+  strict: false,
+})
+const wanted = new Set(String(values.only).split(','))
+const KEEP = typeof values.keep === 'string' ? values.keep : undefined
+/** Limit for each step. With ten million pins, the first start is followed by half an hour of work. */
+const STEP_SECONDS = 3_600
+/** A peer is idle once it uses less than `QUIET_CPU_MS` per second for this long. */
+const QUIET_SECONDS = 15
+const QUIET_CPU_MS = 30
+const STARTS = 3
+const LOOKUPS = 5_000
 /** Duration of the idle traffic measurement. */
 const REST_SECONDS = 20
 const WRITES = 1_000
@@ -30,7 +49,9 @@ const SCRAPES = 50
 const IDLE_SECONDS = 30
 
 async function command(peer: Peer, ...args: string[]): Promise<string> {
-  const { ms, value } = await timed(() => peer.service(['state', ...args]))
+  const { ms, value } = await timed(() =>
+    runCommand(peer.programs.service, ['state', ...args], { env: peer.env, timeoutMs: STEP_SECONDS * 1_000 }),
+  )
   if (value.code !== 0) throw new Error(`state ${args.join(' ')}: ${value.stderr}`)
   return seconds(ms)
 }
@@ -72,54 +93,114 @@ async function traffic(peer: Peer): Promise<number> {
   return Object.values(byProtocol).reduce((sum, { total_in, total_out }) => sum + total_in + total_out, 0)
 }
 
-using fakes = await startFakeKubos(2, PINS)
-await using cluster = await TestCluster.create()
-const peer = await cluster.addPeer({ ipfs: { kubo: fakes.apis[0] ?? '' } })
-const [metricsPort] = await freePorts(1)
-await peer.configure({
-  'observations.metrics': { enable_stats: true, prometheus_endpoint: `/ip4/127.0.0.1/tcp/${metricsPort}` },
-})
-const file = join(cluster.folder, 'state.jsonl')
-await writeState(file, PINS)
-console.log(`import of ${PINS} pins: ${await command(peer, 'import', '-f', file)} (Go: 19-28 s for a million)`)
-console.log(`export: ${await command(peer, 'export', '-f', join(cluster.folder, 'export.jsonl'))} (Go: 11-14 s)`)
-for (const start of ['first start', 'restart']) {
-  const { ms } = await timed(async () => {
-    peer.start()
-    await peer.ready(120_000)
-  })
-  if (start === 'restart') console.log(`GET /allocations during the startup scan: ${await list(peer, '/allocations')}`)
-  const rest = await timed(() => untilIdle(cluster))
-  const { all, own } = memoryMb(peer)
-  console.log(
-    `${start}: ready after ${seconds(ms)}, idle ${seconds(rest.ms)} later with ${all} MB, ${own} MB without mapped files (Go: 4.3-5.2 s, 650-1060 MB)`,
-  )
-  if (start === 'first start') await peer.stop()
+function memoryOf(peer: Peer): string {
+  const { all, own, peak } = memoryMb(peer)
+  return `${all} MB, ${own} MB without mapped files, ${peak} MB at the peak`
 }
-console.log(`GET /allocations: ${await list(peer, '/allocations')}`)
-console.log(`GET /pins: ${await list(peer, '/pins')}`)
-console.log(`GET /pins?filter=error: ${await list(peer, '/pins?filter=error')}`)
-await sleep(IDLE_SECONDS * 1_000)
-const { all, own, peak } = memoryMb(peer)
-console.log(
-  `${IDLE_SECONDS} s after the lists: ${all} MB (goal: 400), ${own} MB without mapped files; ${peak} MB peak so far`,
-)
-const beforeScrapes = cpuMs(peer)
-for (let n = 0; n < SCRAPES; n++) await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
-console.log(`GET /metrics: ${((cpuMs(peer) - beforeScrapes) / SCRAPES).toFixed(1)} ms of CPU`)
-console.log(`data directory: ${await diskMb(peer.setup.folder)} MB`)
 
-const joiner = await cluster.addPeer({ ipfs: { kubo: fakes.apis[1] ?? '' } })
-const { ms: joinMs } = await timed(async () => {
-  joiner.start({ args: ['--bootstrap', peer.address] })
-  await joiner.ready(120_000)
-})
-console.log(`join: ready after ${seconds(joinMs)}, ${((await traffic(joiner)) / 1e6).toFixed(1)} MB of traffic`)
-await untilIdle(cluster)
-const beforeRest = await traffic(joiner)
-await sleep(REST_SECONDS * 1_000)
-const atRestBytes = (await traffic(joiner)) - beforeRest
-console.log(`idle: ${(atRestBytes / REST_SECONDS).toFixed(0)} bytes/s between two peers`)
-const beforeWrites = await traffic(joiner)
-for (let n = 0; n < WRITES; n++) await pin(peer, cidOf(`written ${n}`))
-console.log(`per pin: ${(((await traffic(joiner)) - beforeWrites) / WRITES).toFixed(0)} bytes between two peers`)
+async function start(peer: Peer, args: readonly string[] = []): Promise<string> {
+  const logged = peer.log.length
+  const { ms } = await timed(async () => {
+    // A kept directory has the ports of an earlier run.
+    peer.start({ args, env: peer.initEnv })
+    await peer.ready(STEP_SECONDS * 1_000)
+    // This line follows the start of the background tasks, such as publishing metrics.
+    while (peer.running && !peer.log.includes('IPFS Cluster is READY', logged)) await sleep(10)
+  })
+  return `ready after ${seconds(ms)} (${seconds(cpuMs(peer))} of CPU)`
+}
+
+async function stop(peer: Peer): Promise<void> {
+  peer.signal('SIGTERM')
+  await peer.exited(STEP_SECONDS * 1_000)
+}
+
+/** Waits until the scans that follow a start have ended. A peer may pause for seconds meanwhile, while IPFS works. */
+async function settle(peer: Peer, ipfs: Measured): Promise<string> {
+  const busy = () => cpuMs(peer) + cpuMs(ipfs)
+  const { ms } = await timed(async () => {
+    for (let second = 0; second < STEP_SECONDS; second += QUIET_SECONDS) {
+      const before = busy()
+      await sleep(QUIET_SECONDS * 1_000)
+      if (busy() - before < QUIET_SECONDS * QUIET_CPU_MS) return
+    }
+    throw new Error(`the peer is still busy after ${STEP_SECONDS} s\n${peer.tail()}`)
+  })
+  return `idle ${seconds(ms)} later (${seconds(cpuMs(peer))} of CPU), with ${memoryOf(peer)}`
+}
+
+async function fill(peer: Peer, fakes: Measured, file: string, pins: number): Promise<void> {
+  await peer.init()
+  await writeState(file, pins)
+  console.log(`import: ${await command(peer, 'import', '-f', file)} (Go: 19-28 s for a million)`)
+  console.log(`first start: ${await start(peer)}, ${await settle(peer, fakes)}`)
+  await stop(peer)
+}
+
+/** Looks up pins one at a time. They are spread over the pinset, and none is looked up twice. */
+async function lookUp(peer: Peer, pins: number): Promise<string> {
+  const round = (offset: number) => {
+    const paths = Array.from({ length: LOOKUPS }, (_, n) => `/allocations/${cidOf(`pin ${(offset + n) % pins}`)}`)
+    return load({ url: peer.restUrl, connections: 1, count: LOOKUPS, path: (n) => paths[n] ?? '' })
+  }
+  // V8 optimizes the code during the first round.
+  await round(0)
+  const before = cpuMs(peer)
+  const { p50Ms, p99Ms } = await round(LOOKUPS)
+  const cpu = (cpuMs(peer) - before) / LOOKUPS
+  return `p50 ${p50Ms.toFixed(3)} ms, p99 ${p99Ms.toFixed(2)} ms, ${cpu.toFixed(3)} ms of CPU`
+}
+
+async function lists(peer: Peer, metricsPort: number | undefined): Promise<void> {
+  for (const path of ['/allocations', '/pins', '/pins?filter=error'])
+    console.log(`GET ${path}: ${await list(peer, path)}`)
+  await sleep(IDLE_SECONDS * 1_000)
+  console.log(`${IDLE_SECONDS} s after the lists: ${memoryOf(peer)}`)
+  const before = cpuMs(peer)
+  for (let n = 0; n < SCRAPES; n++) await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+  console.log(`GET /metrics: ${((cpuMs(peer) - before) / SCRAPES).toFixed(1)} ms of CPU`)
+}
+
+async function joinTo(peer: Peer, joiner: Peer): Promise<void> {
+  const ready = await start(joiner, ['--bootstrap', peer.address])
+  console.log(`join: ${ready}, ${((await traffic(joiner)) / 1e6).toFixed(1)} MB of traffic`)
+  await untilIdle({ peers: [peer, joiner] }, STEP_SECONDS)
+  const beforeRest = await traffic(joiner)
+  await sleep(REST_SECONDS * 1_000)
+  const atRestBytes = (await traffic(joiner)) - beforeRest
+  console.log(`idle: ${(atRestBytes / REST_SECONDS).toFixed(0)} bytes/s between two peers`)
+  const beforeWrites = await traffic(joiner)
+  for (let n = 0; n < WRITES; n++) await pin(peer, cidOf(`written ${n}`))
+  console.log(`per pin: ${(((await traffic(joiner)) - beforeWrites) / WRITES).toFixed(0)} bytes between two peers`)
+}
+
+async function measure(pins: number): Promise<void> {
+  console.log(`\n${pins} pins`)
+  const joins = wanted.has('join') && KEEP === undefined
+  using fakes = await startFakeKubos(joins ? 2 : 1, pins)
+  await using cluster = await TestCluster.create()
+  const [metricsPort] = await freePorts(1)
+  const folder = resolve(KEEP ?? cluster.folder, String(pins))
+  const [peer] = await cluster.newPeers(1, { folder, ipfs: { kubo: fakes.apis[0] ?? '' } })
+  if (peer === undefined) throw new Error('no peer was created')
+  const file = join(cluster.folder, 'state.jsonl')
+  if (!existsSync(folder)) await fill(peer, fakes, file, pins)
+  await peer.configure({
+    'observations.metrics': { enable_stats: true, prometheus_endpoint: `/ip4/127.0.0.1/tcp/${metricsPort}` },
+  })
+  if (wanted.has('export'))
+    console.log(`export: ${await command(peer, 'export', '-f', file)} (Go: 11-14 s for a million)`)
+  for (let round = 1; round <= STARTS; round++) {
+    console.log(`restart: ${await start(peer)} (Go: 4.3-5.2 s for a million)`)
+    if (round < STARTS) await stop(peer)
+  }
+  if (wanted.has('lists')) console.log(`GET /allocations during the startup scan: ${await list(peer, '/allocations')}`)
+  console.log(`${await settle(peer, fakes)} (Go: 650-1060 MB for a million)`)
+  console.log(`GET /allocations/CID: ${await lookUp(peer, pins)}; afterwards ${memoryOf(peer)}`)
+  if (wanted.has('lists')) await lists(peer, metricsPort)
+  console.log(`data directory: ${await diskMb(folder)} MB`)
+  if (joins) await joinTo(peer, await cluster.addPeer({ ipfs: { kubo: fakes.apis[1] ?? '' } }))
+  await stop(peer)
+}
+
+for (const pins of String(values.pins).split(',')) await measure(Number(pins))

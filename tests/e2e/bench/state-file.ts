@@ -1,23 +1,25 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { cidOf } from '../src/pins.ts'
 
 const LINES_PER_WRITE = 5_000
+const NUMBER_MASK = 2n ** 26n - 1n
 
 /**
- * Writes a state export with the given number of pins, sorted by CID. Pin number N has the CID `cidOf('pin N')`. The
+ * Writes a state export with the given number of pins, sorted by the start of the CID. Pin number N has the CID `cidOf('pin N')`. The
  * pins are allocated to `holder` if it is given, and otherwise to every peer.
  */
 export async function writeState(file: string, pins: number, holder?: string): Promise<void> {
-  const digests = Array.from({ length: pins }, (_, n) => ({
-    n,
-    digest: createHash('sha256').update(`pin ${n}`).digest(),
-  }))
-  digests.sort((a, b) => Buffer.compare(a.digest, b.digest))
+  // Each entry has the start of the digest in its high bits and N in its low bits. Ten million objects would take gigabytes.
+  const order = new BigUint64Array(pins)
+    .map((_, n) => (hash('sha256', `pin ${n}`, 'buffer').readBigUInt64BE() & ~NUMBER_MASK) | BigInt(n))
+    .sort()
   const out = createWriteStream(file)
   for (let at = 0; at < pins; at += LINES_PER_WRITE) {
-    const lines = digests.slice(at, at + LINES_PER_WRITE).map(({ n }) => line(n, holder))
+    const lines = Array.from(order.subarray(at, at + LINES_PER_WRITE), (entry) =>
+      line(Number(entry & NUMBER_MASK), holder),
+    )
     if (!out.write(lines.join(''))) await once(out, 'drain')
   }
   out.end()

@@ -23,6 +23,8 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   sizes?: SizeStore | undefined
   config: { readonly reserve_bytes?: number | undefined; readonly gc_when_full?: boolean | undefined } | undefined
   metrics: Monitor['latest']
+  /** Whether a peer is a member with a valid ping. This is called for every ping. */
+  isLive: (peer: PeerId) => boolean
   collect: ReclaimerDeps['collect']
   random: Random
 }
@@ -42,7 +44,7 @@ export class Capacity implements Startable {
     const { ipfs, config, metrics, clock } = deps
     const livePeers = () => metrics('ping').map(({ peer }) => peer)
     this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
-    this.members = new MemberSpace(metrics, clock)
+    this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace(deps)
     this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
     const collect = (options: AbortOptions) => deps.collect(options).then(() => this.own.changed())
@@ -59,6 +61,11 @@ export class Capacity implements Startable {
       },
     })
     this.ipfs = this.#guard.connector()
+  }
+
+  /** The IPFS connector for a client's download, which must not fill the disk either. */
+  forDownload(options: AbortOptions): Promise<IpfsConnector> {
+    return this.#guard.forDownload(options)
   }
 
   start(): Promise<void> {

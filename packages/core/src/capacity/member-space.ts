@@ -6,12 +6,14 @@ import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 /** Tracks the free disk space of all members, based on their metrics. */
 export class MemberSpace {
   readonly #latest: Monitor['latest']
+  readonly #isLive: (peer: PeerId) => boolean
   readonly #clock: Clock
   readonly #reports = new Map<PeerId, SpaceReport>()
   readonly #alerts = new AlertLog()
 
-  constructor(latest: Monitor['latest'], clock: Clock) {
+  constructor(latest: Monitor['latest'], isLive: (peer: PeerId) => boolean, clock: Clock) {
     this.#latest = latest
+    this.#isLive = isLive
     this.#clock = clock
   }
 
@@ -44,10 +46,6 @@ export class MemberSpace {
 
   heldNote(peer: PeerId): string {
     return heldNote(this.#reports.get(peer)?.held)
-  }
-
-  #isLive(peer: PeerId): boolean {
-    return this.#latest('ping').some((ping) => ping.peer === peer)
   }
 
   /**

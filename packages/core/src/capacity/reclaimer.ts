@@ -55,10 +55,15 @@ export class Reclaimer {
     try {
       await collect({ signal })
       this.#isFailing = false
-      logger.info('ran garbage collection to delete the blocks left by a pin or upload that ran out of disk space')
+      logger.info(
+        'ran garbage collection to delete the blocks left by a pin, upload or download that ran out of disk space',
+      )
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
-        logger.warn('cannot delete the blocks left by a pin or upload that ran out of disk space; will retry', { err })
+        logger.warn(
+          'cannot delete the blocks left by a pin, upload or download that ran out of disk space; will retry',
+          { err },
+        )
       this.#isFailing = true
       this.#isWanted = true
     }

@@ -54,7 +54,7 @@ export interface SpaceGuardDeps extends SamplerDeps {
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
   onNoSpace: (pin: Pin, why: string) => void
-  /** Called when a pin or an add has used up the space and left unpinned blocks behind. */
+  /** Called when a pin, an add or a download has used up the space and left unpinned blocks behind. */
   onFilled: () => void
   /**
    * Returns a suffix for out-of-space messages. It states how much removed content IPFS still keeps so that the removal
@@ -117,6 +117,30 @@ export class SpaceGuard {
           throw err
         }),
     })
+  }
+
+  /**
+   * Returns the connector for one client's download. IPFS stores each block that it fetches, so a full peer serves only
+   * the blocks that it has.
+   */
+  async forDownload(options: AbortOptions): Promise<IpfsConnector> {
+    const { ipfs, gauge, onFilled } = this.#deps
+    const roomAtStart = await gauge.recent(options)
+    let room = roomAtStart
+    const blockGet: IpfsConnector['blockGet'] = async (cid, call) => {
+      // Do not wait for a measurement, which can take seconds. Without a signal it cannot fail.
+      void gauge.recent({}).then((bytes) => (room = bytes))
+      const isOffline = room <= 0
+      try {
+        return await ipfs.blockGet(cid, { ...call, isOffline })
+      } catch (cause) {
+        if (!isNoSpaceError(cause) && !(isOffline && isClusterError(cause, 'CONTENT_NOT_HERE'))) throw cause
+        if (roomAtStart > 0) onFilled()
+        const why = `this peer has no space to fetch block ${cid}: download through a peer that holds the pin`
+        throw new ClusterError('IPFS_FAILED', { why }, { cause })
+      }
+    }
+    return withMethods(ipfs, { blockGet })
   }
 
   /** Call this when a CID is unpinned. */

@@ -51,12 +51,13 @@ export async function attempt(
     } else if (await own.isDamaged(pin.cid)) return { type: 'damaged' }
     if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(deps, pin, signal)))
       return { type: (await hasRoot(deps.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
+    if (!run.isOffline && operation.holder !== undefined) await deps.sources?.connect?.(operation.holder, { signal })
     await makePin(deps, pin, run, signal)
     // Check again whether the pin is damaged. More blocks may have been reported as lost since the repair above.
     return { type: operation.isDamaged && (await own.isDamaged(pin.cid)) ? 'damaged' : 'done' }
   } catch (err) {
     if (run.hasTimedOut) {
-      const data = { cid: operation.cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0 }
+      const data = { cid: operation.cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0, asked: deps.ipfs.sourceCount?.() }
       return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
     }
     return outcomeOfError(run, err, isForGc)

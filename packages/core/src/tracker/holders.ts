@@ -1,4 +1,4 @@
-import type { CidText, Clock, Logger, PeerId, Timer } from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, Logger, PeerId, Timer } from '@cluster/interface'
 import type { Operation } from './operation.ts'
 import { Ranked } from './ranked.ts'
 
@@ -16,12 +16,23 @@ export const HOLDINGS_MAX = 32
 const WAITING_MAX = 20_000
 /** Delay before a member is queried again after a failure. */
 const RETRY_MS = 5_000
+/**
+ * How many members are asked about a CID at first. The rest are asked after `ASK_ALL_AFTER_MS`, if the content is still
+ * missing. Otherwise a pin with factor -1 would make every peer call every other.
+ */
+const ASKED_FIRST = 16
+const ASK_ALL_AFTER_MS = 2_000
+/** The rest are asked at most this often, so that pins share requests. */
+const GATHER_MS = 500
 
 /** The other members, as sources of content. */
 export interface Sources {
+  /** The members in the order in which to ask them. */
   members(): readonly PeerId[]
   /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
   holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
+  /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
+  connect?(peer: PeerId, options?: AbortOptions): Promise<boolean>
 }
 
 export interface HoldersDeps {
@@ -30,7 +41,7 @@ export interface HoldersDeps {
   logger: Logger
   /** Whether the pin operation would still benefit from learning that a member holds its content. */
   isOpen: (operation: Operation) => boolean
-  onFound: (operation: Operation, holding: Exclude<Holding, 'none'>) => void
+  onFound: (operation: Operation, holding: Exclude<Holding, 'none'>, peer: PeerId) => void
 }
 
 interface Queries {
@@ -47,13 +58,50 @@ interface Queries {
 export class Holders {
   readonly #deps: HoldersDeps
   readonly #queries = new Map<PeerId, Queries>()
+  /** The pins about which only the first members have been asked, oldest first. */
+  readonly #partlyAsked = new Map<Operation, { readonly dueAt: number; readonly asked: readonly PeerId[] }>()
+  #timer: Timer | undefined
 
   constructor(deps: HoldersDeps) {
     this.#deps = deps
   }
 
   find(operation: Operation): void {
-    for (const peer of this.#deps.sources.members()) {
+    const { sources, clock } = this.#deps
+    const members = sources.members()
+    if (members.length <= ASKED_FIRST) {
+      this.#ask(members, operation)
+      return
+    }
+    const allocated = operation.allocations?.filter((peer) => members.includes(peer)) ?? []
+    const asked = [...new Set([...allocated, ...members.slice(0, ASKED_FIRST)])].slice(0, ASKED_FIRST)
+    this.#ask(asked, operation)
+    this.#partlyAsked.delete(operation)
+    this.#partlyAsked.set(operation, { dueAt: clock.monotonic() + ASK_ALL_AFTER_MS, asked })
+    this.#timer ??= clock.schedule(ASK_ALL_AFTER_MS, () => this.#askTheRest())
+  }
+
+  #askTheRest(): void {
+    const { sources, clock, isOpen } = this.#deps
+    const members = sources.members()
+    const now = clock.monotonic()
+    this.#timer = undefined
+    for (const [operation, { dueAt, asked }] of this.#partlyAsked) {
+      if (dueAt > now) {
+        this.#timer = clock.schedule(Math.max(dueAt - now, GATHER_MS), () => this.#askTheRest())
+        return
+      }
+      this.#partlyAsked.delete(operation)
+      if (isOpen(operation))
+        this.#ask(
+          members.filter((peer) => !asked.includes(peer)),
+          operation,
+        )
+    }
+  }
+
+  #ask(peers: readonly PeerId[], operation: Operation): void {
+    for (const peer of peers) {
       const { waiting } = this.#queries.get(peer) ?? this.#open(peer)
       waiting.push(operation.cid, operation, operation.rank)
       if (waiting.size > WAITING_MAX) waiting.take('oldest')
@@ -61,6 +109,7 @@ export class Holders {
   }
 
   stop(): void {
+    this.#timer?.cancel()
     for (const { control, retry } of this.#queries.values()) {
       control.abort()
       retry?.cancel()
@@ -86,7 +135,7 @@ export class Holders {
         const holdings = await sources.holdings(peer, cids, { signal })
         for (const [i, operation] of batch.entries()) {
           const holding = holdings[i] ?? 'none'
-          if (holding !== 'none') onFound(operation, holding)
+          if (holding !== 'none') onFound(operation, holding, peer)
         }
       } catch (err) {
         if (signal.aborted) return

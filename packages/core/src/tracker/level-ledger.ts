@@ -128,6 +128,19 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
+    return this.#read(cid)
+  }
+
+  mayHave(cid: CidText): boolean {
+    try {
+      return this.#read(cid) !== undefined
+    } catch {
+      // The ledger is not open, or unreadable. The caller goes on to `get`, which reports a lasting failure.
+      return true
+    }
+  }
+
+  #read(cid: CidText): LedgerMark | undefined {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
     // Read synchronously. For a small pin, a round trip through the thread pool would take longer than all the rest of
     // the work.

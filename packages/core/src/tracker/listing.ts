@@ -29,6 +29,8 @@ import { pinnedHere } from './pinned-here.ts'
  */
 const QUERIES_BEFORE_LIST = 10
 const OPERATIONS_PER_YIELD = 2_000
+/** A scan that matches no pin yields an empty list at this interval, so that the caller sees that it is progressing. */
+const PROGRESS_INTERVAL_MS = 5_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
 /** The dependencies for computing pin statuses. */
@@ -111,6 +113,13 @@ async function* scanPinset(
   const needsIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
   let list: HeldList | undefined
   let queries = 0
+  let reportedAt = deps.clock.monotonic()
+  const isProgressDue = () => {
+    const now = deps.clock.monotonic()
+    if (now - reportedAt < PROGRESS_INTERVAL_MS) return false
+    reportedAt = now
+    return true
+  }
   const askIpfs = (pin: Pin) => {
     if (queries++ === QUERIES_BEFORE_LIST) list = new HeldList(deps, options)
     return statusFromIpfs(deps, pin, options)
@@ -123,12 +132,12 @@ async function* scanPinset(
       if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
       if (info === undefined && needsIpfs) {
         // Yield the statuses known so far before waiting for IPFS.
-        if (infos.length > 0) yield infos.splice(0)
+        if (infos.length > 0 || isProgressDue()) yield infos.splice(0)
         info = await askIpfs(pin)
       }
       if (info !== undefined && matchesFilter(info.status, filter)) infos.push(info)
     }
-    if (infos.length > 0) yield infos
+    if (infos.length > 0 || isProgressDue()) yield infos
   }
 }
 

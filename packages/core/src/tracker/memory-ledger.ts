@@ -16,6 +16,10 @@ export class MemoryLedger implements PinLedger, Startable {
     return this.marks.get(cid)
   }
 
+  mayHave(cid: CidText): boolean {
+    return this.marks.has(cid)
+  }
+
   async set(cid: CidText, mark: LedgerMark): Promise<void> {
     this.marks.set(cid, mark)
   }

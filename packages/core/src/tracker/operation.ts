@@ -106,6 +106,8 @@ export interface Operation {
    * the whole pin, not just the root block.
    */
   readonly hasStalledAtMember: boolean
+  /** The member that has reported having the content, if any. */
+  readonly holder?: PeerId
   /** An attempt or a check has found that IPFS lacks some of the content. Reset when the pin is written again. */
   readonly isMissing: boolean
   /**

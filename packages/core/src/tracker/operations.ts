@@ -1,12 +1,12 @@
-import type { CidText, Pin } from '@cluster/interface'
+import type { CidText, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import type { TrackerDeps } from './deps.ts'
-import { Holders } from './holders.ts'
+import { Holders, type Holding } from './holders.ts'
 import { logDone, logFailure } from './log-lines.ts'
 import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
 import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
-import { type Outcome, reachedBy, stalledMsOf } from './run.ts'
+import { isSearching, type Outcome, reachedBy, stalledMsOf } from './run.ts'
 import { needsHolder, step, type Target, type TrackerEvent, targetOf } from './step.ts'
 
 const LOST_MAX = 10_000
@@ -62,8 +62,8 @@ export class Operations implements OperationsReader {
         clock,
         logger,
         isOpen,
-        onFound: (operation, holding) => {
-          if (isOpen(operation)) this.#dispatch(operation, { type: 'found', holding })
+        onFound: (operation, holding, peer) => {
+          if (isOpen(operation)) this.#found(operation, holding, peer)
           wake()
         },
       })
@@ -232,6 +232,18 @@ export class Operations implements OperationsReader {
     }
     this.queue.delete(copy)
     this.want(copy.cid, undefined, target)
+  }
+
+  #found(operation: Operation, holding: Exclude<Holding, 'none'>, holder: PeerId): void {
+    this.#dispatch(operation, { type: 'found', holding })
+    if (holding === 'root' && operation.holder !== undefined) return
+    change(operation, { holder })
+    const { run } = operation
+    if (run === undefined || run.isOffline) return
+    // Kubo does not ask a newly connected node for content that it is already searching for, so restart the attempt.
+    void this.#deps.sources?.connect?.(holder).then((isNew) => {
+      if (isNew && operation.run === run && isSearching(run)) run.request.abort()
+    })
   }
 
   #dispatch(operation: Operation, event: TrackerEvent, run = operation.run): void {

@@ -6,6 +6,7 @@ import {
   IpfsPinStatus,
   isClusterError,
   type PeerWork,
+  type Pin,
   type PinInfo,
   type PinTracker,
   type Startable,
@@ -101,8 +102,9 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Applies pinset changes, in log order. Does not wait for IPFS. */
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
-      if (change.type === 'pin') this.#operations.want(change.pin.cid, change.pin)
-      else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
+      if (change.type === 'pin') {
+        if (this.#concerns(change.pin)) this.#operations.want(change.pin.cid, change.pin)
+      } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
       // The whole pinset was replaced, so compare all pins. Before `start` this is not needed, since `start` does the
       // same.
       else if (this.#started) this.#compareAll({ verify: false })
@@ -172,6 +174,11 @@ export class StatePinTracker implements PinTracker, Startable {
    */
   restartSearches(): void {
     this.#workers.restartSearches()
+  }
+
+  /** Whether IPFS has been waiting for the content of some pin for a while. */
+  get hasStalledPins(): boolean {
+    return this.#workers.hasStalledPins
   }
 
   /** Whether an operation for the CID is queued, running or waiting for a retry. */
@@ -259,6 +266,16 @@ export class StatePinTracker implements PinTracker, Startable {
     await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
+  }
+
+  /**
+   * Whether a pin may need work on this peer. In a large cluster, most pins are allocated to other peers and were never
+   * here, and an operation for each of them would cost more than applying the pin.
+   */
+  #concerns(pin: Pin): boolean {
+    const { self, ledger } = this.#deps
+    const { cid } = pin
+    return pinnedHere(pin, self) || this.#operations.has(cid) || this.#operations.lost.has(cid) || ledger.mayHave(cid)
   }
 
   async #recover(cid: CidText, options: AbortOptions): Promise<void> {

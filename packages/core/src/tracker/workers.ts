@@ -132,6 +132,10 @@ export class Workers {
     for (const { run } of this.#pins) if (run !== undefined && !run.isOffline && isSearching(run)) run.request.abort()
   }
 
+  get hasStalledPins(): boolean {
+    return [...this.#pins].some(({ run }) => run?.stalled && !run.isOffline)
+  }
+
   #endStalled(): void {
     const before = this.#deps.clock.monotonic() - LOST_AFTER_MS
     for (const { run } of this.#pins) {

@@ -95,6 +95,7 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) 
     remote: { pinSizes: async () => [] },
     config: undefined,
     metrics: () => [],
+    isLive: () => false,
     isBusy: () => false,
     collect: async () => {
       collections.push(clock.monotonic())
@@ -317,5 +318,37 @@ describe('the guard', () => {
     await expect(capacity.ipfs.blockPut(blocks())).rejects.toBe(full)
     await clock.advance(600_000)
     expect(tries).toBe(2)
+  })
+})
+
+describe("a client's download", () => {
+  const download = async (capacity: Capacity, { blocks }: Dag) => {
+    const ipfs = await capacity.forDownload({})
+    for (const cid of blocks.keys()) await ipfs.blockGet(cid)
+  }
+  const refused = (work: Promise<void>) => expect(work).rejects.toThrow('download through a peer that holds the pin')
+
+  it.each([
+    ['at the reserve', 300, DISK - 1_000],
+    ['when IPFS rejects a block', 1, DISK],
+  ])('stops %s, and its blocks are collected', async (_, blockMs, maxBytes) => {
+    const { ipfs, capacity, collections, run } = setup()
+    const large = await fileDag('a', 300_000)
+    ipfs.offer(large)
+    ipfs.blockMs = blockMs
+    await run(refused(download(capacity, large)), 100_000)
+    expect(ipfs.downloaded).toBeLessThan(maxBytes)
+    expect([ipfs.used, collections.length]).toEqual([0, 1])
+  })
+
+  it('gets only the stored blocks from a full peer', async () => {
+    const { ipfs, capacity, collections, run } = setup()
+    const [stored, other] = [await fileDag('a', 232_000), await fileDag('b', 1_000)]
+    ipfs.store(stored)
+    ipfs.limit = ipfs.used + 2_000
+    ipfs.offer(other)
+    await run(download(capacity, stored))
+    await run(refused(download(capacity, other)))
+    expect([ipfs.downloaded, collections]).toEqual([0, []])
   })
 })

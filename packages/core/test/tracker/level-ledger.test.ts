@@ -46,6 +46,14 @@ const limitFiles = (bytes: string) =>
   promisify(execFile)('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:unlimited`])
 
 describe('the ledger on LevelDB', () => {
+  it('rules out a CID only while it is open and has no entry for it', async () => {
+    await ledger.set(A, 'started')
+    await ledger.set(B, 'held')
+    expect([A, B, C].map((cid) => ledger.mayHave(cid))).toEqual([true, true, false])
+    await ledger.stop()
+    expect(ledger.mayHave(C)).toBe(true)
+  })
+
   it('reads the entries of releases that did not name their pins', async () => {
     const level = join(root, 'earlier')
     const before = new ClassicLevel<Uint8Array, Uint8Array>(level, { keyEncoding: 'view', valueEncoding: 'view' })

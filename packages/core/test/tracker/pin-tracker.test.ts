@@ -88,6 +88,11 @@ describe('following the pinset', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.remote)
   })
 
+  it('queues no operation for a pin of other peers that was never here', () => {
+    state.pin({ ...pinOf(a), allocations: ['other'] })
+    expect(tracker.isBusy(a)).toBe(false)
+  })
+
   it('drops a pin that moved to other peers', async () => {
     state.pin(pinOf(a))
     await settle()

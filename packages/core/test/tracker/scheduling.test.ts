@@ -211,10 +211,57 @@ describe('stalled time', () => {
     expect(await operationOf(cid)).toMatchObject({ status: TrackerStatus.pinError, lastErrorCode: 'IPFS_NO_PROGRESS' })
   })
 
+  it('says if the IPFS node had nobody to ask', async () => {
+    Object.assign(site.ipfs, { sourceCount: () => 0 })
+    const cid = site.local('only the root')
+    site.ipfs.stuck.add(cid)
+    site.pin(cid)
+    await interrupt(() => {})
+    expect(await operationOf(cid)).toMatchObject({ lastError: expect.stringContaining('nobody to ask') })
+  })
+
   it('is reset by each new block', async () => {
     const cid = site.nowhere('slow')
     site.pin(cid)
     await interrupt((round) => site.ipfs.progress.get(cid)?.({ blocks: round + 1, bytes: undefined }))
     expect(await site.tracker.work()).toMatchObject({ failed: 0, pinning: 1 })
+  })
+})
+
+describe('in a cluster of a hundred', () => {
+  beforeEach(() => {
+    site.members = [...Array.from({ length: 98 }, (_, i) => `other ${i}`), 'member']
+    site.connected.clear()
+  })
+
+  it('asks few members about content that arrives soon, and the allocated ones among them', async () => {
+    site.allocate(site.onMember('a'), 'self', 'member')
+    await site.pass(5_000)
+    expect(site.asked.size).toBe(16)
+    expect(site.asked).toContain('member')
+  })
+
+  it('finds content on any member, connects to its node, and makes IPFS search again', async () => {
+    const cid = site.nowhere('a')
+    site.held.set(cid, 'pin')
+    site.dial = async (peer) => void (peer === 'member' && site.ipfs.fetchable.add(cid))
+    site.pin(cid)
+    await site.pass(1_000)
+    expect(unpinned([cid])).toEqual([cid])
+    await site.pass(2_000)
+    expect(unpinned([cid])).toEqual([])
+    expect(site.asked).toEqual(new Set(site.members))
+  })
+
+  it('connects to the holder of a queued pin when its turn comes', async () => {
+    site.pin(...site.unretrievable(10))
+    await site.pass(200, 100)
+    const cid = site.nowhere('a')
+    site.held.set(cid, 'pin')
+    site.dial = async () => void site.ipfs.fetchable.add(cid)
+    site.allocate(cid, 'self', 'member')
+    await site.pass(200, 100)
+    expect(unpinned([cid])).toEqual([])
+    expect(site.ipfs.fetches.filter((fetched) => fetched === cid)).toHaveLength(1)
   })
 })

@@ -47,6 +47,11 @@ export class Site {
   /** How much of each CID's DAG the other cluster member holds. */
   readonly held = new Map<CidText, Holding>()
   members = ['member']
+  /** The members that were asked which content they hold. */
+  readonly asked = new Set<string>()
+  /** The members whose nodes IPFS is connected to. */
+  readonly connected = new Set(['member'])
+  dial = async (_peer: string): Promise<void> => {}
   isMemberDown = false
   /** Whether the other cluster member has intact copies of the blocks that this peer has lost. */
   hasCopies = false
@@ -126,7 +131,12 @@ export class Site {
       holdings: async (peer, cids) => {
         if (peer === 'hung') await new Promise(() => {})
         if (this.isMemberDown) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
-        return cids.map((cid) => this.held.get(cid) ?? 'none')
+        this.asked.add(peer)
+        return cids.map((cid) => (peer === 'member' && this.held.get(cid)) || 'none')
+      },
+      connect: async (peer) => {
+        await this.dial(peer)
+        return this.connected.size < this.connected.add(peer).size
       },
     }
     const copies = () => (this.hasCopies ? [Uint8Array.of(1)] : [])

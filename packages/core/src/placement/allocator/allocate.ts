@@ -48,17 +48,19 @@ interface Classes {
  */
 function classify(input: AllocationInput, names: readonly string[]): Classes {
   const classes: Classes = { current: [], priority: [], candidates: [], refused: [] }
-  const holders = names.map((name) => ({ name, peers: new Set(input.metrics.get(name)?.map(({ peer }) => peer)) }))
-  const members = new Set(input.members)
-  const currentMembers = input.current.filter((peer) => members.has(peer))
-  for (const peer of new Set([...currentMembers, ...members])) {
-    const missing = holders.filter(({ peers }) => !peers.has(peer)).map(({ name }) => name)
-    const why = input.excluded.get(peer) ?? (missing.length > 0 ? lacking(missing) : undefined)
-    if (why !== undefined) classes.refused.push({ peer, why })
-    else if (input.current.includes(peer)) classes.current.push(peer)
-    else if (input.wanted.includes(peer)) classes.priority.push(peer)
-    else classes.candidates.push(peer)
+  const measured = names.map((name) => new Set(input.metrics.get(name)?.map(({ peer }) => peer)))
+  const add = (peer: PeerId, to: PeerId[]) => {
+    const why =
+      input.excluded.get(peer) ??
+      (measured.every((peers) => peers.has(peer))
+        ? undefined
+        : lacking(names.filter((_, i) => !measured[i]?.has(peer))))
+    if (why === undefined) to.push(peer)
+    else classes.refused.push({ peer, why })
   }
+  for (const peer of new Set(input.current)) if (input.members.includes(peer)) add(peer, classes.current)
+  for (const peer of input.members)
+    if (!input.current.includes(peer)) add(peer, input.wanted.includes(peer) ? classes.priority : classes.candidates)
   return classes
 }
 

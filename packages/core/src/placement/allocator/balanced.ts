@@ -5,7 +5,7 @@ interface Partition {
   weight: bigint
   /** The weight of this group of peers, plus the weights of all its subgroups. */
   aggregate: bigint
-  peers: readonly PeerId[]
+  peers: PeerId[]
   children: readonly Partition[]
 }
 
@@ -27,34 +27,43 @@ export class BalancedAllocator implements Allocator {
   }
 
   order({ priority, candidates, metrics }: AllocationRequest): readonly PeerId[] {
-    const levels = this.metricNames.map(
-      (name): ByPeer => new Map((metrics.get(name) ?? []).map((metric) => [metric.peer, metric])),
-    )
+    const levels = this.metricNames.map((name) => byPeer(metrics.get(name) ?? []))
     const ordered = (peers: readonly PeerId[]) => {
       const mixed = shuffled(peers, this.#random)
       return levels.length === 0 ? mixed : roundRobin(partition(mixed, levels))
     }
-    return [...ordered(priority), ...ordered(candidates)]
+    return priority.length === 0 ? ordered(candidates) : [...ordered(priority), ...ordered(candidates)]
   }
 }
 
+function byPeer(metrics: readonly Metric[]): ByPeer {
+  const found = new Map<PeerId, Metric>()
+  for (const metric of metrics) found.set(metric.peer, metric)
+  return found
+}
+
 const partition = (peers: readonly PeerId[], [level, ...below]: readonly ByPeer[]): readonly Partition[] => {
-  if (level === undefined) return []
-  const groups = new Map<string, { value: string; weight: bigint; peers: PeerId[] }>()
+  const partitions: Partition[] = []
+  const groups = new Map<string, Partition>()
   for (const peer of peers) {
-    const metric = level.get(peer)
+    const metric = level?.get(peer)
     if (metric === undefined) continue
+    const { value, weight, partitionable } = metric
     // With a numeric metric, each peer is its own partition.
-    const key = metric.partitionable ? `part ${metric.value}` : `peer ${peer}`
-    const group = groups.get(key) ?? { value: metric.value, weight: 0n, peers: [] }
-    group.weight += metric.weight
-    group.peers.push(peer)
-    groups.set(key, group)
+    const group = partitionable ? groups.get(value) : undefined
+    if (group === undefined) {
+      const created = { value, weight, aggregate: weight, peers: [peer], children: [] }
+      partitions.push(created)
+      if (partitionable) groups.set(value, created)
+    } else {
+      group.weight += weight
+      group.peers.push(peer)
+    }
   }
-  const partitions = [...groups.values()].map(({ value, weight, peers }): Partition => {
-    const children = partition(peers, below)
-    return { value, weight, peers, children, aggregate: children.reduce((sum, child) => sum + child.aggregate, weight) }
-  })
+  for (const part of partitions) {
+    if (below.length > 0) part.children = partition(part.peers, below)
+    part.aggregate = part.children.reduce((sum, child) => sum + child.aggregate, part.weight)
+  }
   return partitions.sort(heavierFirst)
 }
 
@@ -67,7 +76,7 @@ const descending = (a: bigint, b: bigint): number => (a > b ? -1 : a < b ? 1 : 0
 
 /** Picks peers from the partitions round-robin, until all are picked. */
 function roundRobin(partitions: readonly Partition[]): PeerId[] {
-  const queues = partitions.map((part) => (part.children.length > 0 ? roundRobin(part.children) : [...part.peers]))
+  const queues = partitions.map((part) => (part.children.length > 0 ? roundRobin(part.children) : part.peers))
   const longest = queues.reduce((most, queue) => Math.max(most, queue.length), 0)
   const taken: PeerId[] = []
   for (let round = 0; round < longest; round++) {

@@ -11,6 +11,7 @@ const BYTES_HALF_LIFE_MS = 2 * 60_000
  * Allocation weights (the scores by which peers are ranked) are integers, so fractional pin counts are scaled by this.
  */
 const PRECISION = 1_000
+const ONE = BigInt(PRECISION)
 
 interface RecentPins {
   readonly pins: number
@@ -44,7 +45,7 @@ export class InFlight {
   add(peers: readonly PeerId[], size = 0): void {
     const at = this.#clock.monotonic()
     for (const peer of peers) {
-      this.#recent.set(peer, { pins: this.#pinsOf(peer) + 1, at })
+      this.#recent.set(peer, { pins: this.#pinsOf(peer, at) + 1, at })
       if (size > 0)
         this.#pending.set(peer, { bytes: this.#bytesOf(peer) + size, room: this.#pending.get(peer)?.room, at })
     }
@@ -74,13 +75,13 @@ export class InFlight {
    * the weights.
    */
   discount(metrics: readonly Metric[]): readonly Metric[] {
+    const now = this.#clock.monotonic()
     return metrics.map((metric) => {
-      const pins = this.#pinsOf(metric.peer)
+      const pins = this.#pinsOf(metric.peer, now)
       if (pins === 0 || metric.partitionable) return metric
-      const one = BigInt(PRECISION)
       const factor = BigInt(Math.round((pins + 1) * PRECISION))
       const { weight } = metric
-      return { ...metric, weight: weight > 0n ? (weight * one) / factor : (weight * factor) / one }
+      return { ...metric, weight: weight > 0n ? (weight * ONE) / factor : (weight * factor) / ONE }
     })
   }
 
@@ -88,16 +89,14 @@ export class InFlight {
    * Returns a peer's count of recently allocated pins. A new peer starts with the lowest count of any peer, because
    * with a count of zero it would get all pins for a while.
    */
-  #pinsOf(peer: PeerId): number {
+  #pinsOf(peer: PeerId, now: number): number {
     const known = this.#recent.get(peer)
-    if (known !== undefined) return this.#decayed(known)
+    if (known !== undefined) return decayed(known, now)
     const pins =
-      this.#recent.size === 0 ? 0 : Math.min(...[...this.#recent.values()].map((recent) => this.#decayed(recent)))
-    this.#recent.set(peer, { pins, at: this.#clock.monotonic() })
+      this.#recent.size === 0 ? 0 : Math.min(...[...this.#recent.values()].map((recent) => decayed(recent, now)))
+    this.#recent.set(peer, { pins, at: now })
     return pins
   }
-
-  #decayed({ pins, at }: RecentPins): number {
-    return pins * 2 ** ((at - this.#clock.monotonic()) / HALF_LIFE_MS)
-  }
 }
+
+const decayed = ({ pins, at }: RecentPins, now: number): number => pins * 2 ** ((at - now) / HALF_LIFE_MS)

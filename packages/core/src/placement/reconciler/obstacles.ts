@@ -53,5 +53,5 @@ export function quorumObstacle(voters: readonly PeerId[], { reports }: Survey, p
   const left = others.length - unreachable.length
   if (2 * left > voters.length) return undefined
   const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
-  return `the cluster would have no quorum: ${left} of ${voters.length} peers would be up${who}`
+  return `the cluster would have no quorum: ${left} of ${voters.length} ${reports.size > voters.length ? 'voters' : 'peers'} would be up${who}`
 }
