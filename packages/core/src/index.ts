@@ -20,6 +20,7 @@
 export {
   type ApplyOutcome,
   consensusSettingsOf,
+  DEFAULT_MAX_VOTERS,
   decodeLogOp,
   encodeLogOp,
   initialVoters,

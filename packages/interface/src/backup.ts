@@ -1,3 +1,4 @@
+import type { ErrorCode } from './errors.ts'
 import type { CidText } from './pin.ts'
 
 /** The last line of a backup, `{"backup":{…}}`, with its metadata. All preceding lines are pins. */
@@ -59,16 +60,19 @@ export interface RestoreOptions extends BulkOptions {
 export interface RestoredPin {
   readonly cid: CidText
   readonly name: string
-  /** `keep`: nothing is done, because the pin is not in the backup or has expired. */
+  /** `keep`: nothing is done, because the pin is not in the backup or has expired, or there is nothing to unpin. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
   /**
    * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
-   * `expired`. For `remove`: `no undo` if the leader cannot record the removal in the history, or `no grace period` if
-   * the pin's peers cannot retain the content. Otherwise empty.
+   * `expired`. For the unpin of a CID that is not pinned: `not pinned`. For `remove`: `no undo` if the leader cannot
+   * record the removal in the history, or `no grace period` if the pin's peers
+   * cannot retain the content. Otherwise empty.
    */
   readonly what: string
   /** Why the change failed. Empty on success. */
   readonly error: string
+  /** The code of `error`, if it has one. */
+  readonly code?: ErrorCode
   /**
    * The operation ID to pass to `undo`. Missing until a pin has been unpinned or overwritten, and always missing if the
    * leader is a Go peer.

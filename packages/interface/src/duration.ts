@@ -9,7 +9,8 @@ const UNITS: Readonly<Record<string, number>> = {
   m: 60e9,
   h: 3_600e9,
 }
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy
+/** The escapes are the two spellings of µ: the micro sign and the Greek letter. */
+const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/gy
 /** Go stores durations as int64 nanoseconds. */
 const MAX_NANOS = 2 ** 63
 

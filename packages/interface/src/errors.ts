@@ -9,6 +9,14 @@ type ErrorTable = {
   readonly [C in ErrorCode]: { readonly text: (data: ErrorData<C>) => string; readonly fix: string }
 }
 
+/** `asked` is the number of nodes that an embedded node is connected to. Kubo can search the whole network instead. */
+function missingContentText(asked: number | undefined): string {
+  if (asked === undefined) return 'no reachable IPFS node seems to have the content'
+  const why =
+    asked === 0 ? 'is connected to no other node, so it had nobody to ask' : `only asks connected nodes (${asked})`
+  return `the embedded IPFS node ${why}. Name a node that has the content in --origins, or in ipfs_connector.embedded.peering`
+}
+
 /**
  * Every expected failure, with a stable code, typed data, a human-readable message and a suggested fix. Go peers and
  * clients match on the messages marked "wire", so those must not change (docs/go/rpc.md#headers).
@@ -63,8 +71,10 @@ export const ERRORS: ErrorTable = {
   },
   QUORUM_NEEDED: {
     text: ({ peer, voters, unreachable }) =>
-      `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
-      `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`,
+      voters === 0
+        ? `removing ${peer} would leave no voter. First start another peer that does not have never_vote`
+        : `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
+          `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`,
     fix: 'start or remove the unreachable peers first; `--force` does not override this',
   },
   CANCELLED: {
@@ -119,6 +129,10 @@ export const ERRORS: ErrorTable = {
     text: ({ origin, allow }) => `cross-origin writes from ${origin} are not allowed unless ${allow}`,
     fix: 'allow the origin if you trust it. Only browsers are affected: other clients send no Origin header',
   },
+  ACCESS_DENIED: {
+    text: ({ why }) => why,
+    fix: 'configure the same users in basic_auth_credentials on every peer, and log in',
+  },
   BAD_REQUEST: {
     text: ({ why }) => why,
     fix: 'correct the input and try again',
@@ -141,6 +155,24 @@ export const ERRORS: ErrorTable = {
   JOIN_REFUSED: {
     text: ({ address, why }) => `${address} rejected the join request: ${why}`,
     fix: 'fix the cause, then restart this peer with --bootstrap. The failed join did not change the state of this peer',
+  },
+  TOKEN_REFUSED: {
+    text: ({ why }) => `the join token was refused: ${why}`,
+    fix: 'run `ipfs-cluster-ctl peers invite` on a member, and copy the whole command that it prints',
+  },
+  INVITER_UNREACHABLE: {
+    text: ({ peer, attempts }) =>
+      `the inviting peer ${peer} is not available (${attempts.map(({ address, error }) => `${address}: ${error}`).join('; ')})`,
+    fix: 'check that it is running and that this machine can reach its cluster port, then repeat the command. If it is behind NAT, create the token with `peers invite --address`',
+  },
+  INVITATION_NOT_FOUND: {
+    text: ({ id }) => `no member has the invitation ${id}`,
+    fix: 'look up the ID with `ipfs-cluster-ctl peers invite --list`',
+  },
+  REVOCATION_UNCONFIRMED: {
+    text: ({ id, peers }) =>
+      `the invitation ${id} may still be valid: no peer has confirmed its revocation, and ${peers.join(', ')} did not answer`,
+    fix: 'repeat the command when the peer that created the invitation is reachable, or keep that peer stopped until the token has expired',
   },
   JOIN_INTENT: {
     text: ({ addresses }) =>
@@ -190,8 +222,7 @@ export const ERRORS: ErrorTable = {
     fix: 'fix the problem that IPFS reports and try again',
   },
   IPFS_NO_PROGRESS: {
-    text: ({ cid, afterMs }) =>
-      `no block of ${cid} arrived for ${afterMs} ms: no reachable IPFS node seems to have the content`,
+    text: ({ cid, afterMs, asked }) => `no block of ${cid} arrived for ${afterMs} ms: ${missingContentText(asked)}`,
     fix: 'connect the IPFS daemon to a node that has the content (see --origins), or raise pin_timeout',
   },
   IPFS_NO_SPACE: {
@@ -216,6 +247,10 @@ export const ERRORS: ErrorTable = {
     text: ({ cid, blocks, why }) =>
       `this peer's IPFS node has lost ${blocks} ${blocks === 1 ? 'block' : 'blocks'} of ${cid}: ${why}`,
     fix: 'check the disk. The blocks are refetched as soon as another peer has them: start a peer that holds the content, or add the content again',
+  },
+  PATH_NOT_FOUND: {
+    text: ({ path }) => `${path} does not exist`,
+    fix: 'check the names in the path, which are case-sensitive',
   },
   PINNED_BY_USER: {
     text: ({ cid }) =>
@@ -269,8 +304,8 @@ export const ERRORS: ErrorTable = {
     fix: 'free up disk space or correct the file permissions, then restart the peer; no acknowledged write is lost',
   },
   WRONG_CLUSTER: {
-    text: ({ folder, why }) => `${folder} belongs to another cluster: ${why}`,
-    fix: 'use another directory, or run `state cleanup` (the old state is renamed, not deleted)',
+    text: ({ folder, why, writtenBy }) => `${folder} belongs to another ${writtenBy ? 'peer' : 'cluster'}: ${why}`,
+    fix: 'if the peer ID has changed, restore the identity that wrote the log (identity.json, or CLUSTER_ID and CLUSTER_PRIVATEKEY). Otherwise use another directory, or run `state cleanup` (the old state is renamed, not deleted)',
   },
   TWO_HISTORIES: {
     text: ({ index, leader }) =>

@@ -33,6 +33,7 @@ export {
 } from './cid-text.ts'
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type {
+  BatchedWrite,
   ConditionalWrites,
   ConsensusProvider,
   ConsensusService,
@@ -43,7 +44,7 @@ export type {
   Readiness,
   SessionHooks,
 } from './consensus.ts'
-export type { ContentEntry, ContentFile } from './content.ts'
+export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile } from './content.ts'
 export * from './deprecated.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
@@ -59,11 +60,14 @@ export {
   isErrorCode,
   isOneOf,
 } from './errors.ts'
+export { escapeControls } from './escape-controls.ts'
 export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from './explain.ts'
+export { decodeFileName, encodeFileName } from './file-name.ts'
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {
   BulkChange,
+  BulkLine,
   HistoryApi,
   HistoryEntry,
   HistoryFilter,
@@ -71,6 +75,15 @@ export type {
   OperationSummary,
   Purged,
 } from './history.ts'
+export {
+  type Invitation,
+  type InvitationApi,
+  type InvitationList,
+  type InviteOptions,
+  isInvitationId,
+  type LocalInvitations,
+  type NewInvitation,
+} from './invitation.ts'
 export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
@@ -96,7 +109,7 @@ export {
   type RepoStat,
 } from './peer.ts'
 export type { PeerNetwork } from './peer-network.ts'
-export type { PeerStatus, PinsetDifference, PinsetDivergence, StateAge } from './peer-status.ts'
+export type { PeerStatus, PinsetDifference, PinsetDivergence, QuorumStatus, StateAge } from './peer-status.ts'
 export {
   type CidText,
   DEFAULT_SHARD_SIZE,
@@ -156,6 +169,7 @@ export type {
   UnpinOptions,
   WriteOptions,
 } from './ports.ts'
+export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   type BlockedPins,

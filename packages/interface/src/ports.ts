@@ -1,7 +1,8 @@
 import type { AdminApi } from './admin.ts'
-import type { ContentEntry, ContentFile } from './content.ts'
+import type { ContentDag, ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
 import type { HistoryApi } from './history.ts'
+import type { InvitationApi } from './invitation.ts'
 import type { OperatorApi } from './operator.ts'
 import type { ClusterOverview, MetricHistory } from './overview.ts'
 import type {
@@ -209,12 +210,22 @@ export interface IpfsConnector extends Startable {
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Logs failures instead of throwing. */
   connectSwarms(addresses: readonly MultiaddrText[], options?: ConnectOptions): Promise<void>
+  /**
+   * Undoes `isLasting` for IPFS nodes: their connections stay open, but IPFS may close them and does not restore them.
+   * Logs failures instead of throwing.
+   */
+  releaseSwarms?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
   swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]>
   /**
    * The connected IPFS peers to which the local IPFS node sends all of its block requests. A connector omits this
    * method if its node broadcasts block requests to all peers.
    */
   askedPeers?(options?: AbortOptions): Promise<readonly PeerId[]>
+  /**
+   * The number of connected IPFS nodes, for the error about content that does not arrive. A connector omits this method
+   * if its node also searches beyond them.
+   */
+  sourceCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
   repoGc(options?: AbortOptions): AsyncIterable<GcKey>
@@ -283,6 +294,7 @@ export interface PeerAddresses {
   forget(peer: PeerId): Promise<void>
 }
 
+/** An entry of an upload. For a `path` or `target` that is not UTF-8, use `decodeFileName`. */
 export type AddSource =
   | { type: 'file'; path: string; content: AsyncIterable<Uint8Array> }
   | { type: 'directory'; path: string }
@@ -304,6 +316,13 @@ export interface AddOptions extends PinOptions {
   hashFunction: string
   cidVersion: 0 | 1
   noCopy: boolean
+  /** Maximum links per node of a file. The default is 174. */
+  maxFileLinks?: number | undefined
+  /**
+   * What counts towards the 256 KiB above which a directory becomes a HAMT: the names and CIDs of its `links` (the
+   * default), or its whole `block`.
+   */
+  hamtSizeEstimation?: 'links' | 'block' | undefined
   /** The approximate upload size in bytes. Peers with enough free space are preferred. */
   sizeHint?: number | undefined
 }
@@ -317,7 +336,7 @@ export interface AddedOutput {
 }
 
 /** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
-export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi {
+export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi, InvitationApi {
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
@@ -382,6 +401,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** The file at a path. Throws IPFS_FAILED if there is none. */
   fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
+  /** The DAG at a path, of any codec. Throws PATH_NOT_FOUND if a segment of the path does not exist. */
+  dagAt?(path: string, options?: AbortOptions): Promise<ContentDag>
   /** The entries of the directory at a path. For a file, the only entry is the file itself. */
   entriesAt?(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]>
 

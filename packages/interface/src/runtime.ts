@@ -14,6 +14,8 @@ export interface Requester {
 
 export interface ChangeOptions extends AbortOptions {
   readonly by?: Requester
+  /** Pinning a CID again keeps the timestamp of its pin, unless the depth changes or the pin was being replaced. */
+  readonly keepsTimestamp?: boolean
 }
 
 /** Components are started once, in dependency order, and stopped once, in reverse order. */

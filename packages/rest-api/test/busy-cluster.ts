@@ -2,6 +2,7 @@ import {
   type BlockedPins,
   type ClusterApi,
   type ClusterOverview,
+  type Invitation,
   type PeerCheck,
   type PinsetCheck,
   pinOf,
@@ -39,6 +40,11 @@ export const STEP: RestoredPin = {
 }
 
 /** A valid request for a route. */
+export const INVITATION: Invitation = {
+  ...{ id: '0123456789abcdef', peer: OTHER, state: 'open' },
+  ...{ expiresAt: Date.UTC(2030, 0), uses: 2, usedBy: [OTHER] },
+}
+
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
   method,
   path: path
@@ -47,6 +53,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':peer', OTHER)
     .replace(':operation', OPERATION.operation)
     .replace(':name', 'ping')
+    .replace(':id', INVITATION.id)
     .replace(':hash', CID),
   ...(body === 'json' ? { body: JSON.stringify({ peer_id: OTHER }) } : {}),
   ...(body === 'multipart' ? { body: UPLOAD } : {}),
@@ -138,6 +145,9 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     async *verify() {
       yield [CHECK]
     },
+    invite: async () => ({ ...INVITATION, token: 'join1_x', addresses: ['/ip4/192.0.2.1/tcp/9096'] }),
+    invitations: async () => ({ invitations: [INVITATION], unreachable: [OTHER] }),
+    revokeInvitation: async () => ({ ...INVITATION, state: 'revoked' }),
     reloadConfig: async () => ({ changed: [{ key: 'a.b', what: '"x"' }], restart: [] }),
     async *backup() {
       yield BACKUP

@@ -39,9 +39,10 @@ type Access = Omit<
   | 'restore'
   | ('bulk' | 'history' | 'operations' | 'undo' | 'purge')
   | 'reloadConfig'
+  | ('invite' | 'invitations' | 'revokeInvitation')
   | 'overview'
   | ('peerLog' | 'peerConfig')
-  | 'folder'
+  | ('folder' | 'cat' | 'download')
   | 'metricHistory'
   | ('peerCheck' | 'replicaHealth')
   | ('logLevels' | 'setLogLevels')

@@ -88,6 +88,8 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   [`GET /folder/ipfs/${CID}`, 400],
   ['GET /content/other/x', 404],
   ['GET /monitor/history/freespace', 200],
+  ['POST /health', 405],
+  ['POST /health/alerts', 404],
   ['GET /ID', 404],
   ['GET /pins/a/b', 404],
   ['GET /%zz', 400],

@@ -5,6 +5,7 @@ import {
   type AddSource,
   type Alert,
   type Bandwidth,
+  type ChangeOptions,
   type CidText,
   type Clock,
   type ClusterApi,
@@ -30,6 +31,7 @@ import {
   type StateAge,
   type StateChange,
   type StatusFilter,
+  successorOf,
   TrackerStatus,
   withSuccessor,
 } from '@cluster/interface'
@@ -162,9 +164,12 @@ export class FakeClusterApi implements ClusterApi {
     this.members = this.members.filter(({ id }) => id !== peer)
   }
 
-  async pin(pin: Pin): Promise<Pin> {
+  async pin(pin: Pin, options: ChangeOptions = {}): Promise<Pin> {
     this.#called('pin', pin.cid)
     const result = this.#planned(pin)
+    const old = this.pinset.get(pin.cid)
+    if (options.keepsTimestamp && old?.maxDepth === pin.maxDepth && successorOf(old) === undefined)
+      result.timestamp = old.timestamp ?? result.timestamp
     // The pinset drops `user_allocations` and truncates times to whole seconds (docs/go/rest.md#json).
     const stored = {
       ...result,
@@ -209,11 +214,11 @@ export class FakeClusterApi implements ClusterApi {
    * Adds `pin` to the pinset, and records that it replaces the pin with the CID `from`. The old pin stays in the
    * pinset.
    */
-  async replace(from: CidText, pin: Pin): Promise<Pin> {
+  async replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
     this.#called('replace', from, pin.cid)
     const old = this.#stored(from)
     if (old.type !== PinType.data) throw new ClusterError('PIN_INVALID', { why: 'this pin type cannot be updated' })
-    const replacement = await this.pin(pin)
+    const replacement = await this.pin(pin, options)
     if (from !== pin.cid) this.pinset.set(from, withSuccessor(old, pin.cid))
     return replacement
   }

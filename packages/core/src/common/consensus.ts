@@ -12,7 +12,7 @@ import {
 import type { ClusterSettings } from '../settings/cluster.ts'
 
 export type Reads = Pick<ConsensusSession, 'readBarrier' | 'readiness'>
-export type Writes = Pick<ConsensusSession, 'logPin' | 'logUnpin' | 'conditionalWrites'>
+export type Writes = Pick<ConsensusSession, 'logPin' | 'logUnpin' | 'logBatch' | 'conditionalWrites'>
 
 export interface WritableDeps {
   readonly settings: Pick<ClusterSettings, 'followerMode'>

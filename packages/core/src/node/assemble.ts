@@ -48,8 +48,9 @@ export async function assemblePeer<Session extends ConsensusSession>(
   open: (hooks: SessionHooks) => Promise<Session>,
 ): Promise<AssembledPeer<Session>> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
+  let ownTags = settings.tags?.tags ?? {}
   const { session, history, isRestart } = await openStores(adapters, settings, (journal) =>
-    open({ journal, stopWork: () => stopWork(), onTrace: traced?.record }),
+    open({ journal, stopWork: () => stopWork(), onTrace: traced?.record, tags: () => ownTags }),
   )
   const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)
   const components = new Components(adapters, settings, { session, history, traced, isRestart, collect })
@@ -82,6 +83,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const tasks: Startable[] = []
   const stopWork = async () => {
     changes.stop()
+    // The caller of `startTasks` gets the error of a failed start.
     await starting.catch(() => undefined)
     await Promise.all(tasks.splice(0).map((task) => task.stop()))
   }
@@ -118,6 +120,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     local,
     configure({ cluster: next, tags }) {
       for (const informer of informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
+      ownTags = tags?.tags ?? ownTags
       cluster.configure(next)
     },
     async start() {

@@ -11,12 +11,17 @@ import type {
   ClusterOverview,
   ConfigValue,
   ConnectGraph,
+  ContentDag,
   ContentEntry,
   ContentFile,
   DrainOptions,
   GlobalPinInfo,
+  Invitation,
+  InvitationList,
+  InviteOptions,
   Metric,
   MetricHistory,
+  NewInvitation,
   PeerAdminState,
   PeerCheck,
   PeerDrain,
@@ -114,6 +119,18 @@ export class Cluster implements ClusterApi, Startable {
 
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
     return this.#services.peers.add(peer, options)
+  }
+
+  invite(options?: InviteOptions & ChangeOptions): Promise<NewInvitation> {
+    return this.#services.invitations.create(options)
+  }
+
+  invitations(options?: AbortOptions): Promise<InvitationList> {
+    return this.#services.invitations.list(options)
+  }
+
+  revokeInvitation(id: string, options?: ChangeOptions): Promise<Invitation> {
+    return this.#services.invitations.revoke(id, options)
   }
 
   peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
@@ -266,6 +283,10 @@ export class Cluster implements ClusterApi, Startable {
 
   fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     return this.#services.content.fileAt(path, options)
+  }
+
+  dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
+    return this.#services.content.dagAt(path, options)
   }
 
   entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {

@@ -35,6 +35,7 @@ import { ReplicaObserver } from '../replicas/observer.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
+import { SlowPeers } from '../status/slow-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { StatePinTracker } from '../tracker/pin-tracker.ts'
 import type { TracedPins } from '../tracker/traced-pins.ts'
@@ -68,7 +69,9 @@ export class Components {
   readonly random: Random
   readonly logger: Logger
   readonly failureLog: FailureLog
+  readonly slowPeers: SlowPeers
   readonly remote: RemotePeers
+  readonly isConnected: (peer: PeerId) => boolean
   readonly addresses: PeerAddresses
   readonly host: HostInfo
   readonly settings: ClusterSettings
@@ -107,7 +110,9 @@ export class Components {
     this.random = random
     this.logger = logger
     this.failureLog = new FailureLog(logger)
+    this.slowPeers = new SlowPeers(clock)
     this.remote = adapters.remote
+    this.isConnected = adapters.isConnected
     this.addresses = adapters.addresses
     this.host = adapters.host
     // Copy the settings, since `configure` mutates this object.
@@ -171,6 +176,7 @@ export class Components {
       config: settings.disk,
       isHeld: (cid) => this.history.isHeld(cid),
       metrics: (name) => this.monitor.latest(name),
+      isLive: (peer) => this.monitor.isValid('ping', peer) && this.#members().includes(peer),
       isBusy: (cid) => this.ungatedTracker.isBusy(cid),
       collect,
       logger: adapters.logger.child('diskinfo'),
@@ -191,7 +197,7 @@ export class Components {
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
       handover: (pin, options) => this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
-      sources: sourcesOf(others),
+      sources: { ...sourcesOf(others), connect: (peer, options) => this.links.connectTo(peer, options) },
       copiesOf: replicaSourceOf(others),
       onHold: (...hold) => this.holds.begin(...hold),
       onDone: (cid) => {
@@ -221,6 +227,7 @@ export class Components {
       monitor: this.monitor,
       members: this.#members,
       intervalMs: settings.connectSwarmsIntervalMs,
+      hasStalledPins: () => this.ungatedTracker.hasStalledPins,
       onConnected: () => this.ungatedTracker.restartSearches(),
       logger: adapters.logger.child('ipfshttp'),
     })

@@ -36,7 +36,10 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
   const listed = initPeerset?.map(
     (entry) =>
       initPeerOf(entry)?.peer ??
-      invalidOption(`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`),
+      // A custom transport may name its nodes as it likes.
+      (skipsLogCheck
+        ? entry
+        : invalidOption(`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`)),
   )
   if (skipsLogCheck && listed !== undefined && listed.length > 1)
     logger.warn('with `raftTransport`, the loss of one disk can lose pins: use `libp2p` or `network` instead')

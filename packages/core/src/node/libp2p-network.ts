@@ -9,12 +9,23 @@ import {
   type Random,
   type Startable,
 } from '@cluster/interface'
-import { AddressBook, defaultConnectionsConfig, PeerConnections, parsePeerstore, withPeerId } from '@cluster/peerstore'
+import {
+  AddressBook,
+  defaultConnectionsConfig,
+  PeerConnections,
+  parsePeerstore,
+  usableFrom,
+  withPeerId,
+} from '@cluster/peerstore'
 import { Libp2pTransport } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
+import { within } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import { peerMethods } from '../rpc/methods.ts'
+import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import type { ClusterNetwork } from './network.ts'
+
+const ID_TIMEOUT_MS = 5_000
 
 export interface Libp2pNetworkOptions {
   readonly libp2p: Libp2p
@@ -53,12 +64,15 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
     : streamOpener({ libp2p, addressesOf: (peer) => book.addressesOf(peer) })
   const stopping = new AbortController()
   const rpc = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, clock }
+  const client = new RpcClient({ ...rpc, openStream, speaks: protocolsOf(libp2p, stopping.signal) })
+  const idOf = (peer: PeerId) =>
+    within(clock, ID_TIMEOUT_MS, { signal: stopping.signal }, (call) => createRemotePeers(client).id(peer, call))
   return {
     self,
     knownPeers,
-    book,
+    book: managed ? book : learningBook(book, libp2p, idOf),
     connections,
-    client: new RpcClient({ ...rpc, openStream, speaks: protocolsOf(libp2p, stopping.signal) }),
+    client,
     raftTransport: new Libp2pTransport({ libp2p, openStream, clock, logger: logger.child('raftlib') }),
     addresses: () => libp2p.getMultiaddrs().map((address) => withPeerId(address.toString(), self)),
     serve: (service) => new RpcServer({ ...rpc, ...service, libp2p, logger: logger.child('p2p-gorpc') }),
@@ -71,6 +85,39 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
       await connections.stop()
       await managed?.stop()
       await book.save().catch(logError)
+    },
+  }
+}
+
+/**
+ * Records an address for every member, also for those that dialed this peer. The peerstore file is what tells a peer
+ * without a log that it had a cluster, so that it does not bootstrap a second one.
+ */
+function learningBook(
+  book: AddressBook,
+  libp2p: Libp2p,
+  idOf: (peer: PeerId) => Promise<{ readonly addresses: readonly MultiaddrText[] }>,
+): ClusterNetwork['book'] {
+  const addressesOf = async (member: PeerId): Promise<readonly MultiaddrText[]> => {
+    const connection = libp2p.getConnections().find(({ remotePeer }) => remotePeer.toString() === member)
+    if (connection === undefined) return []
+    const connectedAt = connection.remoteAddr.toString()
+    // Ask the member, since the node may lack the identify service. The address of an inbound connection accepts no
+    // dials, but still records the member.
+    const announced = await idOf(member).then(
+      ({ addresses }) => usableFrom(addresses, connectedAt),
+      () => [],
+    )
+    return announced.length > 0 ? announced : [withPeerId(connectedAt, member)]
+  }
+  return {
+    addressesOf: (peer) => book.addressesOf(peer),
+    learn: (addresses) => book.learn(addresses),
+    forget: (peer) => book.forget(peer),
+    async setMembers(members) {
+      await book.setMembers(members)
+      const unknown = members.filter((member) => book.addressesOf(member).length === 0)
+      await book.learn((await Promise.all(unknown.map(addressesOf))).flat())
     },
   }
 }

@@ -9,9 +9,11 @@ import {
 import type { Capacity } from '../capacity/capacity.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
 import { encodeHoldings } from '../peers/sources.ts'
+import type { SwarmLinks } from '../peers/swarms.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { HOLDINGS } from '../tracker/holders.ts'
 import { hasAllBlocks } from '../tracker/root-checks.ts'
 import type { Services } from './services.ts'
 
@@ -24,6 +26,7 @@ export interface LocalPeerDeps {
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly intake: BlockIntake
+  readonly links: Pick<SwarmLinks, 'connectTo'>
 }
 
 /** Implements the RPC methods that other peers call on this one. */
@@ -36,7 +39,9 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       monitoring.push.now()
       return peers.self(options)
     },
+    info: (options) => peers.self(options),
     peers: (options) => peers.list(options),
+    links: (silent, options) => peers.links(silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
       placement.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
@@ -46,6 +51,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       assertNotDiverged(consensus.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },
+    reportMetrics: async (metrics, { from }) => monitoring.hub.report(from, metrics),
+    watchMetrics: (request, options) => monitoring.hub.watch(request, options),
     version: async () => ({ version: peers.version }),
     clusterId: async () => consensus.status().cluster,
     status: (cid, options) => tracker.status(cid, options),
@@ -55,6 +62,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     overview: (options) => status.overviewHere(options),
     log: () => peers.log(self),
     config: () => peers.config(self),
+    invitations: () => services.invitations.listHere(),
+    revokeInvitation: (id, { from }) => services.invitations.revokeHere(id, { by: { user: undefined, address: from } }),
     explain: (cid, options) => status.explainHere(cid, options),
     async blockGet(cid, options) {
       try {
@@ -68,7 +77,12 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       const pin = await deps.state.get(cid)
       return pin !== undefined && hasAllBlocks(ipfs, pin, options)
     },
-    holdings: (cids, options) => encodeHoldings((cid) => tracker.holding(cid, options), cids),
+    async holdings(cids, options) {
+      const holdings = await encodeHoldings((cid) => tracker.holding(cid, options), cids)
+      // Dial the caller's IPFS node too, since it may be unable to dial this one, for example because of a NAT.
+      if (holdings.some((holding) => HOLDINGS[holding] !== 'none')) void deps.links.connectTo(options.from)
+      return holdings
+    },
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
     repoGcLocal: (options) => content.collectHere(options),
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),

@@ -29,7 +29,8 @@ export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
   /**
    * A started libp2p node, through which the members reach each other. The peer must be able to find every member: list
    * their addresses in `initPeerset` or `bootstrap`, dial them yourself, or configure peer discovery or routing. Without
-   * this option, the peer forms a single-peer cluster.
+   * this option, the peer forms a single-peer cluster under a fixed peer ID, so its `folder` cannot be used with a node
+   * later.
    */
   readonly libp2p?: Libp2p
   /**

@@ -1,7 +1,7 @@
 import { ContentService } from '../content/index.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
-import { PeerService } from '../peers/index.ts'
+import { InvitationService, PeerService } from '../peers/index.ts'
 import { skippedTasksOf } from '../peers/liveness.ts'
 import { PinService } from '../pins/index.ts'
 import { Placement } from '../placement/index.ts'
@@ -11,6 +11,7 @@ import type { Components } from './components.ts'
 /** One service per capability. Their folders import each other in this order only. */
 export interface Services {
   readonly peers: PeerService
+  readonly invitations: InvitationService
   readonly monitoring: MonitorService
   readonly undo: HistoryService
   readonly placement: Placement
@@ -33,5 +34,5 @@ export function servicesOf(components: Components): Services {
   const status = new StatusService({ ...components, monitoring, placement })
   const pins = new PinService({ ...components, undo, placement, status })
   const content: ContentService = new ContentService({ ...components, placement, pins })
-  return { peers, monitoring, undo, placement, status, pins, content }
+  return { peers, invitations: new InvitationService(components), monitoring, undo, placement, status, pins, content }
 }

@@ -58,6 +58,7 @@ export class Tasks implements Startable {
     this.#all = [
       replicas.reporter,
       this.#push,
+      monitoring.relay,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       content.auditor,

@@ -104,11 +104,14 @@ it('a malformed initial peer is rejected instead of being left out of the cluste
   await expect(createPeer({ ipfs: new FakeIpfs(), initPeerset: ['12D3typo'] })).rejects.toThrow('12D3typo')
 })
 
-it('peers that only share a raft transport still bootstrap a cluster', async () => {
+it.each([
+  ['peer IDs', PEERS],
+  ['names of their own', ['a', 'b', 'c']],
+])('peers that only share a raft transport bootstrap a cluster, with %s', async (_, ids) => {
   const network = new MemoryNetwork()
   const peers = await Promise.all(
-    PEERS.map((self) =>
-      createPeer({ ipfs: new FakeIpfs(), self, raftTransport: network.transport(self), initPeerset: PEERS }),
+    ids.map((self) =>
+      createPeer({ ipfs: new FakeIpfs(), self, raftTransport: network.transport(self), initPeerset: ids }),
     ),
   )
   onTestFinished(async () => void (await Promise.all(peers.map((peer) => peer.stop()))))

@@ -67,6 +67,18 @@ it('a peer joins through `bootstrap`, and rejoins without it after it has lost i
   await expect(c.start({ bootstrapTimeoutMs: 1_000 })).rejects.toMatchObject({ code: 'LOG_MISSING' })
 })
 
+it('the peer that the others joined rejoins them after it has lost its raft directory', async () => {
+  const [a, b, c] = await Promise.all([LibraryPeer.create(), LibraryPeer.create(), LibraryPeer.create()])
+  await a.start()
+  for (const joiner of [b, c]) await joiner.start({ bootstrap: [a.address] })
+  await a.pin('acknowledged')
+  await a.stop()
+  a.wipe('raft')
+  await a.start()
+  await a.pin('later')
+  for (const peer of [a, b, c]) expect(await peer.names()).toEqual(['acknowledged', 'later'])
+})
+
 it('a removed peer stops, keeps its data as a backup, and does not bootstrap a cluster of its own', async () => {
   const [a, , c] = await LibraryPeer.three()
   await a.pin('kept')

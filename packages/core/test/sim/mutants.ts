@@ -106,8 +106,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: '../../../apps/ctl/src/import/mirror-plan.ts',
-        right: 'removals.length > 0 && source.has',
-        wrong: 'false',
+        right: 'source.has && (await contradiction(source.has, removals, listed))',
+        wrong: 'undefined',
       },
     ],
   },
@@ -125,10 +125,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 }
 
-/** Injects the named bug by patching the source files as they are loaded. Throws if a patch no longer applies. */
-export function plant(name: string): Mutant {
-  const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
-  if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
+/** Returns the patched source files of a mutant by URL. Throws if a patch no longer applies. */
+export function patchedSources(name: string, mutant: Mutant): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   for (const { file, right, wrong } of mutant.edits) {
     const url = new URL(`../../src/${file}`, import.meta.url)
@@ -137,6 +135,14 @@ export function plant(name: string): Mutant {
       throw new Error(`${file} has "${right}" ${pieces.length - 1} times, not once: update ${name} in mutants.ts`)
     sources.set(url.href, pieces.join(wrong))
   }
+  return sources
+}
+
+/** Injects the named bug by patching the source files as they are loaded. */
+export function plant(name: string): Mutant {
+  const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
+  if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
+  const sources = patchedSources(name, mutant)
   registerHooks({
     load(url, context, nextLoad) {
       const source = sources.get(url)

@@ -1,3 +1,4 @@
+import { DEFAULT_MAX_VOTERS } from '@cluster/consensus-raft'
 import type { BlockedPins, CidText, PeerCheck } from '@cluster/interface'
 import type { Dag } from './dag.ts'
 import type { Environment, Machine } from './environment.ts'
@@ -185,9 +186,9 @@ export class Oracle {
     const world = this.#world
     const others = this.#others(host)
     const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
-    const voters = world.members.filter(({ hasJoined }) => hasJoined)
+    const voters = Math.min(DEFAULT_MAX_VOTERS, world.members.filter(({ hasJoined }) => hasJoined).length)
     const obstacles = [
-      ...(stop.isSafe && mayRun.length <= voters.length / 2 ? ['the other voters are not a quorum'] : []),
+      ...(stop.isSafe && mayRun.length <= voters / 2 ? ['the other voters are not a quorum'] : []),
       ...(stop.isSafe ? this.#lacking(host, () => 1, mayRun) : []),
       ...(wipe.isSafe ? this.#lacking(host, (content) => minimumSince(content, since), others) : []),
     ]

@@ -39,8 +39,11 @@ export class MemoryConsensus {
   readonly lagging = new Map<PeerId, Write[]>()
   readonly log: string[] = []
   hasLeader = true
+  /** The leader that all peers report. By default, each reports itself. */
+  leader: PeerId | undefined
   /** If set, the next write fails as if the leader had changed, and this callback runs before the write is retried. */
   beforeRetry: (() => Promise<unknown>) | undefined
+  #sorted: Record<'of' | 'peers', readonly PeerId[]> = { of: [], peers: [] }
   readonly #replicas = new Map<PeerId, SessionHooks & { pinset: MemoryState }>()
 
   /** The provider of one peer. */
@@ -84,7 +87,7 @@ export class MemoryConsensus {
       status: () => ({
         ready: true,
         role: 'leader',
-        leader: self,
+        leader: this.leader ?? self,
         appliedIndex: pinset.appliedIndex(),
         commitIndex: pinset.appliedIndex(),
         leaderContactMs: 0,
@@ -102,10 +105,19 @@ export class MemoryConsensus {
     }
   }
 
+  /** Sorts only after a change, since this is called for every metric. */
+  #sortedMembers(): readonly PeerId[] {
+    const { members } = this
+    const { of } = this.#sorted
+    if (of.length !== members.length || of.some((peer, i) => peer !== members[i]))
+      this.#sorted = { of: [...members], peers: members.toSorted() }
+    return this.#sorted.peers
+  }
+
   #peerSet(self: PeerId): PeerSet {
     const voters = () => this.members.filter((peer) => !this.nonVoters.has(peer)).sort()
     return {
-      storagePeers: () => this.members.toSorted(),
+      storagePeers: () => this.#sortedMembers(),
       voters,
       isTrusted: (peer) => this.members.includes(peer) && !this.untrusted.has(peer),
       add: async (peer) => {

@@ -78,6 +78,11 @@ export class MemoryState implements Pinset {
     this.apply(...cids.map((cid) => ({ type: 'unpin', cid }) as const))
   }
 
+  /** Simulates log entries that change no pin, such as a change of the peerset. */
+  skipTo(index: number): void {
+    this.#index = index
+  }
+
   /** Simulates installing a snapshot. */
   replace(pins: readonly Pin[]): void {
     this.pins.clear()

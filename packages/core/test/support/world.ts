@@ -1,5 +1,8 @@
+import { createHash } from 'node:crypto'
 import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
+import { peerFromBytes } from '@cluster/interface/forms'
+import { unlessAborted } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import type { MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
@@ -9,7 +12,7 @@ import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { Services } from '../../src/node/services.ts'
-import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
+import type { LocalPeer } from '../../src/rpc/remote-peers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import type { ClusterSettings } from '../../src/settings/cluster.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
@@ -25,6 +28,15 @@ export const PEERS = [
   '12D3KooWQwiZsk5TSfBMTZ9Cv5UYVZ474FJUDPPpeCPY2vnn8iYX',
   '12D3KooWPwrYNjHRyGCwjCYdNQBrxULAZxCcrAgDE2VJZxnPcVbP',
 ] as const
+
+const hashedId = (text: string): PeerId =>
+  peerFromBytes(Uint8Array.of(0x12, 32, ...createHash('sha256').update(text).digest()))
+export const peerIdAt = (index: number): PeerId => PEERS[index] ?? hashedId(`peer ${index}`)
+
+export interface WorldOptions extends Omit<ProviderOptions, 'ready'> {
+  /** Observes each call. IPFS nodes then get valid IDs instead of readable ones, so that replies can be encoded. */
+  readonly tap?: (client: PeerClient) => PeerClient
+}
 
 export const testSettings: ClusterSettings = {
   peername: '',
@@ -70,6 +82,8 @@ export class World extends MemoryConsensus {
   readonly clock = new VirtualClock()
   readonly peers = new Map<PeerId, Peer>()
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
+  /** Peers that stay connected but do nothing, like a suspended process. */
+  readonly frozen = new Set<PeerId>()
   /** How far all wall clocks have been set ahead. */
   setAheadMs = 0
   /** If set, writing the peerstore files fails. */
@@ -80,13 +94,16 @@ export class World extends MemoryConsensus {
     count: number,
     settings: Partial<ClusterSettings> | ((index: number) => Partial<ClusterSettings>) = {},
     clocksOffMs: readonly number[] = [],
-    options: Omit<ProviderOptions, 'ready'> = {},
+    options: WorldOptions = {},
   ): Promise<World> {
     const world = new World()
+    // A larger cluster relays its metrics through the leader.
+    if (count > PEERS.length) world.leader = peerIdAt(0)
     // No peer starts its tasks until all can receive its first metrics.
     const { promise: ready, resolve } = Promise.withResolvers<void>()
     const started: Promise<void>[] = []
-    for (const [i, id] of PEERS.slice(0, count).entries()) {
+    for (let i = 0; i < count; i++) {
+      const id = peerIdAt(i)
       const own = {
         ...testSettings,
         peername: `peer${i}`,
@@ -106,9 +123,23 @@ export class World extends MemoryConsensus {
   }
 
   peer(index: number): Peer {
-    const peer = this.peers.get(PEERS[index] ?? '')
+    const peer = this.peers.get(peerIdAt(index))
     if (peer === undefined) throw new RangeError(`no peer ${index}`)
     return peer
+  }
+
+  /** Adds a new peer to the running cluster. */
+  async join(options: WorldOptions = {}): Promise<void> {
+    const index = this.peers.size
+    const id = peerIdAt(index)
+    const { promise: ready, resolve } = Promise.withResolvers<void>()
+    const peer = await this.#create(id, { ...testSettings, peername: `peer${index}` }, 0, { ...options, ready })
+    this.members.push(id)
+    peer.session.pinset.replace([...this.first.state.pins.values()])
+    const entry = this.first.state.appliedIndex() + 1
+    for (const { state } of this.peers.values()) state.skipTo(entry)
+    resolve()
+    await peer.ready
   }
 
   crash(index: number): void {
@@ -136,9 +167,9 @@ export class World extends MemoryConsensus {
     for (const peer of this.peers.values()) await peer.stop()
   }
 
-  async #create(id: PeerId, cluster: ClusterSettings, clockOffMs: number, options: ProviderOptions) {
+  async #create(id: PeerId, cluster: ClusterSettings, clockOffMs: number, options: ProviderOptions & WorldOptions) {
     const logger = new MemoryLogger()
-    const ipfs = new FakeIpfs(`ipfs of ${id}`)
+    const ipfs = new FakeIpfs(options.tap ? hashedId(`ipfs of ${id}`) : `ipfs of ${id}`)
     const ledger = new MemoryLedger()
     const ports: PeerOptions = {
       self: id,
@@ -154,7 +185,7 @@ export class World extends MemoryConsensus {
       ipfs,
       pubsub: this.#pubsub(id),
       metricCodec: jsonMetrics,
-      remote: this.#remote(id),
+      remote: createRemotePeers(options.tap?.(this.#client(id)) ?? this.#client(id)),
       addresses: {
         addressesOf: (peer): MultiaddrText[] => [`/ip4/10.0.0.9/tcp/9096/p2p/${peer}`],
         learn: async () => {},
@@ -196,7 +227,7 @@ export class World extends MemoryConsensus {
   #pubsub(self: PeerId): PubSub {
     return {
       publish: async (_, data) => {
-        if (this.down.has(self)) return
+        if (this.down.has(self) || this.frozen.has(self)) return
         for (const [peer, handler] of this.#handlers) if (peer !== self && !this.down.has(peer)) handler(data, self)
       },
       subscribe: (_, handler) => void this.#handlers.set(self, handler),
@@ -204,7 +235,7 @@ export class World extends MemoryConsensus {
   }
 
   /** RPC without a network: each call goes directly to the other peer's handlers. */
-  #remote(self: PeerId): RemotePeers {
+  #client(self: PeerId): PeerClient {
     const reach = (peer: PeerId): LocalPeer => {
       const local = this.peers.get(peer)?.local
       if (local === undefined || this.down.has(peer) || this.down.has(self) || peer === self)
@@ -217,12 +248,18 @@ export class World extends MemoryConsensus {
         name,
       )
     const contextOf = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from: self, signal })
-    const client: PeerClient = {
-      call: async (peer, name, arg, options) => handlerOf(peer, name)(arg, contextOf(options)),
-      stream: (peer, name, args, options) => handlerOf(peer, name)(eachOf(args), contextOf(options)),
+    const isFrozen = (peer: PeerId) => this.frozen.has(peer) || this.frozen.has(self)
+    const hang = (options?: AbortOptions) => unlessAborted(new Promise<never>(() => {}), options?.signal)
+    async function* silence(options?: AbortOptions) {
+      yield await hang(options)
+    }
+    return {
+      call: async (peer, name, arg, options) =>
+        isFrozen(peer) ? hang(options) : handlerOf(peer, name)(arg, contextOf(options)),
+      stream: (peer, name, args, options) =>
+        isFrozen(peer) ? silence(options) : handlerOf(peer, name)(eachOf(args), contextOf(options)),
       isOurs: () => true,
     }
-    return createRemotePeers(client)
   }
 }
 

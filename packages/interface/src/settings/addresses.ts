@@ -57,9 +57,11 @@ const strings = (item: (text: string, ctx: z.core.ParsePayload) => string) =>
 export const multiaddresses = strings(asMultiaddr)
 
 const HTTP_ADDRESS = /^\/(?:unix\/.+|(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+)$/
-/** Listen addresses of an HTTP API. */
+/** Listen addresses of an HTTP API. As in Go, a trailing `/http` has no effect. */
 export const httpAddresses = strings((text, ctx) => {
-  const address = asMultiaddr(text, ctx)
-  if (ctx.issues.length > 0 || HTTP_ADDRESS.test(address)) return address
+  const written = asMultiaddr(text, ctx)
+  if (ctx.issues.length > 0) return written
+  const address = written.replace(/^(\/(?!unix\/).*\/tcp\/\d+)\/http$/, '$1')
+  if (HTTP_ADDRESS.test(address)) return address
   return refuseValue(ctx, addressTypoHint(address, 'expected /ip4, /ip6 or /dns followed by /tcp, or /unix'))
 })

@@ -1,4 +1,7 @@
 /* Exports shared by the Node and browser entry points. */
+export type { BulkPathChange } from '../contract/history-json.ts'
+export type { BulkResult } from './bulk-calls.ts'
+export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'
 export { type Endpoint, parseHost } from './host.ts'
 export {
@@ -12,5 +15,5 @@ export {
   type StatusOptions,
   type StatusSelection,
 } from './rest-client.ts'
-export { isTransportError, RestError } from './rest-error.ts'
+export { affectsAllPins, isTransportError, RestError } from './rest-error.ts'
 export type { Transport, TransportRequest, TransportResponse } from './transport.ts'

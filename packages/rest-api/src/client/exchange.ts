@@ -180,6 +180,26 @@ export class Exchange {
     }
   }
 
+  /** Yields the bytes of a download, unless `check` throws for its headers. Throws if the response is truncated. */
+  async *download(call: Call, check: (response: TransportResponse) => void): AsyncIterable<Uint8Array> {
+    const { response, endpoint } = await this.#send('file', call)
+    let bytes = 0
+    try {
+      for await (const chunk of response.body) {
+        // Check inside the loop, because leaving it is what cancels the request.
+        if (bytes === 0) check(response)
+        bytes += chunk.length
+        yield chunk
+      }
+      if (bytes === 0) check(response)
+    } catch (cause) {
+      if (cause instanceof RestError) throw cause
+      const why = `the download was cut short after ${bytes} bytes (${textOf(cause)})`
+      const hint = "The connection broke, or the peer could not read the content: the peer's log has the cause"
+      throw new RestError(0, `${endpointText(endpoint)}: ${why}. ${hint}`, undefined, { cause })
+    }
+  }
+
   /** Yields the output items of `POST /add`, whether the server streams them or sends them as one JSON array. */
   async *added(
     codec: Codec<AddedOutput>,
@@ -243,7 +263,8 @@ export class Exchange {
       })
       const age = call.onAge === undefined ? undefined : parseAge(response.header)
       if (age !== undefined) call.onAge?.(age)
-      const expected = route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204]
+      const expected =
+        route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204, 206]
       if (expected.includes(response.status))
         return timeout ? { ...response, body: timed(response.body, timeout) } : response
       throw responseError(response.status, await readAll(response.body), response.header('x-cluster-error'))

@@ -1,3 +1,5 @@
+import { publicUrl } from '@cluster/interface'
+
 /** The address of a REST API. */
 export interface Endpoint {
   readonly protocol: 'http:' | 'https:'
@@ -14,7 +16,7 @@ export interface Endpoint {
 const DEFAULT_PORT = 9094
 
 const fail = (host: string, why: string): never => {
-  throw new TypeError(`${JSON.stringify(host)} is not a valid REST API address: ${why}`)
+  throw new TypeError(`${JSON.stringify(publicUrl(host))} is not a valid REST API address: ${why}`)
 }
 
 const portOf = (host: string, text: string | undefined): number =>

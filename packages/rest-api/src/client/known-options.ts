@@ -22,7 +22,7 @@ const PIN_OPTIONS = {
 const ADD_OPTIONS: Keys<AddOptions> = {
   ...{ local: true, recursive: true, hidden: true, wrap: true, shard: true, noPin: true, streamChannels: true },
   ...{ progress: true, format: true, layout: true, chunker: true, rawLeaves: true, hashFunction: true },
-  ...{ cidVersion: true, noCopy: true, sizeHint: true },
+  ...{ cidVersion: true, noCopy: true, sizeHint: true, maxFileLinks: true, hamtSizeEstimation: true },
 }
 
 /**

@@ -68,7 +68,8 @@ export const createNodeTransport = ({
   idleConnections = 16,
   openLibp2p,
 }: NodeTransportOptions = {}): Transport => {
-  const agentOptions = { keepAlive: true, maxFreeSockets: idleConnections }
+  // Node reads `maxFreeSockets: 0` as its default of 256.
+  const agentOptions = { keepAlive: idleConnections > 0, maxFreeSockets: idleConnections }
   const plainAgent = new Agent(agentOptions)
   let tlsAgent: HttpsAgent | undefined
   const start = (tls: boolean, options: RequestOptions): ClientRequest => {

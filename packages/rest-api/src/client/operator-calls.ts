@@ -1,8 +1,9 @@
 import type { ConfigReload, RestoredPin, RestoreOptions } from '@cluster/interface'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
+import { bulkEntries } from './bulk-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { bulkEntries, historyCalls } from './history-calls.ts'
+import { historyCalls } from './history-calls.ts'
 import { RestError } from './rest-error.ts'
 import { queryText } from './to-query.ts'
 

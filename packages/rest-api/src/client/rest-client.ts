@@ -27,14 +27,16 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
-import { cleanPath } from '../contract/clean-path.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AdminCalls, adminCalls } from './admin-calls.ts'
+import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
+import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
+import { type InvitationCalls, invitationCalls } from './invitation-calls.ts'
 import { withDryRunCheck } from './known-options.ts'
 import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
@@ -120,7 +122,7 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
  * iterable sends its request when the iteration starts.
  */
-export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
+export interface RestClient extends OperatorCalls, AdminCalls, BulkCalls, HistoryCalls, ContentCalls, InvitationCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
@@ -211,15 +213,6 @@ const endpointsOf = ({ host = DEFAULT_HOST, tls }: ClientOptions): readonly [End
   return [parseHost(first, tls), ...others.map((other) => parseHost(other, tls))]
 }
 
-/**
- * Splits an IPFS path into route parameters. The path is normalized first, because peers would otherwise redirect, for
- * example on a trailing slash.
- */
-const pathParams = (path: string): Record<string, string> => {
-  const [, namespace = '', ...rest] = cleanPath(path).split('/')
-  return { namespace, '*': rest.join('/') }
-}
-
 const localQuery = ({ local }: LocalOptions) => queryText([['local', local || undefined]])
 const signalOf = ({ signal }: CallOptions) => ({ signal })
 const callOf = ({ signal, onAge }: ReadOptions) => ({ signal, onAge })
@@ -279,7 +272,10 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   return withDryRunCheck<RestClient>({
     ...operatorCalls(exchange),
     ...adminCalls(exchange),
+    ...bulkCalls(exchange),
+    ...invitationCalls(exchange),
     ...historyCalls(exchange),
+    ...contentCalls(exchange),
     id: (o) => exchange.one('id', o),
     version: (o) => exchange.one('version', o),
     peers: (o) => exchange.stream('peers', peerInfo, o),

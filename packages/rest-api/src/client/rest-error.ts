@@ -21,6 +21,15 @@ export class RestError extends Error {
  */
 export const isTransportError = (err: unknown): err is RestError => err instanceof RestError && err.status === 0
 
+/** The codes of errors that are not specific to one pin. */
+const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
+  ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP'],
+])
+
+/** Whether every later pin request would fail too: after a fatal code, no response, or an unknown route. */
+export const affectsAllPins = ({ status, code }: RestError): boolean =>
+  status === 0 || (status === 404 && code === undefined) || FATAL_CODES.has(code)
+
 /** Error codes that can be derived from the HTTP status, for responses from Go peers, which send no error code. */
 const CODE_OF_STATUS: Readonly<Record<number, ErrorCode>> = {
   400: 'BAD_REQUEST',

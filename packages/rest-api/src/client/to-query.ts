@@ -34,6 +34,8 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['hash', options.hashFunction],
   ['cid-version', options.cidVersion],
   ['raw-leaves', options.rawLeaves],
+  ['max-file-links', options.maxFileLinks],
+  ['hamt-size-estimation', options.hamtSizeEstimation],
   ['local', options.local],
   ['wrap-with-directory', options.wrap],
   ['progress', options.progress],

@@ -31,6 +31,7 @@ const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   peer: { description: 'peer id', schema: { type: 'string' } },
   name: { description: 'metric name', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
+  id: { description: 'id of an invitation', schema: { type: 'string' } },
   namespace: { description: 'path namespace', schema: { type: 'string', enum: PATH_NAMESPACES } },
   path: { description: 'the rest of the path; may contain slashes', schema: { type: 'string' } },
 }
@@ -96,7 +97,14 @@ const successOf = ({ answer, query }: Route): Json => {
       return { 204: { description: 'Success, no content.' } }
     case 'file': {
       const content = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } }
-      return { 200: { description: 'The file content.', content } }
+      const archives = ['application/vnd.ipld.car', 'application/vnd.ipld.raw', 'application/x-tar']
+      const formats = Object.fromEntries(archives.map((type) => [type, content['application/octet-stream']]))
+      return {
+        200: { description: 'The content.', content: { ...content, ...formats } },
+        206: { description: 'The requested range.', content },
+        304: { description: 'The content matches `If-None-Match`.' },
+        416: { description: 'The range starts after the end of the content.' },
+      }
     }
     case 'one': {
       const ok = { description: 'Success.', ...age, ...json(reference(answer.codec.name)) }

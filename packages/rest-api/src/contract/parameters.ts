@@ -16,6 +16,12 @@ export const FORCE = boolean(
 export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
 export const WHOLE = boolean('whole', 'deprecated: use full')
 export const FOR = string('for', 'duration, such as 1h30m; the default is 2h')
+export const TTL = string('ttl', 'time until the token expires, such as 2h; the default is 15m, and the maximum 168h')
+export const USES = integer('uses', 'number of peers that can join with the token; the default is 1')
+export const INVITE_ADDRESSES = list(
+  'addresses',
+  'multiaddresses at which the new peer reaches this one; by default, those that this peer announces',
+)
 export const LEVELS = string('set', 'levels to change, in the syntax of `--loglevel`: info,pintracker:debug')
 export const DRY_RUN = boolean('dry-run', 'report what would be done, but change nothing')
 export const RATE = integer('rate', 'maximum pins moved per second; the default is 32')
@@ -99,6 +105,11 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   string('hash', 'name of the multihash function'),
   integer('cid-version', 'CID version: 0 (default) or 1'),
   boolean('raw-leaves', 'store leaves as raw blocks; the default for CID version 1'),
+  integer('max-file-links', 'maximum links per node of a file: 2 to 16384; the default is 174'),
+  string(
+    'hamt-size-estimation',
+    'what counts towards the 256 KiB above which a directory becomes a HAMT: links (default) or block',
+  ),
   boolean('local', 'store the blocks only on the contacted peer, from which the other allocated peers then fetch them'),
   boolean('wrap-with-directory', 'wrap the upload in a directory'),
   boolean('progress', 'also report the number of bytes read so far'),
@@ -112,4 +123,11 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   ),
   boolean('recursive', 'accepted for client compatibility; has no effect'),
   boolean('hidden', 'accepted for client compatibility; has no effect'),
+]
+
+export const DOWNLOAD_OPTIONS: readonly Parameter[] = [
+  { name: 'format', type: 'string', text: '`car` for the DAG, `raw` for its root block, or `tar` for its files.' },
+  { name: 'dag-scope', type: 'string', text: 'The blocks in a CAR: `block`, `entity` or `all` (the default).' },
+  { name: 'entity-bytes', type: 'string', text: 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.' },
+  { name: 'car-dups', type: 'string', text: '`y` repeats a block in a CAR wherever it is linked. Default: `n`.' },
 ]

@@ -16,6 +16,7 @@ import {
   type PeerStatus,
   type PinsetDifference,
   type PinsetDivergence,
+  type QuorumStatus,
   type RepoGc,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
@@ -169,6 +170,19 @@ const decodeDivergence = (json: unknown): PinsetDivergence => {
   return { index: asNumber(o.index), majority, ...(o.file !== undefined && { file: asString(o.file) }) }
 }
 
+const encodeQuorum = ({ voters, down, failureTolerance, maxVoters }: QuorumStatus): string =>
+  `{"voters":${jsonList(voters, jsonString)},"down":${jsonList(down, jsonString)}` +
+  `,"failure_tolerance":${failureTolerance}${optionalField('max_voters', maxVoters, String)}}`
+const decodeQuorum = (json: unknown): QuorumStatus => {
+  const o = asObject(json)
+  return {
+    voters: asList(o.voters).map((peer) => asString(peer)),
+    down: asList(o.down).map((peer) => asString(peer)),
+    failureTolerance: asNumber(o.failure_tolerance),
+    ...(o.max_voters !== undefined && { maxVoters: asNumber(o.max_voters) }),
+  }
+}
+
 /** A peer's readiness, raft role and replication progress. */
 export const peerStatus: Codec<PeerStatus> = {
   name: 'PeerStatus',
@@ -178,6 +192,7 @@ export const peerStatus: Codec<PeerStatus> = {
     `,"leader_contact_ms":${s.leaderContactMs ?? 'null'}` +
     `,"cluster":${s.cluster === undefined ? 'null' : jsonString(s.cluster)}` +
     `${s.differsFrom === undefined ? '' : `,"differs_from":${jsonList(s.differsFrom, encodeDifference)}`}` +
+    optionalField('quorum', s.quorum, encodeQuorum) +
     optionalField('diverged', s.diverged, encodeDivergence) +
     `${optionalField('replicas', s.replicas, replicaHealth.encode)}${optionalField('scarce_pins', s.scarcePins, String)}}`,
   decode: (json) => {
@@ -191,6 +206,7 @@ export const peerStatus: Codec<PeerStatus> = {
       leaderContactMs: o.leader_contact_ms === null ? undefined : asNumber(o.leader_contact_ms),
       cluster: asOptionalString(o.cluster),
       ...(o.differs_from !== undefined && { differsFrom: asList(o.differs_from).map(decodeDifference) }),
+      ...(o.quorum !== undefined && { quorum: decodeQuorum(o.quorum) }),
       ...(o.diverged !== undefined && { diverged: decodeDivergence(o.diverged) }),
       ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
       ...(o.scarce_pins !== undefined && { scarcePins: asNumber(o.scarce_pins) }),

@@ -8,7 +8,12 @@ export type Answer<T> =
   /** A response with one JSON value. The HTTP status is 200, unless the `status` function derives it from the value. */
   | { readonly kind: 'one'; readonly codec: Codec<T>; status?(value: T): number }
   /** One JSON object per line with status 200, or 204 if empty. Errors after the first line are sent as trailers. */
-  | { readonly kind: 'stream'; readonly codec: Codec<T> }
+  | {
+      readonly kind: 'stream'
+      readonly codec: Codec<T>
+      /** Such an error is also sent as the last line, even if the client did not ask for NDJSON. */
+      readonly isAlwaysNdjson?: boolean
+    }
   /** An endless stream of changes, as server-sent events or as one JSON object per line. */
   | { readonly kind: 'events'; readonly codec: Codec<T> }
   /** A file of JSON lines. On an error the connection is closed, so the file lacks its last line. */

@@ -5,7 +5,8 @@ import { anyJson, type Codec } from './codec.ts'
 import { configReload, configValues } from './config-json.ts'
 import { contentEntry } from './content-json.ts'
 import { pinExplanation } from './explain-json.ts'
-import { historyEntry, operationSummary, purged } from './history-json.ts'
+import { bulkResult, historyEntry, operationSummary, purged } from './history-json.ts'
+import { invitation, invitationList, newInvitation } from './invitation-json.ts'
 import { addedOutput, alerts, logLevels, logLines, metricNames, metrics, token, version } from './metric-json.ts'
 import { clusterOverview, metricHistories } from './overview-json.ts'
 import {
@@ -13,12 +14,14 @@ import {
   CIDS,
   COMMAND,
   CONSISTENT,
+  DOWNLOAD_OPTIONS,
   DRY_RUN,
   EXPIRES_BEFORE,
   FOR,
   FORCE,
   FULL,
   HISTORY_CID,
+  INVITE_ADDRESSES,
   LEVELS,
   LOCAL,
   MAX_REMOVALS,
@@ -37,8 +40,10 @@ import {
   SINCE,
   SKIP,
   STATUS_FILTER,
+  TTL,
   UNAVAILABLE,
   UNDER_REPLICATED,
+  USES,
   WHOLE,
 } from './parameters.ts'
 import { bandwidthByProtocol, connectGraph, globalRepoGc, peerInfo, peerRemoval, peerStatus } from './peer-json.ts'
@@ -85,7 +90,7 @@ export const ROUTES = {
   peers: route('GET /peers', 'List all peers. Unreachable peers are listed with an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster, once other peers hold its pins.', nothing),
-  // Go has no equivalent of the next three routes. Declare them before the last DELETE route that Go has: as in Go's
+  // Go has no equivalent of the next four routes. Declare them before the last DELETE route that Go has: as in Go's
   // router, the order of the routes decides whether a request with the wrong method gets 404 or 405.
   undrain: route(
     'DELETE /peers/:peer/drain',
@@ -94,6 +99,11 @@ export const ROUTES = {
   ),
   endMaintenance: route('DELETE /peers/:peer/maintenance', 'End the maintenance of a peer.', nothing),
   stopRebalance: route('DELETE /rebalance', 'Stop a running rebalance. Moves in progress are completed.', nothing),
+  revokeInvitation: route(
+    'DELETE /invitations/:id',
+    'Revoke an invitation of any member. Fails unless that member has stored the revocation.',
+    one(invitation),
+  ),
   add: route('POST /add', 'Add files or a CAR file to IPFS, and pin the root.', add, {
     query: [...ADD_OPTIONS, ...PIN_OPTIONS],
     body: 'multipart',
@@ -120,10 +130,14 @@ export const ROUTES = {
   bandwidth: route('GET /health/bandwidth', 'Get bandwidth usage by libp2p protocol.', one(bandwidthByProtocol)),
   metrics: route('GET /monitor/metrics/:name', 'Get the latest value of a metric on each peer.', one(metrics)),
   metricNames: route('GET /monitor/metrics', 'List metric names.', one(metricNames)),
-  token: route('POST /token', 'Create a bearer token to use instead of username and password.', one(token)),
+  token: route(
+    'POST /token',
+    'Create a bearer token to use instead of username and password. A session cookie cannot create one.',
+    one(token),
+  ),
   health: route('GET /health', 'Liveness check: succeeds while the server is running.', nothing, { open: true }),
   // The remaining routes do not exist in Go. Route order decides whether a request with a wrong method gets 404 or 405.
-  // These routes come last and none uses DELETE, so they do not change that status for any path that Go peers serve.
+  // These routes come last, and are ignored in that decision for any path that Go peers serve.
   live: route('GET /health/live', 'Liveness check, the same as `GET /health`.', nothing, { open: true }),
   ready: route('GET /health/ready', 'Readiness check: whether this peer is a member and up to date.', READY, {
     open: true,
@@ -199,7 +213,12 @@ export const ROUTES = {
     query: [LEVELS],
   }),
   changes: route('GET /events', 'Stream pinset changes as they happen.', CHANGES, { query: [SINCE, CONSISTENT] }),
-  file: route('GET /content/:namespace/*', 'Download the file at an IPFS path.', file),
+  file: route(
+    'GET /content/:namespace/*',
+    'Download the file at an IPFS path, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
+    file,
+    { query: DOWNLOAD_OPTIONS },
+  ),
   folder: route(
     'GET /folder/:namespace/*',
     'List the directory at an IPFS path. For a file, lists just that file.',
@@ -221,8 +240,12 @@ export const ROUTES = {
     'Get the effective configuration of a peer, with the source of each value. Secrets are redacted.',
     one(configValues),
   ),
-  login: route('POST /login', 'Set a session cookie that replaces username and password for 12 hours.', nothing),
-  logout: route('POST /logout', 'Clear the session cookie.', nothing),
+  login: route(
+    'POST /login',
+    'Set a session cookie that replaces username and password on this peer, for 12 hours or until it restarts.',
+    nothing,
+  ),
+  logout: route('POST /logout', 'End the session, close its streams and clear the cookie.', nothing),
   backup: route(
     'GET /backup',
     'Download a consistent backup of the pinset. The last line holds the log index of the backup and a checksum.',
@@ -236,8 +259,8 @@ export const ROUTES = {
   ),
   bulk: route(
     'POST /bulk',
-    'Apply many pins and unpins as one operation that can be undone. Nothing changes unless the whole body is valid; unpins are applied last.',
-    stream(restoredPin),
+    'Apply a stream of pins and unpins in order, as one operation that can be undone. Each line is answered once it is committed. Nothing is unpinned unless the whole body is valid.',
+    { ...stream(bulkResult), isAlwaysNdjson: true },
     { query: [DRY_RUN, PURGE, MAX_REMOVALS, COMMAND], body: 'changes' },
   ),
   history: route(
@@ -269,6 +292,17 @@ export const ROUTES = {
     'POST /history/purge-all',
     'Allow garbage collection of all unpinned content, by ending all grace periods on every peer.',
     stream(purged),
+  ),
+  invite: route(
+    'POST /invitations',
+    "Create a token with which new peers fetch the cluster secret. Needs a password or, without users, a client on the peer's machine.",
+    one(newInvitation),
+    { query: [TTL, USES, INVITE_ADDRESSES] },
+  ),
+  invitations: route(
+    'GET /invitations',
+    'List the invitations of all members, without their tokens.',
+    one(invitationList),
   ),
   reloadConfig: route(
     'POST /config/reload',

@@ -2,6 +2,7 @@ import { PEER_ROLES, PEER_STATES, STATUS_NAMES } from '@cluster/interface'
 import * as z from 'zod'
 import { cid, count, enumOf, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time } from './common-schemas.ts'
 import { HISTORY_SCHEMAS } from './history-schemas.ts'
+import { INVITATION_STATES } from './invitation-json.ts'
 
 const ReplicaCount = z.strictObject({
   confirmed: count.meta({ description: 'reachable members whose IPFS node holds the pin' }),
@@ -188,6 +189,17 @@ const PeerStatus = z.strictObject({
   commit_index: count,
   leader_contact_ms: z.number().nullable(),
   cluster: z.string().nullable(),
+  quorum: z
+    .strictObject({
+      voters: z.array(peerId),
+      down: z.array(peerId),
+      failure_tolerance: count,
+      max_voters: count.optional(),
+    })
+    .optional()
+    .meta({
+      description: 'the voters, those of them that are unreachable, and how many more may fail before writes stop',
+    }),
   differs_from: z
     .array(z.strictObject({ peer: peerId, index: count }))
     .optional()
@@ -230,6 +242,15 @@ const PeerOverview = z.strictObject({
     .meta({ description: 'dashboard URLs of the peer; some may only work on its own machine' }),
   state: z.enum(PEER_STATES).optional(),
 })
+const Invitation = z.strictObject({
+  id: z.string(),
+  peer: peerId.meta({ description: 'the peer that created the invitation' }),
+  state: z.enum(INVITATION_STATES),
+  expires_at: time,
+  uses: count.meta({ description: 'number of peers that can use the token' }),
+  used_by: z.array(peerId),
+})
+
 const ConfigChange = z.strictObject({ key: z.string(), what: z.string() })
 
 /**
@@ -269,6 +290,15 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
         .meta({ description: 'source of the value: a file, an environment variable, a flag or `default`' }),
     }),
   ),
+  Invitation,
+  NewInvitation: Invitation.extend({
+    addresses: z.array(multiaddr),
+    token: z.string().meta({ description: 'the argument of `ipfs-cluster-service init --join`' }),
+  }),
+  InvitationList: z.strictObject({
+    invitations: z.array(Invitation),
+    unreachable: z.array(peerId).meta({ description: 'members whose invitations are missing' }),
+  }),
   ConfigReload: z.strictObject({ changed: z.array(ConfigChange), restart: z.array(ConfigChange) }),
   GlobalPinInfo,
   PinInfoShort,

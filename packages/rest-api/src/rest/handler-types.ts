@@ -1,7 +1,7 @@
-import type { ContentFile } from '@cluster/interface'
 import type { Codec } from '../contract/codec.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import type { Download } from './download.ts'
 
 type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
   ? (request: RestRequest) => T | Promise<T>
@@ -10,7 +10,7 @@ type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
     : A extends { kind: 'events'; codec: Codec<infer T> }
       ? (request: RestRequest, signal: AbortSignal) => Promise<AsyncIterable<readonly T[]>>
       : A extends { kind: 'file' }
-        ? (request: RestRequest) => Promise<ContentFile>
+        ? (request: RestRequest) => Promise<Download>
         : A extends { kind: 'text' }
           ? (request: RestRequest) => AsyncIterable<string>
           : A extends { kind: 'nothing' }

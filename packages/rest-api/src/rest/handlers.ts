@@ -19,16 +19,19 @@ import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import { FORCE, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
-import type { Authentication } from '../http/authentication.ts'
+import type { Credentials } from '../http/authentication.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { adminHandlers } from './admin.ts'
 import { parseBoolean } from './boolean-parameter.ts'
+import { downloadOf } from './content-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
+import { invitationHandlers } from './invitations.ts'
 import { newestFirst } from './newest.ts'
+import { protectedPeerHandlers } from './protected-peers.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
@@ -147,8 +150,9 @@ const sinceOf = (request: RestRequest): number | undefined => {
 export const createHandlers = (
   api: ClusterApi,
   clock: Clock,
-  { tokenFor, cookieFor, noCookie }: Authentication,
+  credentials: Credentials,
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
+  const { tokenFor, login, logout } = credentials
   const optionsOf = ({ query }: RestRequest) => parsePinOptions(query, clock)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')
   /**
@@ -225,10 +229,7 @@ export const createHandlers = (
     metrics: ({ params }) => api.metrics(params.name ?? ''),
     metricNames: () => api.metricNames(),
     metricHistory: ({ params }) => api.metricHistory?.(params.name ?? '') ?? [],
-    file: (request) => {
-      if (api.fileAt === undefined) throw badRequest('this peer does not serve content')
-      return api.fileAt(pathOf(request), { signal: request.signal })
-    },
+    file: (request) => downloadOf(api, pathOf(request), request),
     folder: (request) => {
       if (api.entriesAt === undefined) throw badRequest('this peer does not serve content')
       return api.entriesAt(pathOf(request), { signal: request.signal })
@@ -237,19 +238,11 @@ export const createHandlers = (
       if (api.overview === undefined) throw badRequest('this peer does not provide an overview')
       return api.overview({ signal })
     },
-    peerLog: async (request) => (await api.peerLog?.(peerOf(request), { signal: request.signal })) ?? [],
-    peerConfig: async (request) => (await api.peerConfig?.(peerOf(request), { signal: request.signal })) ?? [],
-    login: (request) => {
-      const cookie = request.user === undefined ? undefined : cookieFor(request.user, request)
-      if (cookie === undefined) throw new ClusterError('UNAUTHORIZED', {})
-      request.setHeader('set-cookie', cookie)
-    },
-    logout: (request) => request.setHeader('set-cookie', noCookie),
-    token: ({ user }) => {
-      const token = user === undefined ? undefined : tokenFor(user)
-      if (token === undefined) throw new ClusterError('UNAUTHORIZED', {})
-      return token
-    },
+    ...protectedPeerHandlers(api, peerOf),
+    ...invitationHandlers(api, credentials),
+    login: (request) => request.setHeader('set-cookie', login(request.raw, request)),
+    logout: (request) => request.setHeader('set-cookie', logout(request.raw)),
+    token: ({ raw }) => tokenFor(raw),
     health: () => {},
     live: () => {},
     ready: () => api.peerStatus(),

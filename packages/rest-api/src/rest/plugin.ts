@@ -14,15 +14,16 @@ import { addRoutes } from './router.ts'
  * (listings, change feeds and uploads).
  */
 export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
-  const { api, config, clock, logger, answersAll } = withDefaults(app, options)
-  const authentication = prepareScope(app, { config, clock, logger, errorBody, unmatchedStatus, answersAll })
+  const { api, clock, logger, ...others } = withDefaults(app, options)
+  const credentials = prepareScope(app, { ...others, clock, logger, errorBody, unmatchedStatus })
   const ending = new AbortController()
   // Abort endless responses, such as change feeds, on shutdown. They would keep the server from closing.
   app.addHook('preClose', async () => ending.abort())
   addRoutes(app, {
-    handlers: { ...createHandlers(api, clock, authentication), ...logLevelHandlers(logger.levels) },
+    handlers: { ...createHandlers(api, clock, credentials), ...logLevelHandlers(logger.levels) },
     add: createAdd({ api, clock }),
     clock,
+    logger,
     ended: ending.signal,
   })
 }

@@ -1,13 +1,14 @@
-import type { Clock, ContentFile, StateChange } from '@cluster/interface'
+import type { Clock, Logger, StateChange } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Route } from '../contract/route.ts'
 import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
 import { sendJson, sendNothing } from '../http/api-scope.ts'
+import { IN_BAND } from '../http/list-format.ts'
 import { hijackReply } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { sendStream, sendText } from '../http/stream.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
-import { sendFile } from './download.ts'
+import { type Download, sendDownload } from './download.ts'
 import { sendEvents } from './events.ts'
 import type { Handlers } from './handler-types.ts'
 
@@ -15,6 +16,7 @@ export interface RouteDeps {
   readonly handlers: Handlers
   readonly add: (request: RestRequest, reply: FastifyReply) => Promise<unknown>
   readonly clock: Clock
+  readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
   readonly ended: AbortSignal
 }
@@ -53,7 +55,8 @@ const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
 
 type Responder = (request: RestRequest, reply: FastifyReply) => Promise<unknown>
 
-const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended }: RouteDeps): Responder => {
+const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): Responder => {
+  const { add, clock, ended } = deps
   switch (answer.kind) {
     case 'add':
       return add
@@ -61,7 +64,7 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
       return (request, reply) => {
         // The cast is safe: the handler of a `stream` route yields arrays of items.
         const items = handler(request, ended) as AsyncIterable<readonly unknown[]>
-        return sendStream(reply, clock, items, answer.codec.encode)
+        return sendStream(reply, clock, items, answer.codec.encode, answer.isAlwaysNdjson ? IN_BAND : undefined)
       }
     case 'text':
       // The cast is safe: the handler of a `text` route yields strings.
@@ -74,8 +77,8 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
         return sendEvents(hijackReply(reply), clock, items, ended)
       }
     case 'file':
-      // The cast is safe: the handler of a `file` route returns a file.
-      return async (request, reply) => sendFile(reply, clock, (await handler(request, ended)) as ContentFile)
+      // The cast is safe: the handler of a `file` route returns a download.
+      return async (request, reply) => sendDownload(reply, deps, (await handler(request, ended)) as Download)
     case 'nothing':
       return async (request, reply) => {
         await handler(request, ended)
@@ -94,6 +97,21 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended
 /** The routes that accept pin options in the request body, although the route table declares no body for them. */
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath])
 const BODY_LIMIT = 64 * 1024
+
+/** The routes that other websites must not read, although the default CORS settings let them read the pinset. */
+const PRIVATE: ReadonlySet<Route> = new Set([
+  ROUTES.file,
+  ROUTES.folder,
+  ROUTES.backup,
+  ROUTES.history,
+  ROUTES.operations,
+  ROUTES.peerLog,
+  ROUTES.peerConfig,
+  ROUTES.logLevels,
+  ROUTES.reloadConfig,
+  ROUTES.invite,
+  ROUTES.invitations,
+])
 
 /** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
 const withValidation = (route: Route, respond: Responder): Responder => {
@@ -124,8 +142,8 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
       app.route({
         method: route.method,
         url,
-        exposeHeadRoute: false,
-        ...(route.open && { config: { isOpen: route.open } }),
+        exposeHeadRoute: route.answer.kind === 'file',
+        config: { ...(route.open && { isOpen: true }), ...(PRIVATE.has(route) && { isPrivate: true }) },
         handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),
       })
     }

@@ -34,12 +34,12 @@ export const createRestServer = (
   { folder = '.', pages }: RestServerOptions = {},
 ): RestServer => {
   const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
-  return configurable(config, (now) =>
+  return configurable(config, (now, onConfigChange) =>
     createHttpService(
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.restapi', what: 'REST API', folder }),
       () => {
-        const options = { cluster, config: now, answersAll: true, logger, clock }
+        const options = { cluster, config: now, onConfigChange, answersAll: true, logger, clock }
         return createFastifyHandler(restApi, options, { onAnswer, extraPlugin: pages })
       },
     ),
