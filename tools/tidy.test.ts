@@ -92,9 +92,6 @@ const localImportsOf = (file: string): string[] =>
     .filter((name) => name.startsWith('.'))
     .map((name) => posix.join(posix.dirname(file), name))
 
-/** Directories that still have import cycles. */
-const HAS_CYCLES = /^packages\/cli\/src\//
-
 /** Returns one cycle for each edge that closes one, as 'a -> b -> a'. */
 function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {
   const cycles: string[] = []
@@ -144,7 +141,7 @@ describe('the directories of core', () => {
 
 describe('imports', () => {
   it('form no cycle, not even of types', () => {
-    const files = tracked.filter((file) => /\.tsx?$/.test(file) && !HAS_CYCLES.test(file))
+    const files = tracked.filter((file) => /\.tsx?$/.test(file))
     expect(cyclesIn(new Map(files.map((file) => [file, localImportsOf(file)])))).toEqual([])
     const packages = [...allowedImports()].map(([from, to]) => [from, to.map((name) => `packages/${name}`)] as const)
     expect(cyclesIn(new Map(packages))).toEqual([])

@@ -1,3 +1,4 @@
+import { fstatSync } from 'node:fs'
 import { closestMatch } from '@cluster/cli'
 import {
   type CidText,
@@ -14,11 +15,9 @@ import {
 } from '@cluster/interface'
 import type { SelectionOptions } from '@cluster/rest-api/client'
 import { parseTime } from '@cluster/rest-api/contract'
+import { isCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 
-/** CIDv1 in all common bases. The first character is the multibase prefix. */
-const V1 =
-  /^(b[a-z2-7]{20,}|B[A-Z2-7]{20,}|k[a-z0-9]{20,}|z[1-9A-HJ-NP-Za-km-z]{20,}|f[0-9a-f]{20,}|F[0-9A-F]{20,}|[mMuU][A-Za-z0-9+/_-]{20,}=*)$/
 /** Matches peer IDs that embed their public key (`12D3KooW…`), and peer IDs written as a CID. */
 const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 
@@ -32,7 +31,6 @@ function cidError(text: string): string {
   return `invalid cid: ${JSON.stringify(text)} is not a CID`
 }
 
-const isCid = (text: string): boolean => hasV0Form(text) || V1.test(text)
 const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
 /**
@@ -63,12 +61,38 @@ export function pathArgument(text = ''): string {
   return path
 }
 
+/** Like `pathArgument`, but keeps white space at the end of a file name. Without it, the name is another file's. */
+export function filePathArgument(text = ''): string {
+  const path = pathArgument(text)
+  // Only a plain path with a name is taken literally. A URL or a quoted path has been pasted.
+  const [, names] = /^(?:\/ip(?:fs|ns|ld)\/|(?!ip[fn]s\/))[\w.-]+(\/.+)$/s.exec(text) ?? []
+  return names === undefined ? path : path.split('/', 3).join('/') + names
+}
+
 /**
  * Validates every argument of a command with `check`. If there are no arguments, `check` is called with an empty
  * string, so that it throws its usual error.
  */
 export const eachArgument = (args: readonly unknown[], check: (text: string) => string): readonly string[] =>
   (args.length === 0 ? [''] : args).map((arg) => check(String(arg)))
+
+/**
+ * Whether the arguments ask to read CIDs from stdin. That takes an explicit `-`: otherwise `pin rm $UNSET` inside a
+ * `while read` loop would unpin the loop's whole input.
+ */
+export function readsList(args: readonly unknown[], { wait }: { readonly wait: boolean }): boolean {
+  if (args.length === 0 && isRedirected())
+    process.stderr.write('To read CIDs from the standard input, pass - as the argument.\n')
+  if (!args.includes('-')) return false
+  if (args.length > 1) throw new ClientError('', '- reads the standard input, and must be the only argument')
+  if (wait) throw new ClientError('', '--wait cannot be used with -: follow the progress with "status --filter queued"')
+  return true
+}
+
+function isRedirected(): boolean {
+  const stdin = fstatSync(0)
+  return stdin.isFIFO() || stdin.isFile()
+}
 
 /** Parses a comma-separated list. */
 export const listArgument = (text: string): readonly string[] =>

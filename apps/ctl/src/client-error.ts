@@ -1,3 +1,5 @@
+import { errorText } from '@cluster/interface'
+
 /** An error that does not come from the API. It is printed as `error <doing>: <text>` on stderr. */
 export class ClientError extends Error {
   override readonly name = 'ClientError'
@@ -8,6 +10,14 @@ export class ClientError extends Error {
     super(text)
     this.doing = doing
     this.exitCode = exitCode
+  }
+}
+
+/** Goes to stderr even if its cause is an API error, which on stdout would be taken for content. */
+export class DownloadError extends ClientError {
+  constructor(doing: string, cause: unknown) {
+    super(doing, errorText(cause))
+    this.cause = cause
   }
 }
 

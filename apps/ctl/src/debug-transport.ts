@@ -10,10 +10,11 @@ export const debugTransport =
     log(`${request.method}: ${urlOf(request.endpoint, request.path)}`)
     const response = await transport(request)
     log(`Response status: ${response.status}`)
+    const hasToken = request.method === 'POST' && request.path.startsWith('/invitations') && response.status === 200
     const decoder = new TextDecoder()
     const body = async function* (): AsyncIterable<Uint8Array> {
       for await (const chunk of response.body) {
-        log(`Response body: ${decoder.decode(chunk, { stream: true })}`)
+        log(`Response body: ${hasToken ? '(hidden)' : decoder.decode(chunk, { stream: true })}`)
         yield chunk
       }
     }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import {
   dispatch,
   FlagError,
@@ -8,6 +9,7 @@ import {
   PluginExit,
   type Program,
   programHelp,
+  readCommandLine,
   readProgramLine,
   readSecretFiles,
   UnknownCommand,
@@ -18,7 +20,7 @@ import { errorText } from '@cluster/interface'
 import pjson from '../package.json' with { type: 'json' }
 import { ClientError, EXIT, SilentExit } from './client-error.ts'
 import { BaseCommand } from './commands/base-command.ts'
-import { COMMANDS } from './commands/index.ts'
+import { COMMANDS, loadCommands } from './commands/index.ts'
 import { pluginHost } from './plugin-host.ts'
 
 const ABOUT = `ipfs-cluster-ctl is a tool to manage IPFS Cluster nodes.
@@ -28,14 +30,13 @@ Use "ipfs-cluster-ctl help" to list all available commands and
 specific one.
 
 It connects to the REST API of a peer, by default the local one
-(/ip4/127.0.0.1/tcp/9094); use --host to select another. If there are several
+(/ip4/127.0.0.1/tcp/9094); use --host or a context to select another. If there are several
 addresses (comma-separated, or resolved from a DNS name), they are tried in turn
 until one responds.
 
 Global options can be given before or after the command.`
 
-/** The commands and their help texts. */
-export const PROGRAM: Program = {
+const PROGRAM: Omit<Program, 'commands'> = {
   name: 'ipfs-cluster-ctl',
   title: 'CLI for IPFS Cluster',
   version: pjson.version,
@@ -47,9 +48,9 @@ export const PROGRAM: Program = {
     ipfs: 'Manage IPFS daemon',
     log: 'Manage log levels',
     config: 'Configuration of the contacted peer',
+    context: 'Manage named connections to clusters',
     ...PLUGINS_TOPIC,
   },
-  commands: COMMANDS,
   globals: BaseCommand.baseFlags,
 }
 
@@ -67,26 +68,42 @@ export async function main(words: readonly string[]): Promise<number> {
   watchOutput(EXIT.client)
   hideSecrets(PROGRAM.name, words, ['secret', 'basic-auth'])
   let topic: string | undefined
-  let program = PROGRAM
+  let program: Program | undefined
   try {
     readSecretFiles(process.env)
-    const read = await readProgramLine(words, PROGRAM, extended)
+    const read = await readLine(words)
     program = read.program
     if (read.asked.type === 'command') topic = read.asked.id
     await execute(read.asked, program)
     return EXIT.ok
   } catch (err) {
-    return report(err, program, topic)
+    return report(err, program ?? (await loadProgram()), topic)
   }
 }
 
-const extended = (): Promise<Program> =>
-  withPlugins(PROGRAM, pluginHost(), (text) => process.stderr.write(`warning: ${text}\n`))
+const loadProgram = async (only?: string): Promise<Program> => ({ ...PROGRAM, commands: await loadCommands(only) })
+
+/** Finds the command in a command line, and loads as much of the program as it needs. */
+async function readLine(words: readonly string[]): Promise<{ asked: Invocation; program: Program }> {
+  const host = pluginHost()
+  if (existsSync(host.folder)) {
+    // A plugin may run any built-in command.
+    const program = await loadProgram()
+    const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
+    return readProgramLine(words, program, () => withPlugins(program, host, warn))
+  }
+  const asked = readCommandLine(words, { commands: Object.keys(COMMANDS), globals: PROGRAM.globals })
+  return { asked, program: await loadProgram(asked.type === 'command' ? asked.id : undefined) }
+}
 
 async function execute(asked: Invocation, program: Program): Promise<void> {
   if (asked.type === 'version') process.stdout.write(`${program.name} version ${program.version}\n`)
   else if (asked.type === 'help') process.stdout.write(await programHelp(program, asked.topic))
-  else await dispatch(program, asked.id, asked.words)
+  else {
+    // Only plugins use oclif's colour theme. Looking for its file would start Node's thread pool.
+    if (program.config === undefined) process.env.IPFS_CLUSTER_CTL_DISABLE_THEME ??= 'true'
+    await dispatch(program, asked.id, asked.words)
+  }
 }
 
 /** Prints an error as in Go (docs/go/cli.md#flags) and returns the exit code. */

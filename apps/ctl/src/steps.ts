@@ -51,6 +51,8 @@ function beforeSignal(report: () => void): Disposable {
 export interface StepsOptions {
   readonly isDryRun: boolean
   summary(counts: StepCounts): string
+  /** Counts the failures that are not among the steps, such as invalid lines. It is called after the last step. */
+  readonly otherFailures?: () => number
 }
 
 /**
@@ -61,7 +63,7 @@ export interface StepsOptions {
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
   out: Output,
-  { isDryRun, summary }: StepsOptions,
+  { isDryRun, summary, otherFailures }: StepsOptions,
 ): Promise<void> {
   const tally = new Tally()
   const reportIncomplete = () => {
@@ -85,6 +87,7 @@ export async function printSteps(
     throw err
   }
   const { counts } = tally
+  counts.failed += otherFailures?.() ?? 0
   const operation = tally.isUndoable ? tally.operation : undefined
   if (tally.lacksUndo || (!isDryRun && counts.remove > 0 && operation === undefined))
     process.stderr.write(`${NOT_RECORDED}\n`)

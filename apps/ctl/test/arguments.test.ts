@@ -1,3 +1,4 @@
+import { CID_BASES, parseCid } from '@cluster/interface/forms'
 import { describe, expect, it } from 'vitest'
 import {
   allocationsArgument,
@@ -16,6 +17,19 @@ const PEER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 describe('a CID', () => {
   it.each([V0, V1, V1.toUpperCase(), 'zb2rhe5P4gXftAwvA4eXQ5HJwsER2owDyS9sKaQRRVQPn93bA'])('may be %s', (cid) => {
     expect(cidArgument(cid)).toBe(cid)
+  })
+
+  it.each(['bafkqaaa', 'bafkqabdunfxhs', 'baguqeaacpn6q', V1])(
+    'may be %s in every base that the peer accepts',
+    (cid) => {
+      for (const text of CID_BASES.map(({ encoder }) => encoder.encode(parseCid(cid).bytes)))
+        expect(cidArgument(text)).toBe(text)
+      expect(pathArgument(cid)).toBe(`/ipfs/${cid}`)
+    },
+  )
+
+  it.each(['keywords', 'baggage', 'metadata', 'uploaded', 'version', 'bafkqabdunfx'])('is not the word %s', (word) => {
+    expect(() => cidArgument(word)).toThrow('is not a CID')
   })
 
   it.each([` ${V0}\n`, `/ipfs/${V0}`, `https://ipfs.io/ipfs/${V0}`, `${V0}/`])('is found in %j', (text) => {

@@ -87,5 +87,5 @@ it('restore never sends an incomplete backup to the cluster', async () => {
     `error reading the backup: ${file} is not an intact backup: the last line, which holds the checksum, is missing\n`,
   )
   expect(got.text).toBe('')
-  expect((await run('pin', 'import', file)).stdout).toMatch(/^1 read: 1 pinned/)
+  expect((await run('pin', 'import', file)).stdout).toMatch(/^1 read: 1 pinned/m)
 })

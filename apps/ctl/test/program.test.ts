@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { open, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import {
   ClusterError,
   type OperationExplanation,
@@ -12,7 +15,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { FAKE_PEER_ID } from '@cluster/testkit'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -26,6 +29,21 @@ function folder(): string {
   onTestFinished(() => rmSync(path, { recursive: true }))
   return path
 }
+
+it('peers ls adds roles and the failure tolerance on lines of their own', async () => {
+  const { api, host } = await startCluster()
+  const listed = async () => (await runProgram(['-l', host, 'peers', 'ls'])).stdout.trimEnd().split('\n')
+  const plain = await listed()
+  const quorum = { voters: [FAKE_PEER_ID], down: [], failureTolerance: 0, maxVoters: 1 }
+  api.readiness = { ...api.readiness, quorum }
+  const lines = await listed()
+  expect(lines.filter((line) => plain.includes(line))).toEqual(plain)
+  expect(lines.filter((line) => !plain.includes(line))).toEqual([
+    '  > Role: leader',
+    '  > Role: non-voter',
+    'Voters: 1 of 1 up (max_voters: 1). Failure tolerance: 0',
+  ])
+})
 
 describe('untrusted names', () => {
   const NAME = 'a\n\u001b[31mb\u202e | \u009bc'
@@ -53,6 +71,18 @@ describe('untrusted names', () => {
     const { stdout } = await runProgram(['-l', host, '--enc', 'json', 'pin', 'ls', A])
     expect(JSON.parse(stdout)).toMatchObject({ name: NAME })
   })
+})
+
+it.each([
+  ['restore --remove -y backup.json -- --dry-run', '--dry-run'],
+  [`ipfs gc ${A}`, A],
+  [`pin update ${A} ${B} name`, 'name'],
+  ['rebalance stop', 'stop'],
+])('%s is rejected instead of running without its last argument', async (line, surplus) => {
+  const { host } = await startCluster()
+  const { code, stdout } = await runProgram(['-l', host, ...line.split(' ')])
+  expect(stdout).toContain(`Unexpected argument: ${surplus}`)
+  expect(code).toBe(1)
 })
 
 describe('pin add', () => {
@@ -385,6 +415,58 @@ describe('add', () => {
     ])
   })
 
+  it.each([
+    ['-', ''],
+    ['/dev/stdin', 'stdin'],
+  ])('reads the standard input for %s', async (argument, path) => {
+    const { api, host } = await startCluster()
+    const stdin = vi.spyOn(process, 'stdin', 'get')
+    onTestFinished(() => stdin.mockRestore())
+    stdin.mockReturnValue(Readable.from([Buffer.from('a dump')]) as typeof process.stdin)
+    expect(await runProgram(['-l', host, 'add', argument])).toMatchObject({ code: 0, stderr: '' })
+    expect(api.adds[0]?.entries).toMatchObject([{ type: 'file', path, content: 'a dump' }])
+    expect((await runProgram(['-l', host, 'add', argument, '-'])).stderr).toContain('can be added only once')
+  })
+
+  it('reads the data behind a file descriptor and a named pipe', async () => {
+    const { api, host } = await startCluster()
+    const [file, pipe] = [join(folder(), 'file'), join(folder(), 'pipe')]
+    writeFileSync(file, 'opened')
+    await using opened = await open(file)
+    execFileSync('mkfifo', [pipe])
+    await Promise.all([runProgram(['-l', host, 'add', `/dev/fd/${opened.fd}`, pipe]), writeFile(pipe, 'piped')])
+    expect(api.adds[0]?.entries.map(({ type, content }) => `${type} ${content}`)).toEqual(['file opened', 'file piped'])
+  })
+
+  it('keeps names and link targets that are not UTF-8', async () => {
+    const { api, host } = await startCluster()
+    const root = join(folder(), 'old')
+    const latin1 = (name: string) => Buffer.concat([Buffer.from(`${root}/`), Buffer.from(name, 'latin1')])
+    mkdirSync(latin1('\xe8'), { recursive: true })
+    writeFileSync(latin1('\xe8/caf\xe9 +'), 'a')
+    symlinkSync(Buffer.of(0xe8), latin1('\xe9'))
+    expect(await runProgram(['-l', host, 'add', '-r', root])).toMatchObject({ code: 0, stderr: '' })
+    expect(api.adds[0]?.entries).toMatchObject([
+      { path: 'old' },
+      { path: 'old/\udce8' },
+      { path: 'old/\udce8/caf\udce9 +', content: 'a' },
+      { path: 'old/\udce9', content: '\udce8' },
+    ])
+  })
+
+  it('takes the options of a profile, unless a flag overrides them', async () => {
+    const { api, host } = await startCluster()
+    const add = (...flags: string[]) => runProgram(['-l', host, 'add', '-r', ...flags, folder()])
+    await add('--profile', 'unixfs-v1-2025')
+    await add('--profile', 'unixfs-v1-2025', '--chunker', 'size-262144')
+    const profile = { cidVersion: 1, rawLeaves: true, maxFileLinks: 1024, hamtSizeEstimation: 'block' }
+    expect(api.adds.map(({ options }) => options)).toMatchObject([
+      { ...profile, chunker: 'size-1048576' },
+      { ...profile, chunker: 'size-262144' },
+    ])
+    expect((await add('--profile', 'new')).stderr).toContain('"new" is neither unixfs-v0-2015 nor unixfs-v1-2025')
+  })
+
   it('sends a CAR file and the content of a URL', async () => {
     const { api, host } = await startCluster()
     const root = folder()
@@ -524,6 +606,12 @@ describe('usage errors', () => {
   })
 })
 
+it('completion covers the other commands and their flags', async () => {
+  const { stdout } = await runProgram(['completion', 'bash'])
+  expect(stdout).toContain("'pin add')")
+  expect(stdout).toContain('--wait-timeout')
+})
+
 it('commands lists all commands', async () => {
   const { stdout } = await runProgram(['commands'])
   expect(stdout.split('\n')).toEqual(
@@ -532,12 +620,15 @@ it('commands lists all commands', async () => {
       'peers',
       'peers ls',
       'peers check',
+      'peers invite',
       'peers rm',
       'peers drain',
       'peers maintenance',
       'peers admin-state',
       'peers upkeep',
       'add',
+      'cat',
+      'get',
       'pin',
       'pin add',
       'pin rm',
@@ -556,6 +647,7 @@ it('commands lists all commands', async () => {
       'undo',
       'config',
       'config reload',
+      ...['context', 'context ls', 'context set', 'context use', 'context rm'],
       'version',
       'health',
       'health graph',

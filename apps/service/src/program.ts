@@ -66,7 +66,7 @@ export const PROGRAM: Program = {
 /** Runs a command line and returns the exit code. Errors are printed as one line on stderr. */
 export async function main(argv: readonly string[]): Promise<number> {
   watchOutput(EXIT.io)
-  hideSecrets(PROGRAM.name, argv, ['identity-seed'])
+  hideSecrets(PROGRAM.name, argv, ['identity-seed', 'join'])
   try {
     readSecretFiles(process.env)
     const { asked, program } = await readProgramLine(argv, PROGRAM, programWithPlugins)

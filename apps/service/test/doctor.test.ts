@@ -8,12 +8,13 @@ import { RaftFolder } from '@cluster/core'
 import { createHost, defaultPubSubConfig, secretFingerprint, startHost } from '@cluster/host'
 import { AddressBook } from '@cluster/peerstore'
 import { lockFolder } from '@cluster/runtime/lock'
-import { MemoryLogger } from '@cluster/testkit'
+import { fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
 import { checkQuorum } from '../src/doctor/network.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
+import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { changed, goldenFile, goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
@@ -238,6 +239,32 @@ describe('doctor', () => {
     const reached = [{ address: '', peer: 'other', error: undefined, fix: '' }]
     expect(checkQuorum(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
       { level: 'WARN', text: expect.stringContaining(text) },
+    ])
+  })
+
+  it('counts only the voters of a running peer, and names settings that are not in effect', async () => {
+    const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
+    const quorum = { voters: ['a', 'b', 'c'], down: ['c'], failureTolerance: 0, maxVoters: 3 }
+    const status = { ...fakeReadyStatus, role: 'non-voter', quorum } as const
+    const dials = [...'abcdefg'].map((peer) => ({
+      address: '',
+      peer,
+      error: peer > 'b' ? 'refused' : undefined,
+      fix: '',
+    }))
+    expect(checkQuorum(config, { id: SELF, isMember: true, status }, dials)).toMatchObject([
+      { level: 'PASS', text: '2 of 3 voters are up; a quorum needs 2' },
+    ])
+    expect(checkQuorum(config, { id: SELF, isMember: true }, dials)).toMatchObject([
+      { level: 'WARN', fix: expect.not.stringContaining('state recover') },
+    ])
+    expect(voterFindings(status, { max_voters: 5, never_vote: true })).toMatchObject([
+      {
+        level: 'WARN',
+        text: expect.stringMatching(/non-voter; 2 of 3 voters are up; failure tolerance: 0/),
+        fix: 'start c',
+      },
+      { level: 'WARN', text: 'max_voters is 5 here, but the cluster uses 3' },
     ])
   })
 

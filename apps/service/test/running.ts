@@ -75,6 +75,11 @@ export class TestPeer {
     return `/ip4/127.0.0.1/tcp/${this.#port}/p2p/${this.id}`
   }
 
+  get restUrl(): string {
+    const [, host, port] = [...this.logged.matchAll(/RESTAPI \(HTTP\): \/ip4\/([^/]+)\/tcp\/(\d+)/g)].at(-1) ?? []
+    return `http://${host}:${port}`
+  }
+
   /** Removes another peer from the cluster, like `ipfs-cluster-ctl peers rm`. */
   async remove(other: TestPeer): Promise<void> {
     await this.#rest(`/peers/${other.id}`, 'DELETE')
@@ -121,8 +126,7 @@ export class TestPeer {
   }
 
   async #rest(path: string, method: string, body?: string | FormData): Promise<string> {
-    const [, host, port] = [...this.logged.matchAll(/RESTAPI \(HTTP\): \/ip4\/([^/]+)\/tcp\/(\d+)/g)].at(-1) ?? []
-    const answer = await fetch(`http://${host}:${port}${path}`, { method, ...(body !== undefined && { body }) })
+    const answer = await fetch(`${this.restUrl}${path}`, { method, ...(body !== undefined && { body }) })
     const text = await answer.text()
     if (!answer.ok) throw new Error(text)
     return text

@@ -82,6 +82,11 @@ describe('in a container', () => {
     ])
   })
 
+  it('accepts IPFS on loopback in a pod, where Kubo runs beside the peer', () => {
+    const warnings = startWarnings(read(goldenFile()), A, { ...bare, container: true, pod: true })
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining('api.restapi listens on')])
+  })
+
   it('never advises exposing the API without credentials', () => {
     const [warning] = startWarnings(read(goldenFile()), A, { ...bare, container: true })
     expect(warning?.fix).toContain(' and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=')

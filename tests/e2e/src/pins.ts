@@ -1,28 +1,20 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { Agent, request } from 'node:http'
 import { expect } from 'vitest'
 import { within } from './checks.ts'
 import type { Peer } from './peer.ts'
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567'
+const CID_LENGTH = 59
 
 /** Computes the CID (v1, raw) of some bytes, which need not be stored anywhere. */
 export function cidOf(text: string | Buffer): string {
-  const digest = createHash('sha256').update(text).digest()
-  const bytes = Buffer.concat([Buffer.from([1, 0x55, 0x12, 0x20]), digest])
-  let bits = 0
-  let value = 0
-  let out = 'b'
-  for (const byte of bytes) {
-    value = (value << 8) | byte
-    bits += 8
-    while (bits >= 5) {
-      bits -= 5
-      out += ALPHABET[(value >>> bits) & 31]
-      value &= (1 << bits) - 1
-    }
-  }
-  return bits > 0 ? out + ALPHABET[(value << (5 - bits)) & 31] : out
+  const bytes = Buffer.from(`01551220${hash('sha256', text)}00`, 'hex')
+  // A string that is built character by character takes nearly 2 kB, and benchmarks keep millions of CIDs.
+  const out = Buffer.allocUnsafe(CID_LENGTH).fill('b')
+  for (let at = 1, bit = 0; at < CID_LENGTH; at++, bit += 5)
+    out[at] = ALPHABET.charCodeAt((bytes.readUInt16BE(bit >> 3) >> (11 - (bit & 7))) & 31)
+  return out.toString('latin1')
 }
 
 const agent = new Agent({ keepAlive: true })

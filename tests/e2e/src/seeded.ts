@@ -4,7 +4,7 @@ import type { TestCluster } from './cluster.ts'
 import type { Peer, PeerSetup } from './peer.ts'
 
 /**
- * Peers that derive their identities from a shared seed, as in the manifest in docs/operations/kubernetes.md. A peer
+ * Peers that derive their identities from a shared seed, as in the Helm chart of docs/operations/kubernetes.md. A peer
  * that starts on an empty volume therefore has its old identity again, and knows the peerset and the peers' addresses.
  */
 export class SeededPeers {

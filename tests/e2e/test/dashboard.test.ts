@@ -346,11 +346,14 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await page.locator('.banner a', { hasText: 'peer1' }).waitFor()
     peerAt(0).start()
     await peerAt(0).ready()
-    await page.getByText('This peer is unreachable.').waitFor({ state: 'detached' })
+    // The restart has ended the session.
+    await login(USER.password)
+    for (const text of ['This cluster requires authentication.', 'This peer is unreachable.'])
+      await page.getByText(text).waitFor({ state: 'detached' })
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click()
   })
 
-  it('fails over to another peer when its own stays down, keeping the route and the session', async () => {
+  it('fails over to another peer when its own stays down, keeping the route', async () => {
     // Create two pins for the following tests: one allocated to every peer, and one that only peer0 holds.
     await api(`/pins/${cid}?name=mine&replication=-1`, 'POST')
     const body = new FormData()
@@ -371,6 +374,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await peerAt(0).kill()
     // The dashboard fails over to whichever other peer responds first.
     await page.waitForURL(({ origin, hash }) => origin !== peerAt(0).restUrl && hash === '#/peers', { timeout: 60_000 })
+    await login(USER.password)
     await see(/Served by peer[12]/)
     await see(/peer0 and peer\d cannot reach each other|peer\d and peer0 cannot reach each other/)
     expect(await violations()).toEqual([])

@@ -1,13 +1,7 @@
-import { execFile } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
-import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
-
-const run = promisify(execFile)
 
 describe('starting multiple peers with a fixed peerset', () => {
   it('forms one cluster in which all peers have the same pins', async () => {
@@ -120,31 +114,5 @@ describe('starting multiple peers with a fixed peerset', () => {
     await Promise.all(peers.map((peer) => peer.ready()))
     await expectGoodStart(peers)
     expect(alone.log).toContain('init_peerset is empty: reusing the peerset of an earlier first start')
-  })
-})
-
-describe('containers that share a seed', () => {
-  it('form one cluster on first start, in any order, when set up as documented', async () => {
-    const page = await readFile(new URL('../../../docs/operations/kubernetes.md', import.meta.url), 'utf8')
-    const script = /- \|\n([\s\S]*?)\n *exec ipfs-cluster-service daemon/.exec(page)?.[1] ?? ''
-    await using cluster = await TestCluster.create()
-    const env = { CLUSTER_IDENTITYSEED: 'ab'.repeat(32) }
-    const peers = await cluster.newPeers(3, { secret: undefined, ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' }, env })
-    const init = peers.reduce(
-      (text, { setup }, index) =>
-        text.replace(`/dns4/cluster-${index}.cluster/tcp/9096`, `/ip4/127.0.0.1/tcp/${setup.ports.cluster}`),
-      script,
-    )
-    const bin = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
-    const [first, second, third] = peers
-    if (!first || !second || !third) throw new Error('three peers')
-    for (const peer of [third, first, second]) {
-      const HOSTNAME = `cluster-${peers.indexOf(peer)}`
-      const PATH = `${bin}:${process.env.PATH}`
-      await run('sh', ['-ec', init], { env: { ...process.env, ...peer.env, ...peer.initEnv, HOSTNAME, PATH } })
-      peer.start()
-    }
-    await Promise.all(peers.map((peer) => peer.ready()))
-    await expectGoodStart(peers)
   })
 })

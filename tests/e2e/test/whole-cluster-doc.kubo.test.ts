@@ -72,7 +72,8 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
   }
   const restart = async (line: string) => {
     for (const [n, peer] of all.entries()) {
-      for (const name of ['cluster.pem', 'cluster.key']) await cp(join(workdir, name), join(peer.setup.folder, name))
+      for (const name of ['cluster.pem', 'cluster.key', 'ca.pem'])
+        await cp(join(workdir, name), join(peer.setup.folder, name))
       await addKeys(peer, settings?.replace('10.0.0.1', `10.0.0.${n + 1}`))
       expect(await peer.stop()).toBe(0)
       peer.start()
@@ -81,6 +82,13 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
   }
   const inShell = (line: string) => run(first, 'sh', '-c', line)
   const nothing = async () => undefined
+  const exportStep = [
+    'export NODE_EXTRA_CA_CERTS=$HOME/.ipfs-cluster/ca.pem CLUSTER_CREDENTIALS="alice:a long password"',
+    async () => {
+      const ca = join(first.setup.folder, 'ca.pem')
+      Object.assign(env, { NODE_EXTRA_CA_CERTS: ca, CLUSTER_CREDENTIALS: 'alice:a long password' })
+    },
+  ] as const
 
   const steps: readonly (readonly [start: string, run: (line: string) => Promise<unknown>])[] = [
     ['ipfs init', nothing],
@@ -98,11 +106,7 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
     ['echo "subjectAltName=', inShell],
     ['openssl x509 -req', inShell],
     ['ipfs-cluster-service status --wait 5m', restart],
-    [
-      'export NODE_EXTRA_CA_CERTS=ca.pem CLUSTER_CREDENTIALS="alice:a long password"',
-      async () =>
-        void Object.assign(env, { NODE_EXTRA_CA_CERTS: 'ca.pem', CLUSTER_CREDENTIALS: 'alice:a long password' }),
-    ],
+    exportStep,
     [
       'ipfs-cluster-ctl --host /ip4/10.0.0.1/tcp/9094 status',
       async (line) => {
@@ -111,6 +115,7 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
         expect(await run(third, process.execPath, '-e', scrape)).toMatch(/^ipfscluster_pins 1$/m)
       },
     ],
+    exportStep,
     [
       'ipfs-cluster-ctl config reload',
       async (line) => {

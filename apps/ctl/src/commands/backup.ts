@@ -17,6 +17,7 @@ A backup does not include the content, which stays in IPFS.
 "ipfs-cluster-ctl restore" restores the pins, in this cluster or a new one.`
   static override argsUsage = '<file|->'
   static override args = { file: Args.string() }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Backup)

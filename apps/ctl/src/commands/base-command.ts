@@ -1,5 +1,5 @@
 import { Flags, GoCommand } from '@cluster/cli'
-import { errorText } from '@cluster/interface'
+import { errorText, publicUrl } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
@@ -7,7 +7,8 @@ import {
   type RestClient,
   RestError,
 } from '@cluster/rest-api/client'
-import { ClientError, EXIT, SilentExit } from '../client-error.ts'
+import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
+import { Contexts, DEFAULT_CONTEXT } from '../contexts.ts'
 import { debugTransport } from '../debug-transport.ts'
 import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
@@ -21,6 +22,7 @@ export interface Session {
 
 export interface GlobalFlags {
   host: string
+  context?: string | undefined
   secret: string | undefined
   https: boolean
   'no-check-certificate': boolean
@@ -31,15 +33,20 @@ export interface GlobalFlags {
   'force-http': boolean
 }
 
+export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
+const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/
+const CA_HINT = 'For a private CA, set NODE_EXTRA_CA_CERTS to the absolute path of its certificate.'
 
 export abstract class BaseCommand extends GoCommand {
   static override baseFlags = {
     host: Flags.string({
       char: 'l',
-      default: '/ip4/127.0.0.1/tcp/9094',
+      default: DEFAULT_HOST,
+      env: 'IPFS_CLUSTER_HOST',
       description: 'API endpoint multiaddresses (comma-separated)',
     }),
+    context: Flags.string({ env: 'IPFS_CLUSTER_CONTEXT', description: 'name of the context to use instead of --host' }),
     secret: Flags.string({
       description:
         'cluster secret (64 hex digits), for connecting over libp2p. Prefer the environment variable: command-line ' +
@@ -49,7 +56,12 @@ export abstract class BaseCommand extends GoCommand {
     'no-check-certificate': Flags.boolean({
       description: 'do not verify server TLS certificate. only valid with --https flag',
     }),
-    encoding: Flags.string({ aliases: ['enc'], default: 'text', description: 'output format encoding [text, json]' }),
+    encoding: Flags.string({
+      aliases: ['enc'],
+      default: 'text',
+      helpValue: ['text', 'json'],
+      description: 'output format encoding [text, json]',
+    }),
     timeout: Flags.integer({
       char: 't',
       default: 0,
@@ -66,14 +78,17 @@ export abstract class BaseCommand extends GoCommand {
   }
 
   #out: Output | undefined
+  #host = ''
   #libp2p: Libp2pConnections | undefined
   /** True if https is in use only because credentials were given, and not because of the --https flag. */
   #isHttpsForPassword = false
 
   /** Creates the session for the global flags. Throws ClientError. */
-  protected async session(flags: GlobalFlags): Promise<Session> {
+  protected async session(parsed: GlobalFlags): Promise<Session> {
+    const flags = this.#withContext(parsed)
     const out = outputOf(flags.encoding)
     this.#out = out
+    this.#host = withoutCredentials(flags.host)
     const hosts = flags.host.split(',')
     const overLibp2p = hosts.some(isLibp2p)
     // Read CLUSTER_SECRET only when connecting over libp2p. In a peer's container the variable is always set, even when
@@ -88,6 +103,37 @@ export abstract class BaseCommand extends GoCommand {
     } catch (err) {
       throw new ClientError('parsing host multiaddress', errorText(err))
     }
+  }
+
+  /** The context in use, or undefined if a host is selected instead (docs/operations/contexts.md#precedence). */
+  protected contextName({ host, context }: GlobalFlags, contexts: Contexts): string | undefined {
+    if (this.#isGlobalGiven('context')) {
+      if (this.isGiven('host')) throw new ClientError('', '--host and --context cannot be combined')
+      return context
+    }
+    if (this.isGiven('host')) return undefined
+    if (process.env.IPFS_CLUSTER_HOST && process.env.IPFS_CLUSTER_CONTEXT)
+      throw new ClientError(
+        '',
+        'both IPFS_CLUSTER_HOST and IPFS_CLUSTER_CONTEXT are set. Fix: unset one, or use --context',
+      )
+    if (process.env.IPFS_CLUSTER_HOST || host !== DEFAULT_HOST) return undefined
+    return (this.ctor.flags?.context === undefined && context) || contexts.current
+  }
+
+  /** False if a plugin's command has a flag of the same name. */
+  #isGlobalGiven(flag: string): boolean {
+    return this.ctor.flags?.[flag] === undefined && this.isGiven(flag)
+  }
+
+  #withContext(flags: GlobalFlags): GlobalFlags {
+    const contexts = new Contexts()
+    const name = this.contextName(flags, contexts)
+    if (name === undefined) return flags
+    // CLUSTER_CREDENTIALS was set for some other cluster than the one that a named context selects.
+    const unset = name === DEFAULT_CONTEXT ? {} : { 'basic-auth': undefined }
+    const stored = Object.entries({ host: DEFAULT_HOST, ...unset, ...contexts.get(name) })
+    return { ...flags, ...Object.fromEntries(stored.filter(([flag]) => !this.#isGlobalGiven(flag))) }
   }
 
   /**
@@ -113,12 +159,27 @@ export abstract class BaseCommand extends GoCommand {
     await super.finally(err)
   }
 
-  /** Prints API errors on stdout, where results are printed too. */
-  protected override async catch(err: Error): Promise<void> {
-    if (!(err instanceof RestError) || this.#out === undefined) throw err
+  /** Prints API errors on stdout, where results are printed too. That of a download goes to stderr. */
+  protected override async catch(thrown: Error): Promise<void> {
+    const err = thrown instanceof DownloadError ? thrown.cause : thrown
+    if (!(err instanceof RestError) || this.#out === undefined) throw thrown
+    const isUntrusted = err.status === 0 && UNTRUSTED.test(err.message)
     const hint =
-      this.#isHttpsForPassword && err.status === 0 ? ' (to send credentials over http, add --force-http)' : ''
-    this.#out.apiError({ status: err.status, message: `${err.message}${hint}` })
+      this.#isHttpsForPassword && err.status === 0 && !isUntrusted
+        ? ' (to send credentials over http, add --force-http)'
+        : ''
+    const message = `${err.message}${hint}`
+    if (thrown instanceof DownloadError) process.stderr.write(`error ${thrown.doing}: ${message}\n`)
+    else this.#out.apiError({ status: err.status, message })
+    if (err.status === 0 && /connection refused|ECONNREFUSED/.test(err.message))
+      process.stderr.write(
+        `No peer is listening at ${this.#host}. Start one with "ipfs-cluster-service daemon", or select another with --host or --context.\n`,
+      )
+    if (err.status === 400 && err.message.includes('HTTP request to an HTTPS server'))
+      process.stderr.write(
+        `The peer at ${this.#host} uses TLS. Add --https, or use an https:// address, and omit --force-http. ${CA_HINT}\n`,
+      )
+    if (isUntrusted) process.stderr.write(`The peer's certificate is not trusted. ${CA_HINT}\n`)
     throw new SilentExit(err.status === 0 ? EXIT.client : EXIT.api)
   }
 
@@ -128,7 +189,10 @@ export abstract class BaseCommand extends GoCommand {
   }
 }
 
-function outputOf(encoding: string): Output {
+/** Removes the user and password from the URLs in a list of hosts. */
+export const withoutCredentials = (hosts: string): string => hosts.split(',').map(publicUrl).join(',')
+
+export function outputOf(encoding: string): Output {
   const name = encoding.toLowerCase()
   if (name !== 'text' && name !== 'json') throw new ClientError('', 'unsupported encoding')
   return new Output(name)

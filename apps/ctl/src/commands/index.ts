@@ -1,75 +1,61 @@
-import { completionCommand, pluginCommands } from '@cluster/cli'
+import { completionCommand, type Program, pluginCommands } from '@cluster/cli'
 import { pluginHost } from '../plugin-host.ts'
-import { Add } from './add.ts'
-import { Backup } from './backup.ts'
 import { BaseCommand } from './base-command.ts'
-import { Commands } from './commands.ts'
-import { ConfigReloadCommand } from './config/reload.ts'
-import { Dashboard } from './dashboard.ts'
-import { HealthAlerts } from './health/alerts.ts'
-import { HealthBandwidth } from './health/bandwidth.ts'
-import { HealthGraph } from './health/graph.ts'
-import { HealthMetrics } from './health/metrics.ts'
-import { History } from './history.ts'
-import { Id } from './id.ts'
-import { IpfsGc } from './ipfs/gc.ts'
-import { LogLevel } from './log/level.ts'
-import { PeersAdminState } from './peers/admin-state.ts'
-import { PeersCheck } from './peers/check.ts'
-import { PeersDrain } from './peers/drain.ts'
-import { PeersLs } from './peers/ls.ts'
-import { PeersMaintenance } from './peers/maintenance.ts'
-import { PeersRm } from './peers/rm.ts'
-import { PeersUpkeep } from './peers/upkeep.ts'
-import { PinAdd } from './pin/add.ts'
-import { PinExplain } from './pin/explain.ts'
-import { PinImport } from './pin/import.ts'
-import { PinLs } from './pin/ls.ts'
-import { PinRm } from './pin/rm.ts'
-import { PinUpdate } from './pin/update.ts'
-import { Rebalance } from './rebalance.ts'
-import { Recover } from './recover.ts'
-import { Restore } from './restore.ts'
-import { Status } from './status.ts'
-import { Undo } from './undo.ts'
-import { Verify } from './verify.ts'
-import { Version } from './version.ts'
 
-/** All commands by id. Every run loads these modules, so they import slow dependencies only in `run`. */
-export const COMMANDS = {
-  id: Id,
-  'peers:ls': PeersLs,
-  'peers:check': PeersCheck,
-  'peers:rm': PeersRm,
-  'peers:drain': PeersDrain,
-  'peers:maintenance': PeersMaintenance,
-  'peers:admin-state': PeersAdminState,
-  'peers:upkeep': PeersUpkeep,
-  add: Add,
-  'pin:add': PinAdd,
-  'pin:rm': PinRm,
-  'pin:update': PinUpdate,
-  'pin:ls': PinLs,
-  'pin:explain': PinExplain,
-  'pin:import': PinImport,
-  status: Status,
-  recover: Recover,
-  verify: Verify,
-  dashboard: Dashboard,
-  rebalance: Rebalance,
-  backup: Backup,
-  restore: Restore,
-  history: History,
-  undo: Undo,
-  'config:reload': ConfigReloadCommand,
-  version: Version,
-  'health:graph': HealthGraph,
-  'health:metrics': HealthMetrics,
-  'health:alerts': HealthAlerts,
-  'health:bandwidth': HealthBandwidth,
-  'ipfs:gc': IpfsGc,
-  'log:level': LogLevel,
-  ...pluginCommands(pluginHost, BaseCommand.baseFlags),
-  completion: completionCommand('ipfs-cluster-ctl', pluginHost, BaseCommand.baseFlags),
-  commands: Commands,
+const PLUGIN_COMMANDS = Object.entries(pluginCommands(pluginHost, BaseCommand.baseFlags))
+
+/** A loader for each command, by id. The help runs them all, so a command imports slow dependencies only in `run`. */
+export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands'][string]>>> = {
+  id: async () => (await import('./id.ts')).Id,
+  'peers:ls': async () => (await import('./peers/ls.ts')).PeersLs,
+  'peers:check': async () => (await import('./peers/check.ts')).PeersCheck,
+  'peers:invite': async () => (await import('./peers/invite.ts')).PeersInvite,
+  'peers:rm': async () => (await import('./peers/rm.ts')).PeersRm,
+  'peers:drain': async () => (await import('./peers/drain.ts')).PeersDrain,
+  'peers:maintenance': async () => (await import('./peers/maintenance.ts')).PeersMaintenance,
+  'peers:admin-state': async () => (await import('./peers/admin-state.ts')).PeersAdminState,
+  'peers:upkeep': async () => (await import('./peers/upkeep.ts')).PeersUpkeep,
+  add: async () => (await import('./add.ts')).Add,
+  cat: async () => (await import('./cat.ts')).Cat,
+  get: async () => (await import('./get.ts')).Get,
+  'pin:add': async () => (await import('./pin/add.ts')).PinAdd,
+  'pin:rm': async () => (await import('./pin/rm.ts')).PinRm,
+  'pin:update': async () => (await import('./pin/update.ts')).PinUpdate,
+  'pin:ls': async () => (await import('./pin/ls.ts')).PinLs,
+  'pin:explain': async () => (await import('./pin/explain.ts')).PinExplain,
+  'pin:import': async () => (await import('./pin/import.ts')).PinImport,
+  status: async () => (await import('./status.ts')).Status,
+  recover: async () => (await import('./recover.ts')).Recover,
+  verify: async () => (await import('./verify.ts')).Verify,
+  dashboard: async () => (await import('./dashboard.ts')).Dashboard,
+  rebalance: async () => (await import('./rebalance.ts')).Rebalance,
+  backup: async () => (await import('./backup.ts')).Backup,
+  restore: async () => (await import('./restore.ts')).Restore,
+  history: async () => (await import('./history.ts')).History,
+  undo: async () => (await import('./undo.ts')).Undo,
+  'config:reload': async () => (await import('./config/reload.ts')).ConfigReloadCommand,
+  'context:ls': async () => (await import('./context.ts')).ContextLs,
+  'context:set': async () => (await import('./context.ts')).ContextSet,
+  'context:use': async () => (await import('./context.ts')).ContextUse,
+  'context:rm': async () => (await import('./context.ts')).ContextRm,
+  version: async () => (await import('./version.ts')).Version,
+  'health:graph': async () => (await import('./health/graph.ts')).HealthGraph,
+  'health:metrics': async () => (await import('./health/metrics.ts')).HealthMetrics,
+  'health:alerts': async () => (await import('./health/alerts.ts')).HealthAlerts,
+  'health:bandwidth': async () => (await import('./health/bandwidth.ts')).HealthBandwidth,
+  'ipfs:gc': async () => (await import('./ipfs/gc.ts')).IpfsGc,
+  'log:level': async () => (await import('./log/level.ts')).LogLevel,
+  ...Object.fromEntries(PLUGIN_COMMANDS.map(([id, command]) => [id, async () => command])),
+  completion: async () => completionCommand('ipfs-cluster-ctl', pluginHost, BaseCommand.baseFlags),
+  commands: async () => (await import('./commands.ts')).Commands,
+}
+
+/** The commands that list all others. */
+const LISTING = ['completion', 'commands']
+
+/** Loads what is needed to run the command `only`. By default, loads all commands. */
+export async function loadCommands(only?: string): Promise<Program['commands']> {
+  const needsAll = only === undefined || LISTING.includes(only)
+  const needed = Object.entries(COMMANDS).filter(([id]) => needsAll || id === only)
+  return Object.fromEntries(await Promise.all(needed.map(async ([id, load]) => [id, await load()])))
 }

@@ -20,6 +20,7 @@ ${WATCH_HELP}`
     rate: Flags.integer({ default: 32, description: 'maximum pins moved per second' }),
     stop: Flags.boolean({ description: 'stop a running rebalance; moves in progress are completed' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Rebalance)

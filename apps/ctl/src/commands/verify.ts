@@ -28,6 +28,7 @@ function is not supported.`
     full: Flags.boolean({ description: 'read every block of every item' }),
     local: Flags.boolean({ description: 'check only the contacted peer' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Verify)

@@ -8,8 +8,11 @@ import {
   millisOf,
   nanosOf,
   type PeerAdminState,
+  type PeerId,
   type PeerInfo,
+  type PeerStatus,
   PIN_TYPE_NAMES,
+  type QuorumStatus,
   type Rebalance,
   type RepoGc,
   type SizedPin,
@@ -35,6 +38,14 @@ export function peerText(peer: PeerInfo): string {
   }
   return lines.join('\n')
 }
+
+/** The role of a peer, on a line of its own, so that the other lines stay identical to the Go program's. */
+export const roleText = (id: PeerId, { leader }: PeerStatus, { voters }: QuorumStatus): string =>
+  `  > Role: ${id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'non-voter'}`
+
+export const quorumText = ({ voters, down, failureTolerance, maxVoters }: QuorumStatus): string =>
+  `Voters: ${voters.length - down.length} of ${voters.length} up (max_voters: ${maxVoters ?? 'no limit'}). ` +
+  `Failure tolerance: ${failureTolerance}`
 
 export function statusText(info: GlobalPinInfo): string {
   const { cid, name, peerMap } = info

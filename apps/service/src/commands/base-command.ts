@@ -55,6 +55,7 @@ export abstract class BaseCommand extends GoCommand {
       char: 'l',
       helpGroup: 'GLOBAL',
       env: 'IPFS_CLUSTER_LOG_LEVEL',
+      helpValue: ['error', 'warning', 'info', 'debug'],
       description: 'set overall and component-wise log levels',
     }),
   }

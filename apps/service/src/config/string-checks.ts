@@ -1,4 +1,5 @@
 import { schemaAt, sourceOf } from './problems.ts'
+import { publicJson } from './redact.ts'
 import { isObject, type Json } from './walk.ts'
 import type { ConfigWarning } from './warning.ts'
 
@@ -25,7 +26,7 @@ export const controlCharacterProblems = (file: Json, setBy: ReadonlyMap<string, 
     .map(({ path, value }) => {
       const source = sourceOf(path, setBy)
       const from = source === undefined ? '' : ` (from ${source})`
-      const shown = JSON.stringify(value)
+      const shown = publicJson(value)
       return `${path.join('.')} ${shown}${from}: contains a control character. If you meant a backslash, double it`
     })
 
@@ -37,6 +38,6 @@ export const shellWarnings = (file: Json): readonly ConfigWarning[] =>
   [...stringsOf(file)]
     .filter(({ value }) => SHELL_SYNTAX.test(value))
     .map(({ path, value }) => ({
-      text: `${path.join('.')} is ${JSON.stringify(value)}, which is used literally, without shell expansion`,
+      text: `${path.join('.')} is ${publicJson(value)}, which is used literally, without shell expansion`,
       fix: 'write the full value, without ~ or $VARIABLE',
     }))

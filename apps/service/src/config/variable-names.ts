@@ -3,7 +3,7 @@ import { type Environment, VARIABLES } from './environment.ts'
 
 /** Our environment variables that do not correspond to a key of service.json. */
 const OTHER_VARIABLES = [
-  ...['CLUSTER_ID', 'CLUSTER_PRIVATEKEY', 'CLUSTER_CREDENTIALS'],
+  ...['CLUSTER_ID', 'CLUSTER_PRIVATEKEY', 'CLUSTER_CREDENTIALS', 'CLUSTER_JOINTOKEN', 'CLUSTER_JOINTOKEN_FILE'],
   ...['CLUSTER_IDENTITYSEED', 'CLUSTER_IDENTITYINDEX', 'CLUSTER_BOOTSTRAPEXPECT'],
 ]
 

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
+import { HIDDEN_VALUE } from '@cluster/interface'
 import * as z from 'zod'
 import { formatJson } from './json.ts'
+import { publicJson } from './redact.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
 import { isObject, type Json, type JsonObject, leaves, valueAt } from './walk.ts'
 
@@ -44,8 +46,6 @@ export function formatConfig(config: ServiceConfig, first: JsonObject = {}): str
   return formatJson(withSortedMaps({ ...first, ...file }, MAPS, ''), 2)
 }
 
-export const HIDDEN_VALUE = 'XXX_hidden_XXX'
-
 /** Formats the effective configuration for display, with secrets redacted. */
 export function displayConfig(config: ServiceConfig): string {
   const file = fileOf(config)
@@ -54,5 +54,5 @@ export function displayConfig(config: ServiceConfig): string {
     const key = path.at(-1)
     if (meta.secret && key !== undefined && isObject(parent) && key in parent) parent[key] = HIDDEN_VALUE
   }
-  return formatJson(withSortedMaps(file, MAPS, ''), 2)
+  return formatJson(withSortedMaps(JSON.parse(publicJson(file)), MAPS, ''), 2)
 }

@@ -1,3 +1,4 @@
+import { DEFAULT_MAX_VOTERS } from '@cluster/core'
 import { isLoopback, type PeerId } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
@@ -6,6 +7,8 @@ import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
 
 export interface RuntimeEnvironment {
   container: boolean
+  /** Whether this is a Kubernetes pod, whose containers share the loopback interface. */
+  pod?: boolean
   /** Whether the configuration directory is deleted together with the container. */
   ephemeral: boolean
   /** The IP addresses of this machine, excluding loopback. */
@@ -15,7 +18,12 @@ export interface RuntimeEnvironment {
 export const runtimeEnvironmentOf = async (
   folder: string,
   env: Readonly<Record<string, string | undefined>>,
-): Promise<RuntimeEnvironment> => ({ container: isContainer(env), ephemeral: await isEphemeral(folder), ips: ownIps() })
+): Promise<RuntimeEnvironment> => ({
+  container: isContainer(env),
+  pod: env.KUBERNETES_SERVICE_HOST !== undefined,
+  ephemeral: await isEphemeral(folder),
+  ips: ownIps(),
+})
 
 const isOpen = (address: string): boolean => !isLoopback(address) && !address.startsWith('/unix/')
 
@@ -27,7 +35,7 @@ export function startWarnings(
   environment: RuntimeEnvironment,
 ): readonly ConfigWarning[] {
   return [
-    ...peersetWarnings(config.consensus.raft.init_peerset, id),
+    ...peersetWarnings(config.consensus.raft, id),
     ...openApiWarnings(config),
     ...addressWarnings(config, environment),
     ...containerWarnings(config, environment),
@@ -59,7 +67,8 @@ export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[
 }
 
 /** Warns about likely mistakes in `init_peerset`. An empty list is fine: the peer runs alone or joins a cluster. */
-export function peersetWarnings(peerset: readonly PeerId[], id: PeerId): readonly ConfigWarning[] {
+export function peersetWarnings(raft: ServiceConfig['consensus']['raft'], id: PeerId): readonly ConfigWarning[] {
+  const { init_peerset: peerset, max_voters: maxVoters = DEFAULT_MAX_VOTERS } = raft
   if (peerset.length === 0) return []
   const warnings: ConfigWarning[] = []
   const duplicates = new Set(peerset.filter((peer, index) => peerset.indexOf(peer) !== index))
@@ -74,6 +83,7 @@ export function peersetWarnings(peerset: readonly PeerId[], id: PeerId): readonl
     warnings.push({ text, fix: 'use the same complete list on all peers' })
   }
   const voters = new Set([...peerset, id]).size
+  if (maxVoters > 0 && voters > maxVoters) return warnings
   if (voters === 2) {
     const text = '2 voters tolerate 0 failures: nothing can be pinned while either is down'
     warnings.push({ text, fix: 'use 3 peers' })
@@ -99,7 +109,7 @@ export function addressWarnings({ cluster }: ServiceConfig, { ips }: RuntimeEnvi
 /** Warns about common mistakes in containers. */
 export function containerWarnings(
   config: ServiceConfig,
-  { container, ephemeral }: RuntimeEnvironment,
+  { container, pod, ephemeral }: RuntimeEnvironment,
 ): readonly ConfigWarning[] {
   if (!container) return []
   const { restapi } = config.api
@@ -119,7 +129,7 @@ export function containerWarnings(
         (restapi?.basic_auth_credentials === null ? ' and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD' : ''),
     })
   }
-  if (ipfshttp !== undefined && isLoopback(ipfshttp.node_multiaddress)) {
+  if (!pod && ipfshttp !== undefined && isLoopback(ipfshttp.node_multiaddress)) {
     warnings.push({
       text: `ipfshttp.node_multiaddress is ${ipfshttp.node_multiaddress}, which is this container itself`,
       fix: 'set CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/dns4/NAME_OF_IPFS/tcp/5001, unless IPFS runs in this container',

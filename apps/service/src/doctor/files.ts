@@ -150,7 +150,7 @@ export async function checkState({ config }: LoadedConfig): Promise<Checked<bool
 
 export function checkPeerset({ config }: LoadedConfig, { id }: Identity): readonly Finding[] {
   const peerset = config.consensus.raft.init_peerset
-  const warnings = peersetWarnings(peerset, id)
+  const warnings = peersetWarnings(config.consensus.raft, id)
   if (warnings.length > 0) return warnings.map(({ text, fix }) => warn('init_peerset', text, fix))
   const text =
     peerset.length === 0 ? 'empty: this peer starts alone, or joins with --bootstrap' : `${peerset.length} peers`

@@ -1,4 +1,5 @@
 import { createServer } from 'node:net'
+import { DEFAULT_MAX_VOTERS } from '@cluster/core'
 import { createHost, defaultPubSubConfig } from '@cluster/host'
 import {
   errorText,
@@ -10,32 +11,17 @@ import {
 } from '@cluster/interface'
 import { AddressBook, dialCause, explainDialError } from '@cluster/peerstore'
 import { multiaddr } from '@multiformats/multiaddr'
+import { clashOf, type Listener, listenersOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { generateIdentity } from '../identity.ts'
 import { type Finding, fail, pass, warn } from './finding.ts'
 
-interface Listener {
-  key: string
-  address: string
-}
-
-/** All TCP addresses on which a peer with this configuration listens. */
-export function listenersOf({ cluster, api, ipfs_connector: { embedded } }: ServiceConfig): readonly Listener[] {
-  const all: ReadonlyArray<readonly [string, readonly string[]]> = [
-    ['cluster.listen_multiaddress', cluster.listen_multiaddress],
-    ['api.restapi.http_listen_multiaddress', api.restapi?.http_listen_multiaddress ?? []],
-    ['api.pinsvcapi.http_listen_multiaddress', api.pinsvcapi?.http_listen_multiaddress ?? []],
-    ['api.ipfsproxy.listen_multiaddress', api.ipfsproxy?.listen_multiaddress ?? []],
-    ['ipfs_connector.embedded.listen_multiaddress', embedded?.listen_multiaddress ?? []],
-  ]
-  return all.flatMap(([key, addresses]) =>
-    addresses.filter((address) => address.includes('/tcp/')).map((address) => ({ key, address })),
-  )
-}
-
 /** Checks that each port is free. Skipped while the peer is running, since it holds the ports itself. */
 export async function checkPorts(config: ServiceConfig, running: boolean): Promise<readonly Finding[]> {
   if (running) return [pass('ports', 'held by the running peer')]
+  const clash = clashOf(config)
+  if (clash !== undefined)
+    return [fail('port', `${clash.what}: ${clash.address} is used twice`, 'change one of the two ports')]
   return Promise.all(listenersOf(config).map(checkPort))
 }
 
@@ -144,7 +130,7 @@ export interface LocalPeerInfo {
 
 /**
  * Checks whether a majority of the expected peers is reachable. Before this peer's first start, the expected peers are
- * those in `init_peerset`. Afterwards they are those in the peerstore file.
+ * those in `init_peerset`. Afterwards they are the voters of the running peer, or else the peers in the peerstore file.
  */
 export function checkQuorum(
   { consensus }: ServiceConfig,
@@ -153,14 +139,15 @@ export function checkQuorum(
 ): readonly Finding[] {
   if (status?.role === 'outsider') return [warn('majority', 'this peer is not in the peerset', OUTSIDER_FIX)]
   const others = isMember ? dials.map(({ peer }) => peer) : consensus.raft.init_peerset
-  const voters = [...new Set([...others, self])]
-  if (voters.length === 1) return []
-  const up = voters.filter(
-    (voter) => voter === self || dials.some(({ peer, error }) => peer === voter && error === undefined),
-  )
+  const peers = [...new Set([...others, self])]
+  if (peers.length === 1) return []
+  const voters = status?.quorum?.voters ?? peers
+  const isUp = (id: PeerId) => id === self || dials.some(({ peer, error }) => peer === id && error === undefined)
+  const up = voters.filter(isUp)
   const needed = Math.floor(voters.length / 2) + 1
   const list = isMember ? 'the peerstore' : 'init_peerset'
-  const text = `${up.length} of ${voters.length} peers in ${list} are up, including this one; a quorum needs ${needed}`
+  const who = voters.length < peers.length ? 'voters are up' : `peers in ${list} are up, including this one`
+  const text = `${up.length} of ${voters.length} ${who}; a quorum needs ${needed}`
   // Warn if enough peers seem to be up but the running peer knows no leader. The count of peers is based on the
   // peerstore file, which may differ from the real peerset. Only an elected leader proves that there is a quorum.
   if (up.length >= needed && status !== undefined && status.leader === undefined)
@@ -171,12 +158,15 @@ export function checkQuorum(
   const leaderlessMs = status?.leaderContactMs
   const missing = `; unreachable: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
   if (!isMember) return [warn('majority', `${text}${missing}`, 'start these peers within wait_for_leader_timeout')]
+  // Only a running peer knows who votes. In a larger cluster, the unreachable peers may all be non-voters.
+  if (status?.quorum === undefined && peers.length > (consensus.raft.max_voters || DEFAULT_MAX_VOTERS))
+    return [warn('majority', `${text} if all of them vote${missing}`, 'start this peer, and run `doctor` again')]
   const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_OUTAGE_MS
   const since =
     leaderlessMs === undefined ? '' : `; no leader for ${formatGoDuration(Math.round(leaderlessMs / 1_000) * 1_000)}`
   const start = 'start these peers: nothing can be pinned without them'
   const recover =
     `. If their disks are permanently lost, stop all surviving peers, run \`ipfs-cluster-service state recover ` +
-    `--peers ${up.join(',')}\` on each, and start them (docs/operations/majority-lost.md)`
+    `--peers ${peers.filter(isUp).join(',')}\` on each, and start them (docs/operations/majority-lost.md)`
   return [warn('majority', `${text}${missing}${since}`, isLong ? `${start}${recover}` : start)]
 }

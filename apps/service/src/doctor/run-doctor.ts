@@ -4,6 +4,7 @@ import type { Session } from '../commands/base-command.ts'
 import { addressWarnings, containerWarnings, openApiWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { Levels, LineLogger } from '../logging.ts'
+import { checkApiUsers } from './api-users.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
 import {
   checkConfig,
@@ -59,6 +60,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* checkSecret(loaded.value)
   yield* await checkTls(loaded.value, systemClock.now())
   for (const { text, fix } of openApiWarnings(config)) yield warn('API', text, fix)
+  yield* checkApiUsers(config)
   const state = await checkState(loaded.value)
   yield* state.findings
   if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)

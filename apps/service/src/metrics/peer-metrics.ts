@@ -98,6 +98,13 @@ export class PeerMetrics {
       return lastIndex - snapshotIndex
     })
     this.#gauge('raft_peers', 'Number of peers in the peerset', () => raft.status().configuration.servers.length)
+    const quorum = () => cluster.peerStatus().quorum
+    this.#gauge('raft_voters', 'Number of peers that vote', () => quorum()?.voters.length ?? 0)
+    this.#gauge(
+      'raft_failure_tolerance',
+      'Number of voters that may still fail before writes stop',
+      () => quorum()?.failureTolerance ?? 0,
+    )
     this.#gauge('raft_leader_contact_seconds', 'Time since this peer last heard from a leader', () => {
       const { role, leaderContactMs } = raft.status()
       return role === 'leader' ? 0 : leaderContactMs / 1000

@@ -1,3 +1,6 @@
+import { X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
 import type { Duplex } from 'node:stream'
 import { dashboard } from '@cluster/dashboard'
 import type { Host } from '@cluster/host'
@@ -99,8 +102,7 @@ export class Apis {
         this.#attach = undefined
       })
       await this.#listening('restapi', restapi, rest, own, onStop)
-      const machine = { hasTls: restapi.ssl_cert_file !== '', ips: ownIps() }
-      if (hasPages) this.#dashboards = dashboardUrls(rest.addresses, machine)
+      await this.#updateDashboards(restapi, rest)
       const [page] = this.#dashboards
       if (page !== undefined) logger.child('restapi').info(`Dashboard: ${page}`)
     }
@@ -123,12 +125,23 @@ export class Apis {
       if (section !== undefined && (await server.configure(httpSection(section))))
         changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has a new certificate' })
     }
+    const rest = this.#servers.get('restapi')
+    if (changes.length > 0 && api.restapi && rest) await this.#updateDashboards(api.restapi, rest)
     return changes
   }
 
   /** Stops all APIs. It is safe to call this more than once. */
   stop(): Promise<void> {
     return this.#stops.run()
+  }
+
+  async #updateDashboards(
+    { dashboard: hasPages, ssl_cert_file: file }: NonNullable<ServiceConfig['api']['restapi']>,
+    { addresses }: HttpService,
+  ): Promise<void> {
+    if (!hasPages) return
+    const certificate = file === '' ? undefined : new X509Certificate(await readFile(file))
+    this.#dashboards = dashboardUrls(addresses, { certificate, hostname: hostname(), ips: ownIps() })
   }
 
   /** Logs the addresses of an API. If its section configures a separate libp2p host, starts that host. */

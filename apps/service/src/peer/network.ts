@@ -5,6 +5,7 @@ import {
   type Host,
   type HostConfig,
   instanceAgent,
+  type JoinListener,
   MdnsDiscovery,
   startHost,
 } from '@cluster/host'
@@ -20,6 +21,7 @@ export interface NetworkOptions {
   /** Static addresses that are never forgotten. */
   permanent: readonly MultiaddrText[]
   agentVersion: string
+  joins?: JoinListener
   /** Called once the host listens. */
   onListening?: (addresses: readonly MultiaddrText[]) => void
   clock: Clock
@@ -34,12 +36,15 @@ export interface Network extends ClusterNetwork {
 
 /** Creates the daemon's libp2p host. It listens from `start` on, which throws PORT_IN_USE, CONFIG_INVALID. */
 export async function createNetwork(options: NetworkOptions): Promise<Network> {
-  const { identity, config, peerstore, clock, logger } = options
+  const { identity, config, peerstore, joins, clock, logger } = options
   const book = new AddressBook({ file: peerstore, self: identity.id, logger: logger.child('pstoremgr') })
   await book.load(options.permanent)
   const bandwidth = new BandwidthCounter(() => clock.monotonic())
   const agentVersion = instanceAgent(options.agentVersion, clock.now())
-  const host = await createHost({ privateKey: identity.privateKey, book, logger, agentVersion, bandwidth }, config)
+  const host = await createHost(
+    { privateKey: identity.privateKey, book, logger, agentVersion, bandwidth, joins },
+    config,
+  )
   const mdns = config.mdns
     ? new MdnsDiscovery({
         self: identity.id,

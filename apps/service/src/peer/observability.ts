@@ -13,7 +13,7 @@ interface Options {
 
 export async function tracingOf({ config, identity, logger }: Options, stops: Stops): Promise<Tracing | undefined> {
   const { tracing } = config.observations
-  if (!tracing.enable_tracing) return undefined
+  if (!tracing.enable_tracing || process.env.OTEL_SDK_DISABLED?.toLowerCase() === 'true') return undefined
   // Load the OpenTelemetry libraries only if tracing is enabled.
   const { OtlpTracing } = await import('../tracing/otlp-tracing.ts')
   const otlp = new OtlpTracing(tracing, {

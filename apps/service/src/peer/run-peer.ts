@@ -1,14 +1,17 @@
+import { join } from 'node:path'
 import { createPeer, type PeerOptions, type RaftPeer } from '@cluster/core'
 import { HostPubSub, onDuplicateIdentity } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
-import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { assertNotDiverged, type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import { Stops, systemRandom } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
+import { clashOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { shownValues } from '../config/show.ts'
 import type { Identity } from '../identity.ts'
+import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { Apis } from './apis.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
@@ -66,7 +69,8 @@ export async function runPeer(options: RunPeerOptions): Promise<RunningPeer> {
     return { ready, stopped, stop: () => stop().finally(() => stopped) }
   } catch (err) {
     await observers.run().catch((stopErr: unknown) => options.logger.error(errorText(stopErr)))
-    throw err
+    const clash = isClusterError(err, 'PORT_IN_USE') ? clashOf(options.config) : undefined
+    throw clash === undefined ? err : new ClusterError('PORT_IN_USE', clash, { cause: err })
   } finally {
     options.stop.removeEventListener('abort', onStop)
   }
@@ -78,7 +82,13 @@ async function startDaemonPeer(
   observers: Stops,
 ): Promise<RunningPeer> {
   const { config, configFolder, identity, live, clock, logger } = options
-  const network = await networkOf(options)
+  const inviter = new Inviter({
+    self: identity.id,
+    secret: config.cluster.secret,
+    clock,
+    logger: logger.child('cluster'),
+  })
+  const network = await networkOf(options, inviter)
   const metrics = await metricsOf(options, observers)
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
@@ -100,7 +110,7 @@ async function startDaemonPeer(
     ...clusterOptionsOf(options),
     network,
     pubsub: new HostPubSub(network.host),
-    host: hostInfoOf(options, network, apis),
+    host: { ...hostInfoOf(options, network, apis), invitations: inviter },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     onRemoved: ipfs.whenUnneeded,
@@ -113,19 +123,29 @@ async function startDaemonPeer(
         await apis.start(late.api, network.addresses())
         if (live !== undefined) onReload(live, listening.signal, (next) => apis.configure(next))
       },
-      stop() {
+      async stop() {
         listening.abort(new ClusterError('STOPPED', {}))
-        return apis.stop()
+        await inviter.close()
+        await apis.stop()
       },
     },
   })
+  // The file is in the raft directory, so that the invitations end when this peer leaves its cluster.
+  await inviter.open(
+    join(raftFolderPath(configFolder, config), 'invitations.json'),
+    invitingPeerOf(options, peer, network),
+  )
   late.open(peer.cluster)
   metrics?.follow(peer, network.host)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }
 }
 
-function networkOf({ config, configFolder, identity, clock, logger }: RunPeerOptions): Promise<Network> {
+function networkOf(
+  { config, configFolder, identity, clock, logger }: RunPeerOptions,
+  joins: Inviter,
+): Promise<Network> {
   return createNetwork({
+    joins,
     identity,
     config: hostConfigOf(config.cluster),
     peerstore: peerstorePath(configFolder, config),
@@ -162,6 +182,22 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   config: () => (live === undefined ? [] : [...shownValues(live.settings)]),
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })
+
+function invitingPeerOf({ config, live }: RunPeerOptions, { session }: RaftPeer, network: Network): InvitingPeer {
+  const members = () => session.peers.storagePeers()
+  return {
+    members,
+    cluster: () => session.status().cluster,
+    assertMember() {
+      assertNotDiverged(session.divergence())
+      // A peer that has not caught up may have been removed while it was down.
+      session.readiness.assertCaughtUp()
+      if (!members().includes(network.self)) throw new ClusterError('REMOVED', {})
+    },
+    addressesOf: (member) => (member === network.self ? network.addresses() : network.book.addressesOf(member)),
+    settings: () => shownValues(live?.settings ?? { config, origins: new Map() }),
+  }
+}
 
 /** Applies configuration reloads, and starts the daemon's own tasks once the peer is ready. */
 async function serve(options: RunPeerOptions, peer: RaftPeer, ipfs: Ipfs, signal: AbortSignal): Promise<void> {

@@ -7,6 +7,7 @@ import type { Session } from '../commands/base-command.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkTls } from '../doctor/files.ts'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
+import { runningStatusOf } from '../doctor/history.ts'
 import { clientOf } from '../status/own-client.ts'
 import { DATA_FORMAT, rejectNewerData } from './format-marker.ts'
 
@@ -55,8 +56,10 @@ async function peersFinding(config: ServiceConfig): Promise<Finding> {
   const versions = [...new Set(peers.map(({ version }) => version).filter((version) => version !== ''))].sort()
   const text = `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
   if (peers.length < 3) return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 peers')
-  const needed = Math.floor(peers.length / 2) + 1
-  return up - 1 >= needed
+  const voting = (await runningStatusOf(config))?.quorum?.voters
+  const voters = peers.filter(({ id }) => voting?.includes(id) ?? true)
+  const needed = Math.floor(voters.length / 2) + 1
+  return voters.filter(({ error }) => error === '').length - 1 >= needed
     ? pass('peers', `${text}: they can be restarted one at a time`)
     : warn('peers', `${text}: restarting a peer now would leave no quorum`, fix)
 }

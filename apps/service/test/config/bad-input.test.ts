@@ -88,7 +88,7 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['api.restapi.max_header_bytes', 100, 'api.restapi.max_header_bytes 100: must be not less than 4096'],
   ['api.restapi.basic_auth_credentials', {}, 'api.restapi.basic_auth_credentials: should be null or have at least one'],
   ['api.restapi.ssl_cert_file', 'c.pem', 'api.restapi.ssl_key_file: is missing'],
-  ['api.restapi.headers', { a: 'b' }, 'api.restapi.headers.a "b": expected a list, not a string'],
+  ['api.restapi.headers', { a: 'b' }, 'api.restapi.headers.a: expected a list, not a string'],
   ['api.restapi.headers', { 'X One': ['a'] }, 'api.restapi.headers: must have valid header names, such as X-Name'],
   [
     'api.pinsvcapi.headers',
@@ -126,7 +126,9 @@ describe('an invalid service.json', () => {
   it('never shows a secret', () => {
     const file = changed({
       'cluster.secret': 'deadbeef',
-      'api.restapi.basic_auth_credentials': { user: 5 },
+      'api.restapi.basic_auth_credentials': { user: 5, 'bob:hunter2': null },
+      'api.restapi.headers': { 'Authorization: Bearer hunter2': '' },
+      'observations.tracing.otlp_endpoint': '127.0.0.1:4318/?token=hunter2',
       'api.restapi.private_key': 7,
     })
     const text = problemsOf(file, { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'user=hunter2' }).join('\n')

@@ -11,6 +11,7 @@ file is invalid, nothing changes.
 API users, CORS settings, certificates, replication factors, intervals and tags can
 be changed at run time. Use "ipfs-cluster-service config check" to validate the
 file first.`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(ConfigReloadCommand)

@@ -11,6 +11,7 @@ respective IPFS daemons, one after the other.
 
 With --local, it runs only on the contacted peer.`
   static override flags = { local: Flags.boolean({ description: 'run operation only on the contacted peer' }) }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(IpfsGc)

@@ -12,6 +12,7 @@ them until the peer restarts:
 $ ipfs-cluster-ctl log level info,pintracker:debug`
   static override argsUsage = '[LEVEL | COMPONENT:LEVEL,...]'
   static override args = { levels: Args.string() }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(LogLevel)

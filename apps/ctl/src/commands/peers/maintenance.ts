@@ -9,13 +9,14 @@ export class PeersMaintenance extends BaseCommand {
   static override description = `
 During the window, the peer can be offline without its pins being reallocated and
 without raising alerts. A peer that is still offline afterwards counts as failed.
-Writes still need a quorum of the peers.`
+Writes still need a quorum of the voters.`
   static override argsUsage = '<peer ID>'
   static override args = { peer: Args.string() }
   static override flags = {
     for: Flags.string({ default: '2h', description: 'duration, such as 30m or 1h30m (maximum 720h)' }),
     undo: Flags.boolean({ description: 'end the maintenance window now' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PeersMaintenance)

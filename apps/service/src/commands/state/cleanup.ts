@@ -8,6 +8,7 @@ Removes the consensus data of this peer, including the pinset. The next start
 behaves like a first start. The old data is kept as raft.old.N.`
 
   static override flags = { force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }) }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(StateCleanup)

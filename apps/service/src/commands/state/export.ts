@@ -21,6 +21,7 @@ Then run "state cleanup" and "state import" to create a new cluster from them.`
     ...BaseCommand.baseFlags,
     force: Flags.boolean({ hidden: true, description: 'no effect; accepted for compatibility' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(StateExport)

@@ -35,6 +35,7 @@ the same file on each listed peer instead.`
     }),
     'allow-empty': Flags.boolean({ description: 'accept a file without pins, which empties the pinset' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(StateImport)

@@ -19,6 +19,7 @@ old data is not readmitted: run "state cleanup" on it, then start it with
     readmit: Flags.string({ description: 'comma-separated ids of peers that lost their data and should rejoin' }),
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(StateRecover)
