@@ -259,12 +259,13 @@ export class ChaosWorld {
   }
 
   #check(): void {
-    const [first, ...others] = [...this.#voters()].map(({ machine }) => machine.items)
+    const [first] = [...this.#voters()].map(({ machine }) => machine.items)
     assert.ok(first)
-    for (const items of others) assert.deepEqual(items.slice(0, first.length), first.slice(0, items.length))
-    for (const { machine } of this.#members.values()) {
-      assert.deepEqual(machine.items, first.slice(0, machine.items.length), 'the state machines diverged')
-    }
+    // Any member may be ahead of the first one: the final command is proposed again if its outcome is unknown.
+    const histories = [...this.#members.values()].map(({ machine }) => machine.items)
+    const longest = histories.reduce((a, b) => (b.length > a.length ? b : a))
+    for (const items of histories)
+      assert.deepEqual(items, longest.slice(0, items.length), 'the state machines diverged')
     for (const [item, place] of this.done)
       assert.equal(first[place], item, 'an acknowledged item is at the wrong position')
     for (const item of this.refused) assert.ok(!first.includes(item), `${item} was refused, and happened`)
