@@ -1,5 +1,5 @@
 import { becomeLeader } from './leader.ts'
-import { voteResult } from './quorum.ts'
+import { unanimousResult, voteResult } from './quorum.ts'
 import type { Campaign, RaftState } from './state.ts'
 import { stepDown } from './step-down.ts'
 import type { NodeId, TimeoutNow, VoteRequest, VoteResponse } from './types.ts'
@@ -139,7 +139,9 @@ export function onVoteUnreachable(state: RaftState, peer: NodeId, id: number): v
 function countVotes(state: RaftState): void {
   const { role } = state
   if (!('campaign' in role)) return
-  const result = voteResult(state.membership.voters, role.campaign.votes)
+  // After a forced recovery, a committed entry may be in the log of one survivor only. That survivor must have a veto.
+  const resultOf = state.group.isRecovering ? unanimousResult : voteResult
+  const result = resultOf(state.membership.voters, role.campaign.votes)
   if (result === 'lost') stepDown(state, state.term, undefined, `${role.name} lost`)
   if (result !== 'won') return
   if (role.name === 'pre-candidate') campaign(state, false)

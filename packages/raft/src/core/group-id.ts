@@ -4,6 +4,9 @@ import { EntryType } from './types.ts'
 /** The placeholder that a server sends as its group ID when it does not know whether its group has one. */
 const UNKNOWN = '?'
 
+/** Stored in place of the group ID from a forced recovery until the recovered group has committed a new one. */
+export const RECOVERED = 'recovered'
+
 const bytesOf = (groupId: string): Uint8Array => new TextEncoder().encode(groupId)
 
 /** The group ID carried by a noop entry, if any. The noops of Go leaders are empty. */
@@ -26,6 +29,7 @@ const newGroupId = (random: () => number): string =>
 export class GroupId {
   /** The group ID reported by each peer. Reports are collected only while this server does not know the ID itself. */
   readonly #reports = new Map<NodeId, string>()
+  readonly #wasRecovered: boolean
   #committed: string | undefined
   #proposed: { readonly index: Index; readonly groupId: string } | undefined
 
@@ -34,12 +38,22 @@ export class GroupId {
    * the group has one.
    */
   constructor(known: string | undefined) {
-    this.#committed = known
+    this.#wasRecovered = known === RECOVERED
+    this.#committed = this.#wasRecovered ? '' : known
   }
 
-  /** The committed ID, as stored in the hard state. */
   get committed(): string | undefined {
     return this.#committed
+  }
+
+  /** The value for the hard state. */
+  get stored(): string | undefined {
+    return this.#wasRecovered && this.#committed === '' ? RECOVERED : this.#committed
+  }
+
+  /** Whether the log has no entry of a leader that was elected after a forced recovery. */
+  get isRecovering(): boolean {
+    return this.#wasRecovered && this.isUnassigned
   }
 
   /**

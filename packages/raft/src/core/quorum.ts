@@ -21,6 +21,12 @@ export function isQuorum(voters: readonly NodeId[], holds: (id: NodeId) => boole
 
 export type VoteResult = 'won' | 'lost' | 'open'
 
+/** Like `voteResult`, for an election that needs every vote. */
+export function unanimousResult(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+  if (voters.some((id) => votes.get(id) === false)) return 'lost'
+  return voters.every((id) => votes.has(id)) ? 'won' : 'open'
+}
+
 /** The outcome of an election so far: `open` while the outstanding votes can still decide it. */
 export function voteResult(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (isQuorum(voters, (id) => votes.get(id) === true)) return 'won'

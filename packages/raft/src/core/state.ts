@@ -278,7 +278,7 @@ export class RaftState {
 
   #saveHardState(): void {
     const { term, vote, since } = this
-    const group = this.group.committed
+    const group = this.group.stored
     this.outbox.saveHardState({
       term,
       vote,

@@ -42,7 +42,10 @@ export interface HardState {
   readonly term: Term
   /** The candidate that got this node's vote in `term`. */
   readonly vote: NodeId | undefined
-  /** The group ID: '' if the group has none yet, undefined if this server does not know whether it has one. */
+  /**
+   * The group ID: '' if the group has none yet, 'recovered' if it has none since a forced recovery, and undefined if
+   * this server does not know whether it has one.
+   */
   readonly group?: string
   /**
    * Set after this server lost its stored state. The server neither votes nor campaigns until its log reaches this

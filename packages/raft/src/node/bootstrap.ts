@@ -1,4 +1,5 @@
 import { ClusterError } from '@cluster/interface'
+import { RECOVERED } from '../core/group-id.ts'
 import { bootstrapEntry } from '../core/membership.ts'
 import { type Configuration, type Entry, EntryType, type HardState, type RaftInitialState } from '../core/types.ts'
 import type { RaftStorage, SnapshotSink, SnapshotSource } from '../ports.ts'
@@ -26,9 +27,9 @@ export async function bootstrapStorage(
  * Forces a new `configuration` on the surviving minority of a group, keeping all data. Stop each surviving node, and
  * run this function on it with the same configuration. The other nodes must not return with their old data.
  *
- * All configurations in the log are rewritten in place. Entries keep their indexes and terms, so the node with the
- * longest log wins the election. The next leader assigns a new group ID, which fences off the excluded nodes. If the
- * recovery crashes, it is safe to run it again.
+ * All configurations in the log are rewritten in place. Entries keep their indexes and terms, and the first election
+ * needs the votes of all voters, so the node with the most recent log wins. The next leader assigns a new group ID,
+ * which fences off the excluded nodes. If the recovery crashes, it is safe to run it again.
  */
 export async function recover(storage: RaftStorage, configuration: Configuration): Promise<void> {
   checkVoter(configuration)
@@ -49,7 +50,7 @@ export async function recover(storage: RaftStorage, configuration: Configuration
     try {
       // One atomic write: a crash must not leave a truncated log, or the new configuration with the old group ID.
       const truncateFrom = rewritten[0]?.index
-      await storage.write({ truncateFrom, entries: rewritten, hardState: { term, vote, group: '' } })
+      await storage.write({ truncateFrom, entries: rewritten, hardState: { term, vote, group: RECOVERED } })
       await copy?.commit()
     } catch (err) {
       await discard(copy)

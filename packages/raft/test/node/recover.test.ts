@@ -13,7 +13,7 @@ import { Group } from './group.ts'
 import { set } from './map-machine.ts'
 
 const OLD: HardState = { term: 3, vote: 'b', group: 'old', since: 90 }
-const NEW: HardState = { term: 3, vote: 'b', group: '' }
+const NEW: HardState = { term: 3, vote: 'b', group: 'recovered' }
 
 /** The stored state of a member of the group `a, b, c`. Its peerset is in the log, in a snapshot, or in both. */
 interface Member {
@@ -104,7 +104,7 @@ describe.each([
       expect(repeated.hardState).toStrictEqual(NEW)
       expect(peersetOf(repeated)).toEqual(voters('a'))
     }
-    expect(identities).toEqual(new Set(['old', '']))
+    expect(identities).toEqual(new Set(['old', 'recovered']))
   })
 })
 
@@ -149,3 +149,33 @@ test('forced recovery accepts a peerset with a non-voter, which receives the log
   expect(await rest.outcome(next.node.propose(set('x', '2')))).toEqual(['1'])
   await rest.until(() => nonVoter.machine.map.get('x') === '2')
 })
+
+test.each([1, 2, 3, 4, 5])(
+  'the survivor with the most recent log leads after a forced recovery (seed %i)',
+  async (seed) => {
+    const ids = ['a', 'b', 'c', 'd', 'e']
+    const disks = new Map(ids.map((id) => [id, new MemoryDisk()]))
+    const storage = (id: string) => new MemoryStorage(disks.get(id))
+    const group = await Group.start({ ids, storage, seed })
+    const leader = await group.untilLeader()
+    await group.outcome(leader.node.propose(set('x', 'old')))
+    const stale = ids.filter((id) => id !== leader.id).slice(0, 2)
+    for (const id of stale) await group.outcome(group.member(id).node.stop())
+    await group.outcome(leader.node.propose(set('x', 'new')))
+    for (const id of ids) await group.outcome(group.member(id).node.stop())
+
+    const survivors = [...stale, leader.id]
+    for (const id of survivors) await recover(storage(id), voters(...survivors))
+    const rest = new Group({ ids, storage, seed })
+    for (const id of stale) await rest.add(id)
+    await rest.clock.advance(30_000)
+    expect(stale.map((id) => rest.member(id).node.leader)).toEqual([undefined, undefined])
+
+    await rest.add(leader.id)
+    expect((await rest.untilLeader()).id).toBe(leader.id)
+    await rest.until(() => survivors.every((id) => rest.member(id).machine.map.get('x') === 'new'))
+    // From now on a majority suffices.
+    rest.network.isolate(leader.id)
+    await rest.until(() => stale.some((id) => rest.member(id).node.isLeader))
+  },
+)

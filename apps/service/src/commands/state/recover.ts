@@ -8,7 +8,8 @@ Use this when a cluster has permanently lost its quorum. It replaces the peerset
 with this peer and those given with --peers. All data on this peer is kept.
 
 Stop all surviving peers. Run this command on each of them, with the other
-survivors in --peers and with the same --readmit list. Then start them.
+survivors in --peers and with the same --readmit list. Then start all of them:
+the first election needs every survivor.
 
 Peers with empty disks rejoin automatically if --readmit lists them. A peer with
 old data is not readmitted: run "state cleanup" on it, then start it with
