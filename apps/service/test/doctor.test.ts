@@ -258,13 +258,18 @@ describe('doctor', () => {
     expect(checkQuorum(config, { id: SELF, isMember: true }, dials)).toMatchObject([
       { level: 'WARN', fix: expect.not.stringContaining('state recover') },
     ])
-    expect(voterFindings(status, { max_voters: 5, never_vote: true })).toMatchObject([
+    expect(voterFindings(status, { max_voters: 5, never_vote: true }, 4)).toMatchObject([
       {
         level: 'WARN',
         text: expect.stringMatching(/non-voter; 2 of 3 voters are up; failure tolerance: 0/),
         fix: 'start c',
       },
       { level: 'WARN', text: 'max_voters is 5 here, but the cluster uses 3' },
+    ])
+    const alone = { voters: ['a'], down: [], failureTolerance: 0, maxVoters: 5 }
+    expect(voterFindings({ ...status, quorum: alone }, { never_vote: false }, 4)).toMatchObject([
+      { level: 'PASS' },
+      { level: 'WARN', text: expect.stringContaining('only 1 of 4 peers vote') },
     ])
   })
 

@@ -20,18 +20,21 @@ export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus
 /** Asks the running peer whether any pinsets have diverged, any pins lack replicas, or any peers lack users. */
 export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
+  const { client } = clientOf(config)
   let status: PeerStatus
+  let members = 0
   try {
-    status = await clientOf(config).client.ready()
+    status = await client.ready()
+    if (status.ready) members = (await client.id()).clusterPeers.length
   } catch (err) {
     return [warn('history', `cannot query the running peer: ${errorText(err)}`, 'check its log')]
   }
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
   return [
     ...historyFindings(status, self),
-    ...voterFindings(status, config.consensus.raft),
+    ...voterFindings(status, config.consensus.raft, members),
     ...replicaFindings(status),
-    ...(await checkPeerUsers(clientOf(config).client)),
+    ...(await checkPeerUsers(client)),
   ]
 }
 

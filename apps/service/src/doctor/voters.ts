@@ -2,10 +2,14 @@ import { DEFAULT_MAX_VOTERS } from '@cluster/core'
 import type { PeerStatus } from '@cluster/interface'
 import { type Finding, pass, warn } from './finding.ts'
 
+/** The fewest voters that tolerate a failure. */
+const FEWEST_TOLERANT = 3
+
 /** Reports this peer's role and the failure tolerance, and settings that are not in effect. */
 export function voterFindings(
   { role, quorum }: PeerStatus,
   settings: { readonly max_voters?: number | undefined; readonly never_vote: boolean },
+  members: number,
 ): readonly Finding[] {
   if (quorum === undefined || role === 'outsider') return []
   const { voters, down, failureTolerance, maxVoters = 0 } = quorum
@@ -26,10 +30,15 @@ export function voterFindings(
       `all ${voters.length} voters count towards the quorum`,
       `set consensus.raft.max_voters to ${DEFAULT_MAX_VOTERS} on one peer, and restart it`,
     )
+  if (voters.length < FEWEST_TOLERANT && members >= FEWEST_TOLERANT)
+    add(
+      `only ${voters.length} of ${members} peers vote, so the failure of one voter stops all writes`,
+      `run at least ${FEWEST_TOLERANT} peers without never_vote, and set max_voters to ${FEWEST_TOLERANT} or more`,
+    )
   if (settings.never_vote && isVoter)
     add(
       'this peer votes although never_vote is set',
-      'start the other voters, and upgrade the leader if it runs Go or an earlier release',
+      'run enough peers without never_vote to form a quorum, and upgrade the leader if it runs Go or an earlier release',
     )
   return found
 }

@@ -163,7 +163,10 @@ function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, compone
     status: () => ({
       ...membership.status(),
       cluster: deps.clusterId(),
-      ...(policy && membership.voters().length > 0 && { quorum: policy.quorum(membership.voters(), deps.isConnected) }),
+      // A quarantined peer is out of raft, and knows nothing about the quorum.
+      ...(policy &&
+        !quarantine.divergence &&
+        membership.voters().length > 0 && { quorum: policy.quorum(membership.voters(), deps.isConnected) }),
       ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
       ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
     }),

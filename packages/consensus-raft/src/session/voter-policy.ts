@@ -103,7 +103,9 @@ export class VoterPolicy {
     return {
       voters,
       down,
-      failureTolerance: Math.max(0, failureTolerance(voters.length, voters.length - down.length)),
+      // Without a leader, connected voters prove nothing: they may be quarantined, or have lost their logs.
+      failureTolerance:
+        raft.leader === undefined ? 0 : Math.max(0, failureTolerance(voters.length, voters.length - down.length)),
       ...(Number.isFinite(this.maxVoters) && { maxVoters: this.maxVoters }),
     }
   }
