@@ -126,7 +126,9 @@ export class Lifecycle {
    */
   async #leave(): Promise<boolean> {
     const { self, peer, leaveOnShutdown, clock, logger } = this.#deps
-    if (!leaveOnShutdown || !this.#isReady || !peer.session.peers.storagePeers().includes(self)) return false
+    const { readiness, peers } = peer.session
+    // Unlike `status().ready`, `isCaughtUp` stays true if the leader is lost just after the peer has reported readiness.
+    if (!leaveOnShutdown || !readiness.isCaughtUp || !peers.storagePeers().includes(self)) return false
     logger.info('attempting to leave the cluster. This may take some seconds')
     using deadline = new Deadline(clock, LEAVE_TIMEOUT_MS, {})
     try {
