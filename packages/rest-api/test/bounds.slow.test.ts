@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import type { BulkLine } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Route } from '../src/contract/route.ts'
@@ -29,7 +30,14 @@ describe('an endless request body does not block the response', () => {
   // Skip `add` and `restore`: their bodies are streamed rather than buffered, so they have no size limit.
   for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => name !== 'add' && name !== 'restore')) {
     test(name, async () => {
-      const { port } = await startServer(await busyCluster())
+      const api = Object.assign(await busyCluster(), {
+        async *bulk(lines: AsyncIterable<BulkLine>) {
+          for await (const line of lines)
+            if (line.type === 'invalid')
+              yield [{ cid: line.cid, error: line.error, name: '', change: 'keep' as const, what: '' }]
+        },
+      })
+      const { port } = await startServer(api)
       const socket = open(port)
       const { method, path } = requestOf(route)
       let response = ''
@@ -40,10 +48,11 @@ describe('an endless request body does not block the response', () => {
       const sending = sendWithoutEnd(socket)
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
       // Routes that change the cluster read the body, to detect options that belong in the query. They therefore reject
-      // a body that is too long.
-      expect(response).toMatch(
-        route.method !== 'GET' || name.startsWith('plan') ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /,
-      )
+      // a body that is too long. `bulk` limits each line instead, and reports the line without waiting for its end.
+      const rejectsBody = name !== 'bulk' && (route.method !== 'GET' || name.startsWith('plan'))
+      expect(response).toMatch(rejectsBody ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /)
+      if (name === 'bulk')
+        await expect.poll(() => response).toContain('line 1 of the body: the line exceeds 65536 bytes')
       socket.destroy()
       await sending
     })

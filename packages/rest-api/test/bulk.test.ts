@@ -209,7 +209,7 @@ describe('the body', () => {
     [pinLine({ expires: '1h' }), 'did you mean expire-in'],
     [pinLine({ replication_factor_min: 'two' }), 'is not a number of peers'],
     [pinLine({ origins: ['/ip4/10.10.0.9'] }), 'does not contain peer ID'],
-    [pinLine({ name: 'x'.repeat(70_000) }), 'line 1 of the body: the line exceeds 65536 bytes'],
+    [pinLine({ name: 'x'.repeat(300_000) }), 'line 1 of the body: the line exceeds 65536 bytes'],
   ])('goes on after an invalid line, which gets an error (%#)', async (line, why) => {
     const { post } = await bulkPeer()
     expect(linesIn((await post(`${line}\n${pinLine({})}\n${end(2)}`)).body)).toMatchObject([

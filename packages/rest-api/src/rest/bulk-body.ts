@@ -28,7 +28,7 @@ export interface BodyDeps {
 
 /**
  * Splits a body into lines in linear time, with at most one incomplete line in memory. A line is valid until the next
- * one is read, and is undefined if it is too long.
+ * one is read. A line that is too long is yielded as undefined as soon as it exceeds the limit, since it may never end.
  */
 class LineSplitter {
   readonly #pending = new Uint8Array(LINE_MAX)
@@ -38,12 +38,14 @@ class LineSplitter {
     for (let start = 0; start < chunk.length; ) {
       const end = chunk.indexOf(NEWLINE, start)
       const piece = chunk.subarray(start, end < 0 ? chunk.length : end)
-      if (this.#size + piece.length <= LINE_MAX) this.#pending.set(piece, this.#size)
-      this.#size += piece.length
+      const before = this.#size
+      const size = before + piece.length
+      this.#size = end < 0 ? size : 0
+      if (size <= LINE_MAX) {
+        this.#pending.set(piece, before)
+        if (end >= 0) yield this.#pending.subarray(0, size)
+      } else if (before <= LINE_MAX) yield undefined
       if (end < 0) return
-      const size = this.#size
-      this.#size = 0
-      yield size > LINE_MAX ? undefined : this.#pending.subarray(0, size)
       start = end + 1
     }
   }
