@@ -6,6 +6,7 @@ import {
   type RaftSession,
 } from '@cluster/consensus-raft'
 import type { Configuration, RaftNode } from '@cluster/raft'
+import { completeRemotePeers } from '../rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 
@@ -34,10 +35,11 @@ export const raftComponentsOf = ({ raft, pinset, membership, consensus }: RaftSe
  * asks first. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
  */
 export async function composePeer(
-  adapters: PeerAdapters,
+  supplied: PeerAdapters,
   settings: PeerSettings,
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
+  const adapters = { ...supplied, remote: completeRemotePeers(supplied.remote) }
   const { peerWatchIntervalMs } = settings.cluster
   const {
     session,

@@ -20,6 +20,7 @@ import type { AdminStateStore } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import type { TrustedTimeStore } from '../pins/expiry/steady-clock.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { SuppliedRemotePeers } from '../rpc/supplied.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { TrackerConfig } from '../tracker/config.ts'
 import type { PinLedger } from '../tracker/ledger.ts'
@@ -40,7 +41,7 @@ export interface PeerAdapters extends RaftAdapters {
   ipfs: IpfsConnector
   pubsub: PubSub
   metricCodec: MetricCodec
-  remote: RemotePeers
+  remote: SuppliedRemotePeers
   addresses: PeerAddresses
   host: HostInfo
   isConnected: (peer: PeerId) => boolean
@@ -84,4 +85,4 @@ export interface PeerSettings extends ConsensusSettings {
 }
 
 /** The adapters that the use cases need. The consensus provider has its own. */
-export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters>
+export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'remote'> & { remote: RemotePeers }

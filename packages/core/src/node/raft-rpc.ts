@@ -1,12 +1,15 @@
 import { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from '@cluster/consensus-raft'
 import type { Handlers, RpcClient } from '@cluster/rpc'
 import type { PeerMethods } from '../rpc/methods.ts'
-import type { LocalPeer } from '../rpc/remote-peers.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
+import { completeLocalPeer, type SuppliedLocalPeer } from '../rpc/supplied.ts'
 
 /** Creates the RPC handlers for a peer from `composePeer`. `local` may throw while the peer is starting. */
-export const rpcHandlers = (local: () => LocalPeer, handleLogStatus?: LogStatusHandler): Handlers<PeerMethods> =>
-  peerHandlers(local, {
+export const rpcHandlers = (
+  local: () => SuppliedLocalPeer,
+  handleLogStatus?: LogStatusHandler,
+): Handlers<PeerMethods> =>
+  peerHandlers(() => completeLocalPeer(local()), {
     ...(handleLogStatus && {
       handshake: (from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),
     }),

@@ -4,6 +4,7 @@ import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
+import { completeRemotePeers } from '../rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { defaultSettings } from './default-settings.ts'
 import { DirectPubSub } from './direct-pubsub.ts'
@@ -82,7 +83,7 @@ async function contextOf(options: PeerOptions, platform: Platform, stops: Stops)
     ...platform,
     self: options.self ?? network.self,
     network,
-    remote: options.remote ?? createRemotePeers(network.client),
+    remote: completeRemotePeers(options.remote ?? createRemotePeers(network.client)),
     handshake: (peer, message, call) => network.client.call(peer, 'Consensus.Standing', message, call),
     settings: { ...defaultSettings, ...settings, cluster: { ...defaultSettings.cluster, ...settings?.cluster } },
   }

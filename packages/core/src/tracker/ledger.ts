@@ -41,8 +41,8 @@ export interface PinLedger {
    */
   readonly hasLost?: boolean
   get(cid: CidText): Promise<LedgerMark | undefined>
-  /** False only if the CID certainly has no entry. Never throws. */
-  mayHave(cid: CidText): boolean
+  /** False only if the CID certainly has no entry. Never throws. Without it, any CID may have one. */
+  mayHave?(cid: CidText): boolean
   /**
    * Records the state of a CID, and resolves once it is on disk. The states `held` and `adopted` are an exception: they
    * are readable immediately, but written to disk later.

@@ -275,7 +275,12 @@ export class StatePinTracker implements PinTracker, Startable {
   #concerns(pin: Pin): boolean {
     const { self, ledger } = this.#deps
     const { cid } = pin
-    return pinnedHere(pin, self) || this.#operations.has(cid) || this.#operations.lost.has(cid) || ledger.mayHave(cid)
+    return (
+      pinnedHere(pin, self) ||
+      this.#operations.has(cid) ||
+      this.#operations.lost.has(cid) ||
+      (ledger.mayHave?.(cid) ?? true)
+    )
   }
 
   async #recover(cid: CidText, options: AbortOptions): Promise<void> {

@@ -1,0 +1,53 @@
+import { ClusterError } from '@cluster/interface'
+import { NOT_FOUND } from '@cluster/rpc'
+import { withMethods } from '@cluster/runtime'
+import { peerMethods } from './methods.ts'
+import type { LocalPeer, RemotePeers } from './remote-peers.ts'
+
+/** The methods of the first release. Never add to them: programs implement these interfaces. */
+type Mandatory =
+  | ('id' | 'version' | 'peers' | 'peerAdd' | 'peerRemove' | 'overview' | 'log' | 'config')
+  | ('status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'explain' | 'verifyLocal')
+  | ('repoGcLocal' | 'repoStat' | 'swarmPeers' | 'blockGet' | 'blockStream')
+  | ('logPin' | 'logUnpin' | 'addPeer' | 'rmPeer' | 'readIndex' | 'clusterId' | 'comparePinset')
+
+/** A program's client for calls to other peers. Without an optional method, all peers seem to lack that method. */
+export interface SuppliedRemotePeers extends Pick<RemotePeers, Mandatory>, Partial<Omit<RemotePeers, Mandatory>> {}
+
+/** A program's server side of the peer RPC. Without an optional method, it answers like an earlier release. */
+export interface SuppliedLocalPeer extends Pick<LocalPeer, Mandatory>, Partial<Omit<LocalPeer, Mandatory>> {}
+
+/** The error of a peer that does not have a method. Every caller of a later method has a fallback for it. */
+const lacking = (name: string) => new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method ${name}` })
+
+const refusals = {
+  ...Object.fromEntries(
+    Object.entries(peerMethods).flatMap(([name, method]) =>
+      method.kind === 'unary' && method.as !== undefined ? [[method.as, () => Promise.reject(lacking(name))]] : [],
+    ),
+  ),
+  // biome-ignore lint/correctness/useYield: like any stream, it fails when it is read.
+  async *replicaReport(): AsyncGenerator<never> {
+    throw lacking('PinTracker.ReplicaReport')
+  },
+}
+
+function completed<T extends object>(supplied: Partial<T>, fallbacks: Partial<T>): T {
+  const missing = Object.entries({ ...refusals, ...fallbacks }).filter(
+    ([name]) => supplied[name as keyof T] === undefined,
+  )
+  // The tests check that every optional method has a fallback.
+  return (missing.length === 0 ? supplied : withMethods<object>(supplied, Object.fromEntries(missing))) as T
+}
+
+export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
+  completed<RemotePeers>(remote, {
+    info: (peer, options) => remote.id(peer, options),
+    logEntries: async () => undefined,
+  })
+
+export const completeLocalPeer = (local: SuppliedLocalPeer): LocalPeer =>
+  completed<LocalPeer>(local, {
+    info: (options) => local.id(options),
+    logEntries: () => Promise.reject(lacking('Consensus.LogEntries')),
+  })

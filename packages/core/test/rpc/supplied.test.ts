@@ -1,0 +1,54 @@
+import { CLUSTER_RPC_PROTOCOL, RpcClient } from '@cluster/rpc'
+import { VirtualClock } from '@cluster/testkit'
+import { expect, expectTypeOf, it } from 'vitest'
+import {
+  createRemotePeers,
+  type LocalPeer,
+  type PeerEdges,
+  peerMethods,
+  type RemotePeers,
+  rpcHandlers,
+} from '../../src/index.ts'
+import { lacksMethod } from '../../src/rpc/lacks-method.ts'
+import { completeRemotePeers } from '../../src/rpc/supplied.ts'
+
+const RELEASED = [
+  ...(['id', 'version', 'peers', 'peerAdd', 'peerRemove', 'overview', 'log', 'config', 'status', 'statusAll'] as const),
+  ...(['recover', 'recoverAllLocal', 'explain', 'verifyLocal', 'repoGcLocal', 'repoStat', 'swarmPeers'] as const),
+  ...(['blockGet', 'blockStream', 'logPin', 'logUnpin', 'addPeer', 'rmPeer', 'readIndex', 'clusterId'] as const),
+  'comparePinset' as const,
+]
+type Released<T extends LocalPeer | RemotePeers> = Pick<T, (typeof RELEASED)[number]>
+
+/** Has the methods of the first release. Each resolves to its name. */
+const released = <T>() => Object.fromEntries(RELEASED.map((name) => [name, async () => name])) as T
+const outcomeOf = (call: unknown) =>
+  (call instanceof Promise ? call : Array.fromAsync(call as AsyncIterable<unknown>)).catch((err: unknown) =>
+    lacksMethod(err) ? 'lacking' : err,
+  )
+
+it('an implementation of the released interfaces still compiles', () => {
+  expectTypeOf<Released<LocalPeer>>().toExtend<LocalPeer>()
+  expectTypeOf<Released<RemotePeers>>().toExtend<PeerEdges['remote']>()
+  type Ledger = PeerEdges['ledger']
+  expectTypeOf<Pick<Ledger, 'start' | 'stop' | 'get' | 'set' | 'delete' | 'list'>>().toExtend<Ledger>()
+})
+
+it('a released RemotePeers gets a fallback for every later method', async () => {
+  const openStream = () => Promise.reject(new Error('there is no other peer'))
+  const deps = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, openStream, clock: new VirtualClock() }
+  const remote = completeRemotePeers(released<RemotePeers>())
+  const expected = new Map<string, unknown>([...RELEASED.map((name) => [name, name] as const)])
+  expected.set('info', 'id').set('logEntries', undefined)
+  for (const name of Object.keys(createRemotePeers(new RpcClient(deps))))
+    expect(await outcomeOf(Reflect.get(remote, name)()), name).toBe(expected.has(name) ? expected.get(name) : 'lacking')
+})
+
+it('a released LocalPeer answers later methods as an earlier release does', async () => {
+  const handlers = rpcHandlers(released<LocalPeer>)
+  const call = (name: keyof typeof handlers) => outcomeOf(Reflect.apply(handlers[name], handlers, [[], {}]))
+  expect(await call('Cluster.Version')).toBe('version')
+  expect(await call('Cluster.IDStream')).toEqual(['id'])
+  for (const name of ['Cluster.Links', 'PinTracker.ReplicaReport', 'Consensus.LogEntries'] as const)
+    expect(await call(name), name).toBe('lacking')
+})
