@@ -1,5 +1,5 @@
 import { type BulkOptions, errorText, type PinOptions, type RestoredPin, Utf8Stream } from '@cluster/interface'
-import type { BulkPathChange } from '@cluster/rest-api/client'
+import { type BulkPathChange, type RestClient, RestError } from '@cluster/rest-api/client'
 import { openRereadable } from '@cluster/runtime/rereadable'
 import { pathArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
@@ -14,11 +14,13 @@ import { printSteps } from './steps.ts'
 const LINE_MAX = 64 * 1024
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
+/** The statuses of a peer that keeps no history. */
+const NO_HISTORY = [400, 404, 405]
 
 const unreadable = (why: string) => new ClientError('reading the standard input', why)
 
-/** Yields the lines of UTF-8 or UTF-16 text, a chunk at a time. */
-async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly string[]> {
+/** Yields the lines of UTF-8 or UTF-16 text, a chunk at a time. The last is empty if the text ends with a line break. */
+async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ lines: string[]; isLast?: true }> {
   const utf8 = new Utf8Stream()
   const decoder = new TextDecoder()
   let rest = ''
@@ -26,24 +28,30 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<reado
     // A final CR stays in `rest`, because it may be the first half of a CRLF.
     const lines = (rest + decoder.decode(utf8.push(chunk), { stream: true })).split(/\r\n|\r(?!$)|\n/)
     rest = lines.pop() ?? ''
-    yield lines
+    yield { lines }
     if (rest.length > LINE_MAX) throw unreadable(`a line exceeds ${LINE_MAX} characters: this is not a list of CIDs`)
   }
-  yield (rest + decoder.decode(utf8.end())).split(/\r\n|\r|\n/)
+  yield { lines: (rest + decoder.decode(utf8.end())).split(/\r\n|\r|\n/), isLast: true }
+}
+
+interface Listed {
+  readonly path: string
+  /** False for a last line without a line break. */
+  readonly isTerminated: boolean
 }
 
 /** Yields the path on each line, except for blank lines and comments. Reports the invalid lines on stderr. */
-async function* pathsOf(chunks: AsyncIterable<Uint8Array>, onInvalid: () => void): AsyncGenerator<string> {
+async function* pathsOf(chunks: AsyncIterable<Uint8Array>, onInvalid: () => void): AsyncGenerator<Listed> {
   let number = 0
-  for await (const lines of linesOf(chunks))
-    for (const line of lines) {
+  for await (const { lines, isLast } of linesOf(chunks))
+    for (const [i, line] of lines.entries()) {
       number++
       // This also removes the byte order marks of concatenated files.
       const text = line.trim()
       if (text === '' || text.startsWith('#')) continue
       const path = pathOf(text, number)
       if (path === undefined) onInvalid()
-      else yield path
+      else yield { path, isTerminated: !isLast || i < lines.length - 1 }
     }
 }
 
@@ -68,7 +76,7 @@ export async function pinList(
   using _ = { [Symbol.dispose]: () => void stdin.destroy() }
   let invalid = 0
   async function* changes(): AsyncGenerator<BulkPathChange> {
-    for await (const path of pathsOf(stdin, () => invalid++)) yield { type: 'pin', path, options }
+    for await (const { path } of pathsOf(stdin, () => invalid++)) yield { type: 'pin', path, options }
   }
   await printSteps(client.bulk(changes(), { command: 'pin', isDryRun }), out, {
     isDryRun,
@@ -86,28 +94,66 @@ export async function unpinList(
   await using input = await openRereadable('-')
   let invalid = 0
   const paths = () => pathsOf(input.read(), () => invalid++)
-  for await (const _ of paths());
+  await rejectCutPath(paths())
   if (invalid > 0) throw unreadable(`nothing was unpinned, because of ${countOf(invalid, 'invalid line')}`)
   async function* changes(): AsyncGenerator<BulkPathChange> {
-    for await (const path of paths()) yield { type: 'unpin', path }
+    for await (const { path } of paths()) yield { type: 'unpin', path }
   }
   const confirm = isDryRun || isConfirmed ? undefined : terminalConfirm({ readsStdin: true })
   if (confirm !== undefined) await confirmRemovals(client.bulk(changes(), { isDryRun: true }), confirm, purges)
-  await printSteps(failingIfNotPinned(client.bulk(changes(), { ...options, command: 'unpin' })), out, {
+  await printSteps(failingIfNeverPinned(client.bulk(changes(), { ...options, command: 'unpin' }), client), out, {
     isDryRun,
-    summary: ({ remove, failed }) => `${remove} ${isDryRun ? 'to be ' : ''}unpinned, ${failed} failed`,
+    summary: ({ remove, keep, failed }) =>
+      `${remove} ${isDryRun ? 'to be ' : ''}unpinned, ${keep > 0 ? `${keep} already unpinned, ` : ''}${failed} failed`,
   })
 }
 
-/** As with a CID that is given as an argument, it is an error if there is nothing to unpin. */
-async function* failingIfNotPinned(steps: AsyncIterable<RestoredPin>): AsyncGenerator<RestoredPin> {
-  const notPinned = {
-    change: 'remove',
-    what: '',
-    error: 'pin is not part of the pinset',
-    code: 'PIN_NOT_FOUND',
-  } as const
-  for await (const step of steps) yield step.what === 'not pinned' ? { ...step, ...notPinned } : step
+/**
+ * Reads the whole list, and throws if it seems to end inside a path. A cut CID is invalid, but a cut path can name a
+ * parent directory. A missing line break alone proves nothing, since many editors write none.
+ */
+async function rejectCutPath(list: AsyncIterable<Listed>): Promise<void> {
+  let deepest = 0
+  for await (const { path, isTerminated } of list) {
+    const depth = path.replace(/\/$/, '').split('/').length
+    if (!isTerminated && depth < deepest)
+      throw unreadable(
+        `nothing was unpinned, because the input may be truncated: its last line, ${JSON.stringify(path)}, has no line break, and fewer path segments than another line. If that line is complete, end it with a line break`,
+      )
+    deepest = Math.max(deepest, depth)
+  }
+}
+
+/**
+ * Fails the CIDs that are not pinned, as `pin rm CID` does, unless they are known to have been unpinned: by an earlier
+ * line, or by an interrupted run of the same command. Their results come last.
+ */
+async function* failingIfNeverPinned(
+  steps: AsyncIterable<RestoredPin>,
+  client: Pick<RestClient, 'history'>,
+): AsyncGenerator<RestoredPin> {
+  const missing = new Set<string>()
+  const unrecorded = new Set<string>()
+  const already = { name: '', change: 'keep', what: 'already unpinned', error: '' } as const
+  for await (const step of steps) {
+    if (step.what === 'no undo' && step.error === '') unrecorded.add(step.cid)
+    if (step.what !== 'not pinned') yield step
+    else if (unrecorded.has(step.cid)) yield { ...already, cid: step.cid }
+    else missing.add(step.cid)
+  }
+  if (missing.size === 0) return
+  try {
+    for await (const { change, pin } of client.history()) {
+      if (change === 'unpin' && missing.delete(pin.cid)) yield { ...already, cid: pin.cid }
+      if (missing.size === 0) return
+    }
+  } catch (err) {
+    if (!(err instanceof RestError)) throw err
+    if (!NO_HISTORY.includes(err.status))
+      process.stderr.write(`warning: cannot tell which CIDs were already unpinned: ${escapeError(err.message)}\n`)
+  }
+  const error = 'pin is not part of the pinset'
+  for (const cid of missing) yield { cid, name: '', change: 'remove', what: '', error, code: 'PIN_NOT_FOUND' }
 }
 
 /** Throws ClientError if the user declines. */

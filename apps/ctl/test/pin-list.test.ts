@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { pinOf } from '@cluster/interface'
+import { type HistoryEntry, pinOf } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
@@ -66,6 +66,47 @@ it('pin rm fails for a CID that is not pinned, and unpins the others', async () 
   expect([code, stdout]).toEqual([1, `remove ${A}: ERROR: pin is not part of the pinset\n1 unpinned, 1 failed\n`])
   expect(pinned()).toEqual([])
 })
+
+it('pin rm accepts a CID that is listed twice', async () => {
+  const { pin } = await start(A)
+  expect(await pin(`${A}\n/ipfs/${A}\n`, 'rm', '-')).toMatchObject({
+    code: 0,
+    stdout: '1 unpinned, 1 already unpinned, 0 failed\n',
+  })
+})
+
+it('pin rm can be repeated, but still fails for a CID that the history does not show as unpinned', async () => {
+  const { pin, api } = await start(B)
+  const typo = cidOf(3)
+  const info = { operation: '3f9c2a71d0be', command: 'unpin', user: '', time: 0, heldUntil: undefined }
+  const entries: HistoryEntry[] = [
+    { ...info, change: 'overwrite', pin: pinOf(typo) },
+    { ...info, change: 'unpin', pin: pinOf(A) },
+  ]
+  Object.assign(api, { history: () => Readable.from([entries]) })
+  expect(await pin(`${A}\n${B}\n`, 'rm', '-')).toMatchObject({
+    code: 0,
+    stdout: '1 unpinned, 1 already unpinned, 0 failed\n',
+  })
+  expect(await pin(`${A}\n${typo}\n`, 'rm', '-')).toMatchObject({
+    code: 1,
+    stdout: `remove ${typo}: ERROR: pin is not part of the pinset\n0 unpinned, 1 already unpinned, 1 failed\n`,
+  })
+})
+
+it.each([`/ipfs/${B}`, B, `/ipfs/${B}/`, `/ipfs/${B}/sub`, `/ipfs/${B}/sub/`])(
+  'pin rm unpins nothing if a list of paths breaks off at %s',
+  async (last) => {
+    const { pin, api } = await start(A, B)
+    const unpinPath = vi.spyOn(api, 'unpinPath').mockResolvedValue(pinOf(A))
+    const list = `/ipfs/${A}/sub/file\n${last}`
+    expect(await pin(list, 'rm', '-')).toMatchObject({ code: 1, stderr: expect.stringContaining('may be truncated') })
+    expect(unpinPath).not.toHaveBeenCalled()
+    for (const whole of [`${list}\n`, `${list}\r`, `/ipfs/${A}/sub/file\n/ipfs/${B}/sub/other`])
+      expect((await pin(whole, 'rm', '-')).stderr).not.toContain('truncated')
+    expect(unpinPath).toHaveBeenCalled()
+  },
+)
 
 it.each([[['rm']], [['rm', '-', A]], [['rm', '--wait', '-']], [['rm', '--dry-run', A]], [['rm', '--purge', A]]])(
   'pin %j is refused',

@@ -20,7 +20,7 @@ With - as the only argument, the command reads CIDs or paths from the standard
 input, one per line, and unpins them as one operation, which "undo" can revert.
 Their content is kept for a grace period. Nothing is unpinned if a line is
 invalid. On a terminal, the command asks for confirmation. It exits with 0 only
-if every line was unpinned.`
+if every line was unpinned, now or earlier according to "history".`
   static override argsUsage = '<CID|Path> [CID2|Path2]...'
   static override args = { path: Args.string() }
   static override flags = {
