@@ -33,6 +33,22 @@ export async function rejectUsedFolder(
     )
 }
 
+/**
+ * For an `init` without a token: whether it replaces a join that `init --join` has prepared. That join must not stay,
+ * because the daemon would attempt it with the new secret. Throws unless the user has agreed to overwrite something.
+ */
+export async function checkUnfinishedJoin({ folder, force }: Session, raft: RaftFolder): Promise<boolean> {
+  // The daemon reports a corrupt file, with its fix.
+  const intent = await raft.joinIntent().catch(() => undefined)
+  if (!intent?.addresses.length || (await raft.hasContent())) return false
+  // Without a cluster ID, the join may be that of `daemon --bootstrap`, which does not depend on `init`.
+  if (existsSync(join(folder, CONFIG_FILE))) return intent.clusterId !== undefined
+  if (force) return true
+  throw new UsageError(
+    `${folder} holds an unfinished join. Fix: repeat \`init --join\` with the same or a new token, or add --force to abandon the join`,
+  )
+}
+
 /** Copies the cluster-wide settings into `file`. A key that the inviting peer leaves unset is unset here too. */
 export function inherit(file: JsonObject, { settings }: Offer): void {
   for (const key of INHERITED_KEYS) {

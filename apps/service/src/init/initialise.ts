@@ -35,15 +35,25 @@ import {
   withEnvironment,
 } from '../identity.ts'
 import type { Offer } from '../invitations/messages.ts'
-import { parseToken, TOKEN_PREFIX } from '../invitations/token.ts'
+import { parseToken, TOKEN_PREFIX, tokensIn } from '../invitations/token.ts'
 import { peerstorePath, raftFolderPath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
-import { checkJoiningConfig, inherit, joinWarnings, redeemInto, rejectUsedFolder } from './by-token.ts'
+import {
+  checkJoiningConfig,
+  checkUnfinishedJoin,
+  inherit,
+  joinWarnings,
+  redeemInto,
+  rejectUsedFolder,
+} from './by-token.ts'
 import { fromSeed, type Seeded, type SeedOptions } from './from-seed.ts'
 import { joinLine } from './join-line.ts'
 import { type InitialPeer, parsePeers } from './peers.ts'
 import { withRandomPorts } from './random-ports.ts'
+
+/** How much of the standard input is searched for a join token. */
+const INVITE_OUTPUT_MAX = 16 * 1024
 
 export interface InitOptions {
   session: Session
@@ -85,6 +95,8 @@ export async function initialise(options: InitOptions): Promise<void> {
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
     const config = await configOf(options, { ipfs, peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
+    const raft = new RaftFolder(raftFolderPath(session.folder, config))
+    const abandonsJoin = await checkUnfinishedJoin(session, raft)
     if (lock === undefined) {
       // Take the lock only now that all input has been validated, because taking it creates the configuration
       // directory. Then check again whether the files exist, since a concurrent `init` may have written them.
@@ -93,6 +105,10 @@ export async function initialise(options: InitOptions): Promise<void> {
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))
     }
     await write(options, config, { peers, identity })
+    if (abandonsJoin) {
+      await during('abandoning the join', () => raft.forgetJoin())
+      options.say('the join that `init --join` had prepared is abandoned.')
+    }
   } finally {
     await prompt.close()
     lock?.release()
@@ -149,7 +165,10 @@ async function tokenOf(options: InitOptions): Promise<string | undefined> {
     throw new UsageError(
       `a join token cannot be combined with ${other}, because it supplies the secret and the peers. Fix: omit one of them`,
     )
-  const token = (given === '-' ? await promptForToken(options) : given).trim()
+  const text = (given === '-' ? await promptForToken(options) : given).trim()
+  // Accept the whole output of `peers invite` too. Text without a token is refused with the reason later.
+  const [token = text, ...more] = tokensIn(text)
+  if (more.length > 0) throw new UsageError(`found ${more.length + 1} join tokens. Fix: pass only the one to use`)
   if (token !== '') return token
   throw new UsageError(
     'the join token is empty. Fix: pass the token that `ipfs-cluster-ctl peers invite` prints (is an environment variable unset?)',
@@ -159,9 +178,15 @@ async function tokenOf(options: InitOptions): Promise<string | undefined> {
 async function promptForToken({ input, output }: InitOptions): Promise<string> {
   const prompt = new Prompt(input, output)
   try {
-    const line = await prompt.ask('isTTY' in input && input.isTTY ? 'Enter the join token: ' : '')
-    // Accept the whole output of `peers invite` too.
-    return line?.trim().split(/\s/).at(-1) ?? ''
+    if ('isTTY' in input && input.isTTY) return (await prompt.ask('Enter the join token: ')) ?? ''
+    // The notes of `peers invite` may come first. Do not wait for the end of the input, which may stay open.
+    let text = ''
+    while (tokensIn(text).length === 0 && text.length < INVITE_OUTPUT_MAX) {
+      const line = await prompt.ask('')
+      if (line === undefined) break
+      text += `${line}\n`
+    }
+    return text
   } finally {
     await prompt.close()
   }

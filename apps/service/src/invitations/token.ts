@@ -41,6 +41,11 @@ export function createToken({ peer, cluster = '', expiresAt, addresses }: TokenC
   return seal(Buffer.concat([randomBytes(SECRET_BYTES), Buffer.from(claims)]))
 }
 
+/** The distinct tokens in a text, such as the output of `peers invite`. They may be invalid. */
+export const tokensIn = (text: string): readonly string[] => [
+  ...new Set(text.match(new RegExp(`${TOKEN_PREFIX}[\\w-]*`, 'g'))),
+]
+
 /** Throws TOKEN_REFUSED, whose message never contains the token. */
 export function parseToken(token: string): TokenClaims {
   const malformed = (why: string) => new ClusterError('TOKEN_REFUSED', { reason: 'malformed', why })

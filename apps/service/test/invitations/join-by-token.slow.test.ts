@@ -195,6 +195,44 @@ it('a local problem does not use the token up, and an init that failed after usi
   expect(await withEnv({ CLUSTER_SECRET: SECRET })).toBe('ok')
 })
 
+it('the token is found in the whole output of `peers invite`', async () => {
+  const client = clientOf(await member())
+  const { token, id } = await client.invite({ uses: 3 })
+  const [line, note] = [
+    `ipfs-cluster-service init --join ${token}\r\n`,
+    `To revoke it: peers invite --revoke ${id}\r\n`,
+  ]
+  const fromFile = (content: string) => {
+    const joiner = machine()
+    const file = join(temporaryFolder(), 'token')
+    writeFileSync(file, content)
+    return joiner.init(undefined, { session: joiner.session({ CLUSTER_JOINTOKEN_FILE: file }) })
+  }
+  expect(await fromFile(note)).toContain('does not start with join1_')
+  expect(await fromFile(line + (await client.invite()).token)).toContain('found 2 join tokens')
+  expect(await fromFile(line + note)).toBe('ok')
+  expect(await fromFile(JSON.stringify({ id, token }))).toBe('ok')
+  expect(await machine().init('-', { input: Readable.from([note, line]) })).toBe('ok')
+})
+
+it.each(['interrupted', 'completed'])('a plain init after a %s `init --join` leaves no join behind', async (how) => {
+  const inviter = await member()
+  const joiner = machine()
+  const { token } = await clientOf(inviter).invite()
+  const obstacle = join(joiner.folder, 'peerstore')
+  if (how === 'interrupted') mkdirSync(obstacle, { recursive: true })
+  await joiner.init(token)
+  if (how === 'interrupted') {
+    rmSync(obstacle, { recursive: true })
+    expect(await joiner.init(undefined)).toContain('holds an unfinished join')
+    expect(existsSync(join(joiner.folder, 'service.json'))).toBe(false)
+  }
+  expect(await joiner.init(undefined, { session: joiner.session({}, true) })).toBe('ok')
+  expect(joiner.config().cluster.secret).not.toBe(SECRET)
+  await joiner.daemon({ CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '5s' })
+  expect(await inviter.members()).toEqual([inviter.id])
+})
+
 it('addresses that are closed or lead to another peer are skipped', async () => {
   const [inviter, stranger] = await Promise.all([member(), member()])
   const wrong = [`/ip4/127.0.0.1/tcp/${await freePort()}`, stranger.address.replace(/\/p2p.*/, '')]
