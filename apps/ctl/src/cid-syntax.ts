@@ -43,6 +43,9 @@ function decodesAsV1(text: string): boolean {
   return (low & 0x7f) + (high << 7) === digest.length / 2
 }
 
+/** Whether a string is a whole CID. Slower than `isCid`, which also accepts a CID that lacks its end. */
+export const isCompleteCid = (text: string): boolean => hasV0Form(text) || decodesAsV1(text)
+
 /**
  * Whether a string may be a CID. A short one, as `ipfs add --inline` makes them, has to be decoded to tell it from a
  * word such as `keywords`.

@@ -2,6 +2,7 @@ import { type BulkOptions, errorText, type PinOptions, type RestoredPin, Utf8Str
 import { type BulkPathChange, type RestClient, RestError } from '@cluster/rest-api/client'
 import { openRereadable } from '@cluster/runtime/rereadable'
 import { pathArgument } from './arguments.ts'
+import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { type Confirm, terminalConfirm } from './confirm.ts'
@@ -94,7 +95,7 @@ export async function unpinList(
   await using input = await openRereadable('-')
   let invalid = 0
   const paths = () => pathsOf(input.read(), () => invalid++)
-  await rejectCutPath(paths())
+  await rejectTruncated(paths())
   if (invalid > 0) throw unreadable(`nothing was unpinned, because of ${countOf(invalid, 'invalid line')}`)
   async function* changes(): AsyncGenerator<BulkPathChange> {
     for await (const { path } of paths()) yield { type: 'unpin', path }
@@ -109,18 +110,25 @@ export async function unpinList(
 }
 
 /**
- * Reads the whole list, and throws if it seems to end inside a path. A cut CID is invalid, but a cut path can name a
- * parent directory. A missing line break alone proves nothing, since many editors write none.
+ * Reads the whole list, and throws if it seems to end inside a line. A cut path can name a parent directory. A missing
+ * line break alone proves nothing, since many editors write none.
  */
-async function rejectCutPath(list: AsyncIterable<Listed>): Promise<void> {
+async function rejectTruncated(list: AsyncIterable<Listed>): Promise<void> {
   let deepest = 0
   for await (const { path, isTerminated } of list) {
-    const depth = path.replace(/\/$/, '').split('/').length
-    if (!isTerminated && depth < deepest)
-      throw unreadable(
-        `nothing was unpinned, because the input may be truncated: its last line, ${JSON.stringify(path)}, has no line break, and fewer path segments than another line. If that line is complete, end it with a line break`,
+    const segments = path.replace(/\/$/, '').split('/')
+    const [, namespace, root = ''] = segments
+    const truncated = (why: string) =>
+      unreadable(
+        `nothing was unpinned, because the input may be truncated: its last line, ${JSON.stringify(path)}, ${why}`,
       )
-    deepest = Math.max(deepest, depth)
+    // A Go peer gets one request per line, so it would refuse this CID only after it has unpinned the others.
+    if (!isTerminated && namespace !== 'ipns' && !isCompleteCid(root)) throw truncated('has an incomplete CID')
+    if (!isTerminated && segments.length < deepest)
+      throw truncated(
+        'has no line break, and fewer path segments than another line. If it is complete, add the line break',
+      )
+    deepest = Math.max(deepest, segments.length)
   }
 }
 

@@ -67,6 +67,14 @@ it('pin rm fails for a CID that is not pinned, and unpins the others', async () 
   expect(pinned()).toEqual([])
 })
 
+it('pin rm unpins nothing if the list breaks off anywhere inside a CID', async () => {
+  const { pin, pinned } = await start(A, B)
+  for (let length = 1; length < B.length; length++) {
+    const { code, stderr } = await pin(`${A}\n${B.slice(0, length)}`, 'rm', '-')
+    expect([code, stderr, pinned()]).toEqual([1, expect.stringContaining('nothing was unpinned'), [A, B].sort()])
+  }
+})
+
 it('pin rm accepts a CID that is listed twice', async () => {
   const { pin } = await start(A)
   expect(await pin(`${A}\n/ipfs/${A}\n`, 'rm', '-')).toMatchObject({
