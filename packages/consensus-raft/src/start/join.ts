@@ -10,9 +10,10 @@ import {
   type PeerInfo,
 } from '@cluster/interface'
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
-import { RAFT_PROTOCOL } from '@cluster/raft'
+import { type LogStatus, RAFT_PROTOCOL } from '@cluster/raft'
 import { pause, within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
+import type { LogStatuses, LogStatusReply } from './log-statuses.ts'
 
 export const RETRY_MS = 500
 /**
@@ -158,30 +159,78 @@ export async function askToJoin(
   }
 }
 
+export interface WasRemovedDeps extends Omit<AskDeps, 'network' | 'remote'> {
+  remote: Pick<JoinRemote, 'id'>
+  logStatuses: Pick<LogStatuses, 'ask'>
+}
+
+interface WasRemovedOptions {
+  /** The non-voters in this peer's log. There may be many, so they are asked only if the others cannot decide. */
+  readonly nonVoters?: readonly PeerId[] | undefined
+  /** The ID of this peer's cluster. */
+  readonly group?: string | undefined
+  readonly signal: AbortSignal
+}
+
 /**
- * Asks the members whether this peer was removed while it was offline. Returns true only if a majority of them omit
- * this peer from their peersets. A single member is not enough, because its log may be stale. The `nonVoters` of this
- * peer's log are not asked: any number of them may have been offline since before this peer joined.
+ * Asks whether this peer was removed while it was offline. `members` is the peerset of a member that omits this peer.
+ * Any log may be stale, including this peer's own, so only a peerset that is proven to be current counts. Without such
+ * a proof, returns false if a member lists this peer, and otherwise keeps asking.
  */
 export async function wasRemoved(
-  { self, remote, clock, logger }: JoinDeps,
+  deps: WasRemovedDeps,
   members: ReadonlySet<PeerId>,
-  { nonVoters = [], signal }: { readonly nonVoters?: readonly PeerId[] | undefined; readonly signal: AbortSignal },
+  { nonVoters = [], group, signal }: WasRemovedOptions,
 ): Promise<boolean> {
-  const voters = new Set([...members].filter((id) => !nonVoters.includes(id)))
-  const cluster = voters.size > 0 ? voters : members
+  // A former member may have started a cluster of its own, and the cluster ID is not always known.
+  const isOfThisCluster = (status: LogStatus) =>
+    isSameClusterId(group, status.group) && status.members.filter(({ id }) => members.has(id)).length > members.size / 2
+  let asked = [...members].filter((id) => !nonVoters.includes(id))
   for (let round = 0; ; round++) {
-    const replies = await Promise.allSettled(
-      [...cluster].map((peer) => within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.id(peer, call))),
-    )
+    const replies = await Promise.all(asked.map((peer) => omissionBy(deps, peer, signal).catch(() => undefined)))
     signal.throwIfAborted()
-    const lists = replies.flatMap((reply) => (reply.status === 'fulfilled' ? [reply.value.clusterPeers] : []))
-    const without = lists.filter((peers) => peers.length > 0 && !peers.includes(self))
-    if (without.length > cluster.size / 2) return true
-    if (lists.some((peers) => peers.includes(self))) return false
-    if (round === 0) logger.warn('waiting for a majority of the cluster to confirm whether this peer was removed')
-    await pause(clock, RETRY_MS, signal)
+    const omissions = replies.filter((reply) => typeof reply === 'object').filter((one) => isOfThisCluster(one.status))
+    if (omissions.some(({ status }) => isCurrent(status, omissions))) return true
+    if (round > 0 && replies.includes('listed')) return false
+    if (round === 1) deps.logger.warn('waiting for a majority of the voters to confirm whether this peer was removed')
+    if (round > 0) await pause(deps.clock, RETRY_MS, signal)
+    asked = [...new Set([...members, ...omissions.flatMap(({ status }) => votersOf(status))])]
   }
+}
+
+/** The log status of a peer whose peerset omits this peer. */
+type Omission = LogStatusReply & { readonly peer: PeerId }
+
+async function omissionBy(
+  { self, remote, logStatuses, clock }: WasRemovedDeps,
+  peer: PeerId,
+  signal: AbortSignal,
+): Promise<Omission | 'listed' | undefined> {
+  const { clusterPeers } = await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.id(peer, call))
+  if (clusterPeers.includes(self)) return 'listed'
+  // Until a peer has started raft, its log status presents every member as a voter.
+  if (clusterPeers.length === 0) return undefined
+  const reply = await logStatuses.ask(peer, signal)
+  const { log, members } = reply.status
+  return log === 'member' && !members.some(({ id }) => id === self) ? { ...reply, peer } : undefined
+}
+
+const votersOf = ({ members }: LogStatus): readonly PeerId[] =>
+  members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : []))
+
+/** A peerset is current if a majority of its voters still have it, because a majority took part in any later change. */
+function isCurrent(status: LogStatus, omissions: readonly Omission[]): boolean {
+  const voters = votersOf(status)
+  const agreeing = omissions.filter(({ peer, status: theirs, supportsLogStatus }) => {
+    // Go peers do not report who votes.
+    const textOf = ({ members }: LogStatus) =>
+      members
+        .map(({ id, suffrage }) => (supportsLogStatus ? `${id} ${suffrage}` : id))
+        .sort()
+        .join()
+    return voters.includes(peer) && textOf(theirs) === textOf(status)
+  })
+  return agreeing.length > voters.length / 2
 }
 
 /**

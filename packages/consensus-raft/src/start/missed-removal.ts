@@ -2,7 +2,7 @@ import type { PinsetPoint } from '@cluster/interface'
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
 import type { RaftRemote } from '../remote.ts'
 import type { RaftSession } from '../session/session.ts'
-import { clusterIdOf, isSameClusterId, type JoinDeps, wasRemoved } from './join.ts'
+import { clusterIdOf, isSameClusterId, type JoinDeps, type WasRemovedDeps, wasRemoved } from './join.ts'
 import type { Mismatch } from './peerset-check.ts'
 
 /** The cluster according to this peer's log. */
@@ -25,7 +25,7 @@ export const ownViewOf = ({ membership, raft, pinset: state }: RaftSession, sign
   return { members, nonVoters, group: raft.status().group, pinset, signal }
 }
 
-export interface RemovalDeps extends JoinDeps {
+export interface RemovalDeps extends JoinDeps, Pick<WasRemovedDeps, 'logStatuses'> {
   remote: JoinDeps['remote'] & Pick<RaftRemote, 'comparePinset'>
 }
 
