@@ -1,6 +1,6 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { expect, test } from 'vitest'
-import { findingsOf } from '../src/page/findings.ts'
+import { findingsOf, quorumText } from '../src/page/findings.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview => ({
@@ -45,6 +45,20 @@ test('without a leader, the advice counts only the voters', () => {
   const { status } = peer('a')
   const a = peer('a', { status: status && { ...status, role: 'non-voter', leader: undefined, quorum } })
   expect(findingsOf(cluster(a, peer('b', unreachable), peer('c', unreachable)), NOW)[0]?.fix).toContain('1 of 1 voters')
+})
+
+test('without a leader, the summary of the voters follows the latest log and promises no writes', () => {
+  const member = (name: string, leader: string | undefined, appliedIndex: number, voters: string[]) => {
+    const { status } = peer(name)
+    const quorum = { voters, down: [], failureTolerance: 1 }
+    return peer(name, { status: status && { ...status, leader, appliedIndex, quorum } })
+  }
+  expect(quorumText(cluster(member('a', 'b', 9, ['a', 'b', 'c'])))).toBe(
+    '3 of 3 voters up. Writes survive 1 more voter failure.',
+  )
+  expect(quorumText(cluster(member('a', undefined, 2, ['a']), member('b', undefined, 9, ['b', 'c', 'd'])))).toBe(
+    '3 of 3 voters up. There is no leader, so the cluster accepts no writes.',
+  )
 })
 
 test.each<[string, ClusterOverview]>([

@@ -30,17 +30,33 @@ export const workOf = ({ peers }: ClusterOverview) => {
   }
 }
 
-/** The leader's view of the voters, or else that of any peer. */
-export const quorumOf = ({ peers }: Pick<ClusterOverview, 'peers'>): QuorumStatus | undefined =>
-  peers.find(({ status }) => status?.role === 'leader')?.status?.quorum ??
-  peers.find(({ status }) => status?.quorum)?.status?.quorum
+/** The leader's view of the voters, or else that of the peer with the latest log. A stale peer names former voters. */
+export function quorumOf({ peers }: Pick<ClusterOverview, 'peers'>): QuorumStatus | undefined {
+  const statuses = peers.flatMap(({ status }) => (status?.quorum ? status : []))
+  statuses.sort((a, b) => b.appliedIndex - a.appliedIndex)
+  return (statuses.find(({ role }) => role === 'leader') ?? statuses[0])?.quorum
+}
+
+function hasNoLeader({ peers }: Pick<ClusterOverview, 'peers'>): boolean {
+  const reachable = peers.filter(({ status }) => status !== undefined)
+  return reachable.length > 0 && reachable.every(({ status }) => status?.leader === undefined)
+}
+
+/** How many voters are up, and what that means for writes. */
+export function quorumText(overview: Pick<ClusterOverview, 'peers'>): string | undefined {
+  const quorum = quorumOf(overview)
+  if (quorum === undefined) return undefined
+  const { voters, down, failureTolerance } = quorum
+  const { votersUp, writesStopped, writesSurvive } = texts.peer
+  const writes = hasNoLeader(overview) ? writesStopped : writesSurvive(failureTolerance)
+  return `${votersUp(voters.length - down.length, voters.length)} ${writes}`
+}
 
 /** The cluster's problems, most severe first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, replicas } = overview
   const found: Finding[] = []
-  const reachable = peers.filter(({ status }) => status !== undefined)
-  const isLeaderless = reachable.length > 0 && reachable.every(({ status }) => status?.leader === undefined)
+  const isLeaderless = hasNoLeader(overview)
   const voters = quorumOf(overview)?.voters.length ?? peers.length
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })

@@ -1,6 +1,6 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { Badge } from './components.tsx'
-import { isNearlyFull, isOfflineForMaintenance, quorumOf } from './findings.ts'
+import { isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from './findings.ts'
 import { bytes, peerName } from './format.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
@@ -95,11 +95,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
           })}
         </tbody>
       </table>
-      {quorum && (
-        <p class="note">
-          {t.quorum(quorum.voters.length - quorum.down.length, quorum.voters.length, quorum.failureTolerance)}
-        </p>
-      )}
+      {quorum && <p class="note">{quorumText({ peers })}</p>}
     </>
   )
 }

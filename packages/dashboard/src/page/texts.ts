@@ -384,8 +384,9 @@ export const texts = {
     states: { draining: 'Draining', leaving: 'Leaving', maintenance: 'Maintenance', full: 'Full' },
     roleUnknown: 'Unknown',
     voter: 'Voter',
-    quorum: (up: number, all: number, tolerance: number) =>
-      `${up} of ${count(all, 'voter', 'voters')} up. Writes survive ${count(tolerance, 'more voter failure', 'more voter failures')}.`,
+    votersUp: (up: number, all: number) => `${up} of ${count(all, 'voter', 'voters')} up.`,
+    writesSurvive: (n: number) => `Writes survive ${count(n, 'more voter failure', 'more voter failures')}.`,
+    writesStopped: 'There is no leader, so the cluster accepts no writes.',
     behind: (n: number) => count(n, 'entry behind', 'entries behind'),
     queueEmpty: 'Empty',
     ipfsOnline: 'Online',
