@@ -8,7 +8,7 @@ import { CLUSTER_RPC_PROTOCOL, clusterMethods, RpcServer } from '@cluster/rpc'
 import { systemClock as clock } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { contactTarget, expectMembership, wasRemoved } from '../../../packages/consensus-raft/src/start/join.ts'
+import { contactTarget, expectMembership } from '../../../packages/consensus-raft/src/start/join.ts'
 import { missedRemoval } from '../../../packages/consensus-raft/src/start/missed-removal.ts'
 import { infoOf } from '../../../packages/consensus-raft/test/start/peer-info.ts'
 import { generateIdentity } from '../src/identity.ts'
@@ -117,21 +117,6 @@ it('an unwritable peerstore file does not prevent a join', async () => {
   expect(logger.lines.some(({ level, text }) => level === 'error' && text.includes('peerstore'))).toBe(true)
 })
 
-it('a removal needs confirmation by a majority, since the first peer asked may be lagging', async () => {
-  const { network, id: self } = await startNetwork()
-  const remote = createRemotePeers(network.client)
-  const isRemoved = (answers: Record<PeerId, readonly PeerId[]>, nonVoters: readonly PeerId[] = []) => {
-    const id = async (peer: PeerId) => infoOf(peer, answers[peer] ?? [])
-    const cluster = new Set(Object.keys(answers))
-    return wasRemoved({ self, network, remote: { ...remote, id }, clock, logger }, cluster, { nonVoters, signal })
-  }
-  expect(await isRemoved({ a: ['a', 'b'], b: ['a', 'b', self] })).toBe(false)
-  expect(await isRemoved({ a: ['a', 'b'], b: ['a', 'b'] })).toBe(true)
-  expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: ['a', 'b', 'c', self] })).toBe(true)
-  // Any number of non-voters may have been offline since before this peer joined.
-  expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: ['a', 'b', 'c', self] }, ['a', 'b'])).toBe(false)
-})
-
 it('an unlisted peer counts as removed, unless the members now have another cluster or an older log', async () => {
   const { network, id: self } = await startNetwork()
   const remote = createRemotePeers(network.client)
@@ -145,7 +130,10 @@ it('an unlisted peer counts as removed, unless the members now have another clus
     }
     const mismatch = { peer: 'a', onlyHere: [self], onlyThere: [], isListed: false, address: '/p2p/a' }
     const log = { members: ['a', 'b', self], nonVoters: [], group: 'one', pinset, hasBootstrapFlag: false, signal }
-    return missedRemoval({ self, network, remote: answering, clock, logger }, mismatch, log)
+    const members = ['a', 'b'].map((id) => ({ id, suffrage: 'voter' }) as const)
+    const status = { log: 'member', group: theirs, members, isNew: false } as const
+    const logStatuses = { ask: async () => ({ status, supportsLogStatus: true }) }
+    return missedRemoval({ self, network, remote: answering, logStatuses, clock, logger }, mismatch, log)
   }
   expect(await end('one')).toMatchObject({ code: 'REMOVED' })
   expect(await end(undefined)).toMatchObject({ code: 'REMOVED' })

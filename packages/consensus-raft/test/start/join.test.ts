@@ -67,7 +67,10 @@ describe('a peer that another member omits', () => {
     expect(await verdictOf(situation)).toBe('waits')
   })
 
-  test('stays if a non-voter lists it, and nothing proves a removal', async () => {
-    expect(await verdictOf({ running: { a: 'ABC', b: 'abcDEX' }, nonVoters: 'abc' })).toBe(false)
+  test.each<[string, Situation]>([
+    ['a voter', { running: { a: 'AB', b: 'ABX' } }],
+    ['a non-voter', { running: { a: 'ABC', b: 'abcDEX' }, nonVoters: 'abc' }],
+  ])('stays if %s lists it, and nothing proves a removal', async (_, situation) => {
+    expect(await verdictOf(situation)).toBe(false)
   })
 })
