@@ -167,6 +167,8 @@ export interface WasRemovedDeps extends Omit<AskDeps, 'network' | 'remote'> {
 interface WasRemovedOptions {
   /** The non-voters in this peer's log. There may be many, so they are asked only if the others cannot decide. */
   readonly nonVoters?: readonly PeerId[] | undefined
+  /** The members in this peer's log, which may be newer than `members`. */
+  readonly known?: readonly PeerId[]
   /** The ID of this peer's cluster. */
   readonly group?: string | undefined
   readonly signal: AbortSignal
@@ -180,7 +182,7 @@ interface WasRemovedOptions {
 export async function wasRemoved(
   deps: WasRemovedDeps,
   members: ReadonlySet<PeerId>,
-  { nonVoters = [], group, signal }: WasRemovedOptions,
+  { nonVoters = [], known = [], group, signal }: WasRemovedOptions,
 ): Promise<boolean> {
   // A former member may have started a cluster of its own, and the cluster ID is not always known.
   const isOfThisCluster = (status: LogStatus) =>
@@ -194,7 +196,8 @@ export async function wasRemoved(
     if (round > 0 && replies.includes('listed')) return false
     if (round === 1) deps.logger.warn('waiting for a majority of the voters to confirm whether this peer was removed')
     if (round > 0) await pause(deps.clock, RETRY_MS, signal)
-    asked = [...new Set([...members, ...omissions.flatMap(({ status }) => votersOf(status))])]
+    const reported = omissions.flatMap(({ status }) => votersOf(status))
+    asked = [...new Set([...members, ...known, ...reported])].filter((id) => id !== deps.self)
   }
 }
 

@@ -104,7 +104,8 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
       }
       case 'ask-whether-removed': {
         const { peer, cluster } = step.target
-        const isRemoved = await wasRemoved(deps, cluster, { nonVoters: facts.disk.nonVoters, signal })
+        const { members, nonVoters } = facts.disk
+        const isRemoved = await wasRemoved(deps, cluster, { known: members, nonVoters, signal })
         const pinset = isRemoved ? await pinsetOnDisk(deps) : undefined
         const differsSince = await differenceFrom(deps, peer, { pinset, signal })
         facts = { ...facts, wasRemoved: isRemoved, differsSince }

@@ -17,12 +17,14 @@ interface Situation {
   readonly running: Record<PeerId, string>
   /** The non-voters in the log of `x`. */
   readonly nonVoters?: string
+  /** The members in the log of `x`. */
+  readonly known?: string
   readonly go?: string
   readonly recovered?: string
 }
 
 /** What the peer `x` concludes. */
-async function verdictOf({ running, nonVoters = '', go = '', recovered = '' }: Situation) {
+async function verdictOf({ running, nonVoters = '', known = '', go = '', recovered = '' }: Situation) {
   const clock = new VirtualClock()
   const peersetOf = (peer: PeerId): string => {
     const peerset = running[peer]
@@ -38,7 +40,7 @@ async function verdictOf({ running, nonVoters = '', go = '', recovered = '' }: S
   logStatuses.setOwn(() => statusOf('X'))
   const deps = { self: 'x', remote, logStatuses, clock, logger: new MemoryLogger() }
   const members = new Set(Object.values(running)[0]?.toLowerCase())
-  const options = { nonVoters: [...nonVoters], group: 'one', signal: new AbortController().signal }
+  const options = { nonVoters: [...nonVoters], known: [...known], group: 'one', signal: new AbortController().signal }
   return Promise.race([wasRemoved(deps, members, options), settle().then(() => 'waits')])
 }
 
@@ -69,6 +71,7 @@ describe('a peer that another member omits', () => {
 
   test.each<[string, Situation]>([
     ['a voter', { running: { a: 'AB', b: 'ABX' } }],
+    ['a voter that only its own log knows', { running: { a: 'ABC', d: 'abcDEX' }, known: 'abcdex' }],
     ['a non-voter', { running: { a: 'ABC', b: 'abcDEX' }, nonVoters: 'abc' }],
   ])('stays if %s lists it, and nothing proves a removal', async (_, situation) => {
     expect(await verdictOf(situation)).toBe(false)
