@@ -255,7 +255,10 @@ describe('state recover', () => {
       { id: SELF, suffrage: 'voter' },
       { id: OTHER, suffrage: 'non-voter' },
     ]
-    expect({ servers: snapshot?.configuration.servers, group: hardState.group }).toEqual({ servers, group: '' })
+    expect({ servers: snapshot?.configuration.servers, group: hardState.group }).toEqual({
+      servers,
+      group: 'recovered',
+    })
     expect(await folder.clusterId()).toBeUndefined()
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
   })
