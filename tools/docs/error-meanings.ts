@@ -13,6 +13,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   UNKNOWN_OUTCOME: 'the write may or may not have been applied',
   BUSY: "one of the peer's queues is full",
   CATCHING_UP: 'the peer has not applied all committed entries yet',
+  NOT_SYNCED: 'a crdt peer lacks writes of other peers, or cannot tell',
+  NO_MEMBERSHIP: 'a crdt cluster has no list of members from which to remove a peer',
   MEMBERSHIP_CHANGE_PENDING: 'another peerset change is in progress',
   LAST_PEER: 'the only peer of a cluster cannot be removed',
   PEER_NEEDED: 'without this peer, some pins would fall below their minimum replication factor',

@@ -37,6 +37,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   UNKNOWN_OUTCOME: EXIT.refused,
   BUSY: EXIT.refused,
   CATCHING_UP: EXIT.refused,
+  NOT_SYNCED: EXIT.refused,
+  NO_MEMBERSHIP: EXIT.refused,
   MEMBERSHIP_CHANGE_PENDING: EXIT.refused,
   LAST_PEER: EXIT.refused,
   STARTING: EXIT.refused,

@@ -60,6 +60,8 @@ export interface ConsensusSession {
    * NO_LEADER, CATCHING_UP.
    */
   readonly readBarrier?: (options?: AbortOptions) => Promise<void>
+  /** Set if and only if the provider has no leader, and is only eventually consistent. */
+  readonly sync?: PinsetSync
 
   status(): PeerStatus
   stateAge(): StateAge
@@ -82,6 +84,22 @@ export interface ConsensusSession {
   stop(): Promise<void>
   /** Closes the pinset. Call this after `stop`. */
   close(): Promise<void>
+}
+
+/**
+ * The progress of a provider without a leader. Its peers apply the same writes in different orders, so an index of
+ * `Pinset` means nothing on another peer. While a peer is not synced, a pin may be missing from its pinset or outdated
+ * although a later write, which is still being fetched, restores it.
+ */
+export interface PinsetSync {
+  /** Whether the pinset holds every write that this peer has heard of. False for a moment whenever writes arrive. */
+  readonly isSynced: boolean
+  /** Resolves as soon as `isSynced` is true. Throws STOPPED. */
+  whenSynced(options?: AbortOptions): Promise<void>
+  /** Identifies all writes in the local pinset, for `includes` on another peer. At most 16 kB of ASCII. */
+  version(): string
+  /** Whether the local pinset holds all writes of another peer's `version`. False if `version` is malformed. */
+  includes(version: string): Promise<boolean>
 }
 
 /** An unconditional write. */
@@ -150,6 +168,11 @@ export interface SessionHooks {
   readonly stopWork: () => Promise<void>
   /** The peer's current tags, which name its failure domains. */
   readonly tags?: () => Readonly<Record<string, string>>
+  /**
+   * For a provider without a membership: the other peers, trusted or not, that take part according to their metrics of
+   * this name. The list is sorted, and is the same array until it changes.
+   */
+  readonly presentPeers?: (metric: string) => readonly PeerId[]
   /** Set if tracing is enabled. Call it for each traced write, before the pinset's listeners are notified. */
   readonly onTrace?: ((cid: CidText, index: number, trace: string) => void) | undefined
 }

@@ -16,6 +16,8 @@ export const ERROR_DATA = {
   UNKNOWN_OUTCOME: none,
   BUSY: z.object({ queue: z.string(), limit: z.number() }),
   CATCHING_UP: z.object({ applied: z.number(), target: z.number() }),
+  NOT_SYNCED: z.object({ missingNodes: z.number() }),
+  NO_MEMBERSHIP: z.object({}),
   MEMBERSHIP_CHANGE_PENDING: none,
   LAST_PEER: none,
   PEER_NEEDED: z.object({ peer: z.string(), pins: z.number(), cid: z.string(), why: z.string() }),

@@ -56,6 +56,17 @@ export const ERRORS: ErrorTable = {
     text: ({ applied, target }) => `catching up: ${applied} of ${target} log entries applied`,
     fix: 'use another peer, or wait until this one is ready',
   },
+  NOT_SYNCED: {
+    text: ({ missingNodes }) =>
+      missingNodes > 0
+        ? `this peer is not synced: it is still fetching ${missingNodes} or more nodes of the crdt DAG`
+        : 'this peer is not synced: it is waiting for the heads of a trusted peer',
+    fix: 'use another peer, or start a trusted peer that has the pinset and wait. `ipfs-cluster-service doctor` shows the cause',
+  },
+  NO_MEMBERSHIP: {
+    text: () => 'crdt consensus component cannot remove peers',
+    fix: 'move the pins off the peer with `ipfs-cluster-ctl peers drain`, stop it, and take it out of `trusted_peers`',
+  },
   MEMBERSHIP_CHANGE_PENDING: {
     text: () => 'another peerset change is still in progress',
     fix: 'wait for the other peerset change to finish, then retry the request',

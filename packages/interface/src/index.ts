@@ -41,6 +41,7 @@ export type {
   DataFolder,
   LogOptions,
   PeerSet,
+  PinsetSync,
   Readiness,
   SessionHooks,
 } from './consensus.ts'
@@ -109,7 +110,14 @@ export {
   type RepoStat,
 } from './peer.ts'
 export type { PeerNetwork } from './peer-network.ts'
-export type { PeerStatus, PinsetDifference, PinsetDivergence, QuorumStatus, StateAge } from './peer-status.ts'
+export type {
+  PeerStatus,
+  PinsetDifference,
+  PinsetDivergence,
+  QuorumStatus,
+  StateAge,
+  SyncStatus,
+} from './peer-status.ts'
 export {
   type CidText,
   DEFAULT_SHARD_SIZE,

@@ -29,9 +29,21 @@ export interface QuorumStatus {
   readonly maxVoters?: number
 }
 
+/** How far a crdt peer has merged the writes of the others. */
+export interface SyncStatus {
+  /** `waiting`: it has not heard from a trusted peer yet. `syncing`: it is fetching writes that it has heard of. */
+  readonly state: 'synced' | 'syncing' | 'waiting'
+  /** The number of heads of the DAG. */
+  readonly heads: number
+  /** The greatest priority in the DAG. */
+  readonly height: number
+  /** The nodes that are known to be missing. More may be missing below them. */
+  readonly missingNodes: number
+}
+
 /**
  * The state of a peer. A `ready` peer is a member, follows a leader, and has applied everything committed before it
- * started.
+ * started. A crdt peer is ready once it has been synced.
  */
 export interface PeerStatus {
   ready: boolean
@@ -45,6 +57,8 @@ export interface PeerStatus {
   cluster: string | undefined
   /** Missing if the peer is of an earlier release, or its consensus provider has no quorum. */
   quorum?: QuorumStatus
+  /** Set in crdt mode only. */
+  sync?: SyncStatus
   /** Peers whose pinset has diverged from this peer's. Missing if there are none. */
   differsFrom?: readonly PinsetDifference[]
   /** Set while this peer is out of service, because its pinset differs from that of the majority. */

@@ -178,6 +178,6 @@ export interface RepoStat {
   storageMax: bigint
 }
 
-/** The roles of a peer in raft. An outsider is not in the peerset. */
-export const PEER_ROLES = ['leader', 'follower', 'candidate', 'non-voter', 'outsider'] as const
+/** The roles of a peer in raft. An outsider is not in the peerset. With crdt, every peer has the role `peer`. */
+export const PEER_ROLES = ['leader', 'follower', 'candidate', 'non-voter', 'outsider', 'peer'] as const
 export type PeerRole = (typeof PEER_ROLES)[number]
