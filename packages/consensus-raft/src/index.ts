@@ -16,8 +16,9 @@
  * ```
  */
 
+export { typedPeerId } from '@cluster/peerstore'
 export { type InitPeer, initialVoters, initPeerOf } from './config/init-peerset.ts'
-export { peerIdKey, typedPeerId } from './config/peer-id-key.ts'
+export { peerIdKey } from './config/peer-id-key.ts'
 export {
   type ConsensusSettings,
   consensusSettingsOf,

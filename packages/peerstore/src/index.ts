@@ -34,3 +34,4 @@ export {
   parsePeerstore,
 } from './file-format.ts'
 export { observedAddresses, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'
+export { typedPeerId } from './typed-peer-id.ts'

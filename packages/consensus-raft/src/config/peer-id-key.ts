@@ -1,19 +1,6 @@
 import { refuseValue } from '@cluster/interface/settings'
-import { dialablePeerId } from '@cluster/peerstore'
-import { multiaddr } from '@multiformats/multiaddr'
+import { typedPeerId } from '@cluster/peerstore'
 import * as z from 'zod'
-
-/** Parses a peer ID, or extracts it from the end of a multiaddress. */
-export const typedPeerId = (written: string): string => {
-  const text = written.trim()
-  const id = text.startsWith('/')
-    ? multiaddr(text)
-        .getComponents()
-        .findLast((component) => component.name === 'p2p')?.value
-    : text
-  if (id === undefined) throw new Error('the multiaddress has no /p2p/ID at its end')
-  return dialablePeerId(id)
-}
 
 /** Schema for a peer ID in service.json. */
 export const peerIdKey = z.codec(z.string(), z.string(), {

@@ -4,9 +4,9 @@ import { mkdir, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/files'
+import { FolderSwap } from '@cluster/runtime/folder-swap'
 import * as z from 'zod'
 import { initPeerOf } from '../config/init-peerset.ts'
-import { FolderSwap } from './folder-swap.ts'
 import { type VoterRecord, voterRecord } from './voter-record.ts'
 
 /** The file in which a Go peer keeps its log. */
@@ -109,7 +109,7 @@ export class RaftFolder {
     this.#votersFile = join(path, 'voters.json')
     this.#intentFile = `${path}.join`
     this.#startFile = `${path}.start`
-    this.#swap = new FolderSwap(path)
+    this.#swap = new FolderSwap(path, 'raft')
   }
 
   /** Throws DISK_FAILED. */

@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { syncPath } from '@cluster/runtime/files'
+import { syncPath } from './files.ts'
 
 /**
  * Matches the entries that are not part of the peer's current state, such as backups and staged directories. They are
- * inside the raft directory if that directory is a mount point.
+ * inside the data directory if that directory is a mount point.
  */
-const ASIDE = /^(lost\+found|raft\.(old\.\d+|import|next|leaving|arriving))$/
+const ASIDE = /^(lost\+found|(raft|crdt)\.(old\.\d+|import|next|leaving|arriving))$/
 
 const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)
 
@@ -36,23 +36,26 @@ function isMountPoint(folder: string): boolean {
 }
 
 /**
- * Replaces the content of the raft directory in such a way that a crash leaves either the old state or the new one. A
+ * Replaces the content of a data directory in such a way that a crash leaves either the old state or the new one. A
  * plain directory is simply renamed. A mount point cannot be renamed, so its entries are moved one by one via
- * `raft.leaving` and `raft.arriving`. The backups of a mount point are kept inside it, on the same volume. File system
+ * `NAME.leaving` and `NAME.arriving`. The backups of a mount point are kept inside it, on the same volume. File system
  * errors are thrown unchanged.
  */
 export class FolderSwap {
   readonly #path: string
+  readonly #name: string
 
-  constructor(path: string) {
+  /** `name` is the NAME of the entries that are set aside inside a mount point. */
+  constructor(path: string, name: 'raft' | 'crdt') {
     this.#path = path
+    this.#name = name
   }
 
   hasContent(): boolean {
     return namesIn(this.#path).some((name) => !ASIDE.test(name))
   }
 
-  /** The path of `raft.SUFFIX`: next to a plain directory, or inside a mount point. */
+  /** The path of `NAME.SUFFIX`: next to a plain directory, or inside a mount point. */
   aside(suffix: string): string {
     return this.#isInPlace() ? this.#inside(suffix) : `${this.#path}.${suffix}`
   }
@@ -82,7 +85,7 @@ export class FolderSwap {
   }
 
   /**
-   * Stages the fully written directory `draft` as `raft.next`. `settle` moves it into place once the current content
+   * Stages the fully written directory `draft` as `NAME.next`. `settle` moves it into place once the current content
    * has been backed up.
    */
   async stage(draft: string): Promise<void> {
@@ -117,7 +120,7 @@ export class FolderSwap {
   }
 
   #inside(suffix: string): string {
-    return join(this.#path, `raft.${suffix}`)
+    return join(this.#path, `${this.#name}.${suffix}`)
   }
 
   /**
