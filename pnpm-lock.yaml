@@ -235,6 +235,34 @@ importers:
 
   examples/service-plugin-addresses: {}
 
+  packages/bitswap:
+    dependencies:
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@libp2p/interface':
+        specifier: ^3.3.0
+        version: 3.3.0
+      it-length-prefixed:
+        specifier: ^11.0.1
+        version: 11.0.1
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      protons-runtime:
+        specifier: ^7.1.2
+        version: 7.1.2
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/cli:
     dependencies:
       '@cluster/interface':
@@ -267,6 +295,49 @@ importers:
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
+
+  packages/consensus-crdt:
+    dependencies:
+      '@cluster/bitswap':
+        specifier: workspace:^
+        version: link:../bitswap
+      '@cluster/crdt':
+        specifier: workspace:^
+        version: link:../crdt
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/peerstore':
+        specifier: workspace:^
+        version: link:../peerstore
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@libp2p/gossipsub':
+        specifier: ^17.1.1
+        version: 17.1.1
+      '@libp2p/interface':
+        specifier: ^3.3.0
+        version: 3.3.0
+      classic-level:
+        specifier: ^3.0.0
+        version: 3.0.0
+      memory-level:
+        specifier: ^3.1.0
+        version: 3.1.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/consensus-raft:
     dependencies:
@@ -405,6 +476,37 @@ importers:
         specifier: 3.3.11
         version: 3.3.11
 
+  packages/crdt:
+    dependencies:
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      abstract-level:
+        specifier: ^3.1.1
+        version: 3.1.1
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      protons-runtime:
+        specifier: ^7.1.2
+        version: 7.1.2
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      classic-level:
+        specifier: 3.0.0
+        version: 3.0.0
+      memory-level:
+        specifier: 3.1.0
+        version: 3.1.0
+
   packages/dashboard:
     dependencies:
       fastify:
@@ -538,6 +640,9 @@ importers:
       '@chainsafe/libp2p-noise':
         specifier: ^17.0.0
         version: 17.0.0
+      '@cluster/bitswap':
+        specifier: workspace:^
+        version: link:../bitswap
       '@cluster/connector-kit':
         specifier: workspace:^
         version: link:../connector-kit
@@ -577,9 +682,6 @@ importers:
       ipfs-unixfs-exporter:
         specifier: ^16.2.2
         version: 16.2.2
-      it-length-prefixed:
-        specifier: ^11.0.1
-        version: 11.0.1
       libp2p:
         specifier: ^3.3.11
         version: 3.3.11

@@ -25,6 +25,7 @@ const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[]
       'service',
       'core',
       'consensus-raft',
+      'consensus-crdt',
       'pinset',
       'ipfs-connector',
       'kubo-connector',

@@ -1,4 +1,5 @@
 import { noise } from '@chainsafe/libp2p-noise'
+import { Bitswap, type BitswapOptions } from '@cluster/bitswap'
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import { pacedYamux } from '@cluster/host/yamux'
 import {
@@ -17,7 +18,6 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
-import { Bitswap, type BitswapOptions } from './bitswap/bitswap.ts'
 import type { StoredBlock } from './sizes.ts'
 
 export interface ExchangeOptions extends BitswapOptions {

@@ -1,5 +1,6 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
+import { BITSWAP_PROTOCOL as PROTOCOL } from '@cluster/bitswap'
 import { type Block, pinOf } from '@cluster/interface'
 import { rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
@@ -10,7 +11,6 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { PROTOCOL } from '../../src/embedded/bitswap/streams.ts'
 import { startNode, tempFolder } from '../nodes.ts'
 
 async function startHost() {

@@ -1,11 +1,10 @@
+import type { BlockKey } from '@cluster/connector-kit'
 import type { Clock, Logger } from '@cluster/interface'
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
-import type { Repo } from '../repo.ts'
-import type { StoredBlock } from '../sizes.ts'
 import { Fetcher } from './fetcher.ts'
 import type { Message } from './message.ts'
-import { Responder } from './responder.ts'
+import { type BlockSource, Responder } from './responder.ts'
 import { Source } from './source.ts'
 import { PROTOCOL, receive, type StreamDeps, sender } from './streams.ts'
 
@@ -13,9 +12,9 @@ import { PROTOCOL, receive, type StreamDeps, sender } from './streams.ts'
 const INBOUND_STREAMS = 128
 
 export interface BitswapOptions {
-  repo: Repo
+  repo: BlockSource
   /** Called when a block is served to another node. */
-  onServe: () => void
+  onServe?: () => void
   clock: Clock
   logger: Logger
 }
@@ -39,8 +38,8 @@ export class Bitswap {
     this.#fetcher = new Fetcher(options.clock)
   }
 
-  /** Call this before the host starts, so that no connection is missed. */
   async start(): Promise<void> {
+    for (const peer of this.#libp2p.getPeers()) this.#connected(peer)
     this.#libp2p.addEventListener('connection:open', ({ detail }) => this.#connected(detail.remotePeer))
     this.#libp2p.addEventListener('connection:close', ({ detail }) => this.#disconnected(detail.remotePeer))
     await this.#libp2p.handle(PROTOCOL, (stream, connection) => this.#read(stream, connection), {
@@ -54,7 +53,7 @@ export class Bitswap {
   }
 
   /** Delivers a newly stored block to everything that is waiting for it: local `fetch` calls and remote nodes. */
-  announce({ key, data }: StoredBlock): void {
+  announce({ key, data }: { readonly key: BlockKey; readonly data: Uint8Array }): void {
     this.#fetcher.offer(key, data)
     for (const { responder } of this.#partners.values()) responder.offer(key)
   }
@@ -75,7 +74,7 @@ export class Bitswap {
   }
 
   #newPartner(peer: PeerId): Partner {
-    const { repo, onServe, clock, logger } = this.#options
+    const { repo, onServe = () => {}, clock, logger } = this.#options
     const onError = (err: unknown) => logger.debug('block exchange failed', { peer: String(peer), err })
     const deps = { clock, onError }
     // Send wantlist messages and blocks on separate streams, to avoid head-of-line blocking.

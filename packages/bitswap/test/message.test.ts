@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { expect, it } from 'vitest'
-import { decodeMessage, encodeMessage, LIST_MAX, type Message } from '../../src/embedded/bitswap/message.ts'
+import { decodeMessage, encodeMessage, LIST_MAX, type Message } from '../src/message.ts'
 
 const digest = (data: Uint8Array, size = 32) => Digest.create(0x12, hash('sha256', data, 'buffer').subarray(0, size))
 const block = fc

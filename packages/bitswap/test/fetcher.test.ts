@@ -1,10 +1,10 @@
 import { keyOf } from '@cluster/connector-kit'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { rawBlock } from '@cluster/connector-kit/testing'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { Fetcher } from '../../src/embedded/bitswap/fetcher.ts'
-import { Source } from '../../src/embedded/bitswap/source.ts'
+import { Fetcher } from '../src/fetcher.ts'
+import { Source } from '../src/source.ts'
 
 const { data, cid: text } = rawBlock('wanted')
 const cid = CID.parse(text)

@@ -1,10 +1,10 @@
 import { keyOf } from '@cluster/connector-kit'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { rawBlock } from '@cluster/connector-kit/testing'
 import { settle } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it, vi } from 'vitest'
-import type { Want } from '../../src/embedded/bitswap/message.ts'
-import { Responder, WANTS_MAX } from '../../src/embedded/bitswap/responder.ts'
+import type { Want } from '../src/message.ts'
+import { Responder, WANTS_MAX } from '../src/responder.ts'
 
 const cidOf = (name: string) => CID.parse(rawBlock(name).cid)
 const names = (count: number) => Array.from({ length: count }, (_, i) => String(i))

@@ -1,6 +1,5 @@
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import { isIdentity } from '@cluster/interface/forms'
-import type { Repo } from '../repo.ts'
 import { MESSAGE_BYTES, type Message, type Want } from './message.ts'
 import type { Send } from './streams.ts'
 
@@ -16,8 +15,14 @@ const BATCH_BYTES = 64 * 1024
 /** Maximum block size that fits in a message along with its CID and other responses. */
 const MAX_BLOCK_BYTES = MESSAGE_BYTES - 8 * 1024
 
+/** The blocks to serve, by `keyOf(cid)`. */
+export interface BlockSource {
+  has(key: BlockKey): Promise<boolean>
+  get(key: BlockKey): Promise<Uint8Array | undefined>
+}
+
 export interface ResponderOptions {
-  repo: Pick<Repo, 'has' | 'get'>
+  repo: BlockSource
   send: Send
   /** Called when the remote node is sent a block, or is told that the local node has a block. */
   onServe: () => void
