@@ -1,5 +1,5 @@
 import { UsageError } from '@cluster/cli'
-import { errorText, isClusterError } from '@cluster/interface'
+import { errorText, escapeControls, isClusterError } from '@cluster/interface'
 
 /** Wraps an error (`cause`) with the step in which it occurred. */
 export class Failure extends Error {
@@ -30,10 +30,11 @@ export function failureLine(err: unknown): string {
 }
 
 /**
- * Reduces an error message to one line. Messages from libraries can span several lines and even include stack traces.
+ * Reduces an error message to one line. Messages from libraries can span several lines and even include stack traces,
+ * and those from a server can contain control characters.
  */
 const oneLine = (text: string): string =>
-  text
+  escapeControls(text.replaceAll('\r\n', '\n'))
     .replace(/\n\s+at .*/g, '')
     .replace(/\s*\n\s*/g, ' ')
     .replace(/[.\s]+$/, '')

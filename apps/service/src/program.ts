@@ -3,6 +3,7 @@ import {
   FlagError,
   HelpRequested,
   hideSecrets,
+  type Invocation,
   PLUGINS_TOPIC,
   PluginExit,
   type Program,
@@ -70,16 +71,21 @@ export async function main(argv: readonly string[]): Promise<number> {
   try {
     readSecretFiles(process.env)
     const { asked, program } = await readProgramLine(argv, PROGRAM, programWithPlugins)
-    if (asked.type === 'command') return await run(program, asked.id, asked.words)
-    if (asked.type === 'version') process.stdout.write(`${program.name} version ${program.version}\n`)
-    else {
-      process.stdout.write(await programHelp(program, asked.topic))
-      return asked.asked ? EXIT.ok : EXIT.config
-    }
-    return EXIT.ok
+    return await perform(program, asked)
   } catch (err) {
     return report(err)
   }
+}
+
+/** Does what a command line asks for, and returns the exit code. */
+export async function perform(program: Program, asked: Invocation): Promise<number> {
+  if (asked.type === 'command') return run(program, asked.id, asked.words)
+  if (asked.type === 'version') {
+    process.stdout.write(`${program.name} version ${program.version}\n`)
+    return EXIT.ok
+  }
+  process.stdout.write(await programHelp(program, asked.topic))
+  return asked.asked ? EXIT.ok : EXIT.config
 }
 
 const programWithPlugins = (): Promise<Program> =>
@@ -96,7 +102,8 @@ async function run(program: Program, id: string, argv: readonly string[]): Promi
   }
 }
 
-function report(err: unknown): number {
+/** Prints an error as one line, and returns its exit code. */
+export function report(err: unknown): number {
   if (err instanceof PluginExit) {
     if (err.message !== '') process.stderr.write(`error: ${err.message}\n`)
     return err.exitCode

@@ -7,10 +7,13 @@ import { withPlugins } from './plugin-host.ts'
 import type { CommandClass, PluginHost } from './program.ts'
 import { UsageError } from './usage-error.ts'
 
-/** Creates a program's `completion` command. `baseFlags` are the flags shared by all its commands. */
+/**
+ * Creates a program's `completion` command. `host` is undefined if the program has no plugins. `baseFlags` are the flags
+ * shared by all its commands.
+ */
 export function completionCommand(
   name: string,
-  host: () => PluginHost,
+  host: (() => PluginHost) | undefined,
   baseFlags: Interfaces.FlagInput,
 ): CommandClass & CommandHelp {
   return class Completion extends GoCommand {
@@ -20,7 +23,7 @@ bash, in ~/.bashrc:  source <(${name} completion bash)
 zsh, in ~/.zshrc:    source <(${name} completion zsh)
 fish:                ${name} completion fish > ~/.config/fish/completions/${name}.fish
 
-Regenerate the script after installing a plugin.`
+${host ? 'Regenerate the script after installing a plugin.' : ''}`
     static override argsUsage = `<${SHELLS.join('|')}>`
     static argValues = SHELLS
     static override args = { shell: Args.string() }
@@ -30,7 +33,8 @@ Regenerate the script after installing a plugin.`
       const { args } = await this.parse(Completion)
       const shell = SHELLS.find((each) => each === args.shell)
       if (shell === undefined) throw new UsageError(`specify a shell: ${SHELLS.join(', ')}`)
-      const program = await withPlugins(this.program, host(), (text) => process.stderr.write(`${text}\n`))
+      const warn = (text: string) => process.stderr.write(`${text}\n`)
+      const program = host ? await withPlugins(this.program, host(), warn) : this.program
       process.stdout.write(completionScript(shell, program))
     }
   }

@@ -19,6 +19,8 @@ export interface CommandHelp {
   hidden?: boolean
   /** How the help text shows the command's arguments, such as `<CID|path>`. By default it shows the argument names. */
   argsUsage?: string
+  /** An argument that comes before the command's name, such as `<clusterName>`. */
+  subject?: string
   /** The values that completion offers for the arguments, instead of file names. */
   argValues?: readonly string[]
   args?: Readonly<Record<string, { name?: string }>>
@@ -31,6 +33,8 @@ export interface ProgramHelp {
   /** A one-line description of the program. */
   title: string
   version: string
+  /** What follows the program's name in the usage line, if it is not a command with options. */
+  usage?: string
   about: string
   examples?: string
   /** The description of each command group. The key is the first word of the commands in that group. */
@@ -92,6 +96,7 @@ const commandsOf = ({ commands }: ProgramHelp, topic: string): ReadonlyArray<rea
 
 function rootHelp(program: ProgramHelp): string {
   const { name, title, version, about, examples, topics, globals } = program
+  const { usage = '[global options] command [command options] [arguments...]' } = program
   const rows = new Map<string, string>()
   for (const [id, command] of commandsOf(program, '')) {
     const [first = '', ...rest] = id.split(':')
@@ -100,7 +105,7 @@ function rootHelp(program: ProgramHelp): string {
   rows.set('help, h', 'Shows a list of commands or help for one command')
   return (
     section('NAME', `   ${name} - ${title}`) +
-    section('USAGE', `   ${name} [global options] command [command options] [arguments...]`) +
+    section('USAGE', `   ${name} ${usage}`) +
     section('VERSION', `   ${version}`) +
     section('DESCRIPTION', about) +
     (examples === undefined ? '' : section('EXAMPLES', examples)) +
@@ -123,7 +128,7 @@ function topicHelp(program: ProgramHelp, topic: string): string {
 }
 
 function commandHelp(name: string, id: string, command: CommandHelp): string {
-  const words = id.replaceAll(':', ' ')
+  const words = [...(command.subject === undefined ? [] : [command.subject]), ...id.split(':')].join(' ')
   const named = Object.entries(command.args ?? {}).map(([key, arg]) => ` [${arg.name ?? key}]`)
   const args = command.argsUsage === undefined ? named.join('') : ` ${command.argsUsage}`
   const description = command.description === undefined ? '' : section('DESCRIPTION', command.description.trim())

@@ -4,6 +4,7 @@ import { Flags, GoCommand, homeFolder, UsageError } from '@cluster/cli'
 import { errorText, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { Bursts } from '../bursts.ts'
+import type { LoadedConfig } from '../config/load.ts'
 import { LogTail } from '../log-tail.ts'
 import { type LevelRules, Levels, LineLogger, lineFormat, parseLevels } from '../logging.ts'
 
@@ -21,6 +22,8 @@ export interface Session {
   /** The most recent log lines. Unset in tests. */
   logTail?: LogTail
   env: Readonly<Record<string, string | undefined>>
+  /** Replaces the daemon's way of loading the configuration. */
+  loadConfig?: () => Promise<LoadedConfig>
 }
 
 interface GlobalFlags {

@@ -1,6 +1,5 @@
 import { Flags, UsageError } from '@cluster/cli'
-import { onSignals } from '../daemon/signals.ts'
-import { EXIT } from '../exit-codes.ts'
+import { withSignals } from '../daemon/signals.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Daemon extends BaseCommand {
@@ -26,22 +25,8 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
     'no-trust': Flags.boolean({ description: 'no effect; accepted for compatibility' }),
   }
 
-  async run(): Promise<void> {
-    const stopping = new AbortController()
-    const hangUp = new EventTarget()
-    const isOnTerminal = process.stderr.isTTY === true
-    // Install the signal handlers first, because a signal may arrive while the rest of the program is still loading.
-    const removeHandlers = onSignals({
-      stop: () => stopping.abort(),
-      kill: () => process.exit(EXIT.config),
-      write: (text) => process.stderr.write(text),
-      ...(!isOnTerminal && { reload: () => void hangUp.dispatchEvent(new Event('reload')) }),
-    })
-    try {
-      await this.#run(stopping.signal, hangUp)
-    } finally {
-      removeHandlers()
-    }
+  run(): Promise<void> {
+    return withSignals((stop, hangUp) => this.#run(stop, hangUp))
   }
 
   async #run(stop: AbortSignal, hangUp: EventTarget): Promise<void> {

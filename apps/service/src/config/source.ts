@@ -5,6 +5,7 @@ import { ClusterError, decodeLossy, errorText, formatGoDuration, publicUrl } fro
  * Timeout for fetching a remote configuration. It is short because the peer does not react to signals during the fetch.
  */
 const TIMEOUT_MS = 30_000
+const BYTES_MAX = 1 << 20
 
 /** Builds an Authorization header from the credentials in a URL, because `fetch` rejects URLs that contain them. */
 function authorizationOf(url: string): Record<string, string> {
@@ -14,26 +15,43 @@ function authorizationOf(url: string): Record<string, string> {
   return { authorization: `Basic ${Buffer.from(user).toString('base64')}` }
 }
 
-/** Fetches a remote configuration, following redirects. Throws CONFIG_UNREACHABLE, CONFIG_INVALID. */
-export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS): Promise<Uint8Array> {
+/** Fetches a remote configuration, following redirects. Throws CONFIG_UNREACHABLE, CONFIG_INVALID, or `stop`'s reason. */
+export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS, stop?: AbortSignal): Promise<Uint8Array> {
   const url = publicUrl(source)
   const signal = AbortSignal.timeout(timeoutMs)
   const unreachable = (err: unknown) => {
+    stop?.throwIfAborted()
     const cause = err instanceof Error && err.cause !== undefined ? err.cause : err
     const why = signal.aborted ? `no complete response within ${formatGoDuration(timeoutMs)}` : errorText(cause)
     return new ClusterError('CONFIG_UNREACHABLE', { url, why }, { cause })
   }
   const target = source.replace(/^([a-z]+:\/\/)[^/?#]*@/i, '$1')
-  const response = await fetch(target, { signal, headers: authorizationOf(source) }).catch((err: unknown) => {
+  const response = await fetch(target, {
+    signal: AbortSignal.any([signal, stop ?? signal]),
+    headers: authorizationOf(source),
+  }).catch((err: unknown) => {
     throw unreachable(err)
   })
-  const buffer = await response.arrayBuffer().catch((err: unknown) => {
+  const body = await headOf(response).catch((err: unknown) => {
     throw unreachable(err)
   })
-  const body = new Uint8Array(buffer)
+  if (response.status < 300 && body.length > BYTES_MAX)
+    throw new ClusterError('CONFIG_INVALID', { file: url, problems: ['it is larger than 1 MiB'] })
   if (response.status < 300) return body
   const why = `unsuccessful request (${response.status}): ${decodeLossy(body).trim().slice(0, 200)}`
   throw response.status >= 500
     ? new ClusterError('CONFIG_UNREACHABLE', { url, why })
     : new ClusterError('CONFIG_INVALID', { file: url, problems: [why] })
+}
+
+/** Reads a body until it ends or exceeds the size limit. */
+async function headOf({ body }: Response): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of body ?? []) {
+    chunks.push(chunk)
+    size += chunk.length
+    if (size > BYTES_MAX) break
+  }
+  return new Uint8Array(Buffer.concat(chunks))
 }

@@ -20,11 +20,11 @@ type PeerWithOrigins = LoadedPeer & Pick<LoadedConfig, 'origins'>
  * with `error loading configurations`.
  */
 export async function loadPeer(
-  { folder, env, logger }: Session,
+  { folder, env, logger, loadConfig: load }: Session,
   say: (text: string) => void,
 ): Promise<PeerWithOrigins> {
   return during('loading configurations', async () => {
-    const loaded: LoadedConfig = await loadConfig({ folder, env, logger })
+    const loaded: LoadedConfig = await (load ?? loadConfig)({ folder, env, logger })
     for (const warning of loaded.warnings) logger.child('cluster').warn(warningLine(warning))
     const identity = await loadIdentity({ folder, env, legacy: loaded.legacyIdentity, notice: say })
     if (logger.child('config').debugEnabled()) logger.child('config').debug(displayConfig(loaded.config))

@@ -54,7 +54,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     }
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
     const live = new LiveConfig(settings, async () => {
-      const fresh = await loadConfig(session)
+      const fresh = await (session.loadConfig ?? loadConfig)(session)
       await checkCertificates(fresh.config, systemClock.now())
       return withFlags(fresh, options)
     })

@@ -1,3 +1,5 @@
+import { EXIT } from '../exit-codes.ts'
+
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
 const BANNER = `
@@ -41,5 +43,26 @@ export function onSignals({ stop, kill, write, reload }: SignalActions): () => v
   return () => {
     for (const signal of STOP_SIGNALS) process.off(signal, handle)
     process.off('SIGHUP', onHangUp)
+  }
+}
+
+/**
+ * Runs a peer's command. `stop` aborts on a stop signal, and `hangUp` emits `reload`. Load the rest of the program inside
+ * `run`, because a signal may arrive meanwhile.
+ */
+export async function withSignals<T>(run: (stop: AbortSignal, hangUp: EventTarget) => Promise<T>): Promise<T> {
+  const stopping = new AbortController()
+  const hangUp = new EventTarget()
+  const isOnTerminal = process.stderr.isTTY === true
+  const removeHandlers = onSignals({
+    stop: () => stopping.abort(),
+    kill: () => process.exit(EXIT.config),
+    write: (text) => process.stderr.write(text),
+    ...(!isOnTerminal && { reload: () => void hangUp.dispatchEvent(new Event('reload')) }),
+  })
+  try {
+    return await run(stopping.signal, hangUp)
+  } finally {
+    removeHandlers()
   }
 }

@@ -5,7 +5,10 @@ import type { ServiceConfig } from '../config/schema.ts'
 const TIMEOUT_MS = 5_000
 
 /** Creates a client for the REST API of the peer with this configuration. Throws BAD_REQUEST if the API is disabled. */
-export function clientOf({ api: { restapi } }: ServiceConfig): { client: RestClient; host: string } {
+export function clientOf(
+  { api: { restapi } }: ServiceConfig,
+  { timeoutMs = TIMEOUT_MS } = {},
+): { client: RestClient; host: string } {
   const listen = restapi?.http_listen_multiaddress[0]
   if (restapi === undefined || listen === undefined) {
     throw new ClusterError('BAD_REQUEST', {
@@ -22,7 +25,7 @@ export function clientOf({ api: { restapi } }: ServiceConfig): { client: RestCli
     // Skip TLS verification. The peer runs on this machine, and its certificate is not necessarily valid for the
     // loopback address.
     verifyTls: false,
-    timeoutMs: TIMEOUT_MS,
+    timeoutMs,
     ...(user !== undefined && password !== undefined && { auth: { user, password } }),
   })
   return { client, host }
