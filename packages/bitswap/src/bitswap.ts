@@ -30,6 +30,7 @@ export class Bitswap {
   readonly #libp2p: Libp2p
   readonly #options: BitswapOptions
   readonly #fetcher: Fetcher
+  readonly #stop = new AbortController()
   readonly #partners = new Map<string, Partner>()
 
   constructor(libp2p: Libp2p, options: BitswapOptions) {
@@ -39,12 +40,21 @@ export class Bitswap {
   }
 
   async start(): Promise<void> {
+    const { signal } = this.#stop
     for (const peer of this.#libp2p.getPeers()) this.#connected(peer)
-    this.#libp2p.addEventListener('connection:open', ({ detail }) => this.#connected(detail.remotePeer))
-    this.#libp2p.addEventListener('connection:close', ({ detail }) => this.#disconnected(detail.remotePeer))
+    this.#libp2p.addEventListener('connection:open', ({ detail }) => this.#connected(detail.remotePeer), { signal })
+    this.#libp2p.addEventListener('connection:close', ({ detail }) => this.#disconnected(detail.remotePeer), { signal })
     await this.#libp2p.handle(PROTOCOL, (stream, connection) => this.#read(stream, connection), {
       maxInboundStreams: INBOUND_STREAMS,
     })
+  }
+
+  /** Only needed if the libp2p node keeps running. */
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#libp2p.unhandle(PROTOCOL)
+    const streams = this.#libp2p.getConnections().flatMap((connection) => connection.streams)
+    for (const stream of streams) if (stream.protocol === PROTOCOL) stream.abort(new Error('bitswap has stopped'))
   }
 
   /** Waits until a node sends the block. Only one call per block may be in flight. */

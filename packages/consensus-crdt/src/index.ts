@@ -1,1 +1,29 @@
-export {}
+/**
+ * The crdt consensus provider of IPFS Cluster: replicates the pinset without a leader.
+ *
+ * @example
+ * ```ts
+ * import { crdtConsensus } from '@cluster/consensus-crdt'
+ * import { createPeer } from '@cluster/core'
+ * import { createHost, HostPubSub } from '@cluster/host'
+ * import { KuboConnector } from '@cluster/kubo-connector'
+ * import { generateKeyPair } from '@libp2p/crypto/keys'
+ *
+ * const libp2p = await createHost({ privateKey: await generateKeyPair('Ed25519') }, { listen: ['/ip4/127.0.0.1/tcp/0'] })
+ * await libp2p.start()
+ * const consensus = crdtConsensus({ libp2p, folder: process.env.FOLDER, settings: { trustedPeers: [] } })
+ * const ipfs = new KuboConnector({ node: process.env.KUBO })
+ * const peer = await createPeer({ libp2p, consensus, ipfs, pubsub: new HostPubSub(libp2p) })
+ * await peer.cluster.pin('bafkqabtimvwgy3yk')
+ * console.log(peer.session.info().height) // 1
+ * await peer.stop()
+ * await libp2p.stop()
+ * ```
+ */
+
+export type { CrdtContext } from './context.ts'
+export { CrdtFolder } from './folder.ts'
+export type { GossipHost } from './libp2p-transport.ts'
+export { type CrdtOptions, type CrdtSession, crdtConsensus } from './provider.ts'
+export { type CrdtSettings, crdtInit, crdtSection, crdtSettingsOf, defaultCrdtSettings } from './section.ts'
+export { type CrdtInfo, CrdtState, type CrdtStateOptions, importState } from './state.ts'

@@ -1,0 +1,109 @@
+import { errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
+import { Loop, within } from '@cluster/runtime'
+import type { CrdtContext } from './context.ts'
+
+const INTERVAL_MS = 2_000
+const CALL_TIMEOUT_MS = 5_000
+/** How often the addresses of the peers are requested while some are unknown. */
+const LOOKUP_INTERVAL_MS = 15_000
+/** A peer is no longer dialed once it has been absent for this long while others were present. */
+const FORGET_MS = 24 * 3_600_000
+/** Maximum number of peers to stay connected to, besides the configured ones. */
+const MET_MAX = 128
+const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
+
+export interface NeighboursDeps extends CrdtContext {
+  /** The peers that are always dialed. */
+  readonly configured: readonly PeerId[]
+  readonly bootstrap: readonly MultiaddrText[]
+  readonly present: () => readonly PeerId[]
+  readonly isTrusted: (peer: PeerId) => boolean
+}
+
+/** Keeps a peer connected to the trusted peers, learns the addresses of all others, and maintains the peerstore file. */
+export class Neighbours {
+  readonly loop: Loop
+  readonly #deps: NeighboursDeps
+  /** When each peer from the peerstore file, and each trusted peer, was last present. */
+  readonly #met: Map<PeerId, number>
+  /** The bootstrap peers that have not been told about this peer yet. */
+  readonly #toJoin: Set<PeerId>
+  readonly #reported = new Set<PeerId>()
+  #kept = ''
+  #lookedUp = { at: Number.NEGATIVE_INFINITY, peers: '' }
+
+  constructor(deps: NeighboursDeps) {
+    const { network, bootstrap, clock, logger } = deps
+    this.#deps = deps
+    this.#met = new Map(network.knownPeers.map((peer) => [peer, clock.monotonic()]))
+    this.#toJoin = new Set(bootstrap.map((address) => parsePeerAddress(address).peer))
+    this.#toJoin.delete(deps.self)
+    this.loop = new Loop({
+      name: 'connecting to peers',
+      intervalMs: INTERVAL_MS,
+      clock,
+      logger,
+      run: (signal) => this.#run(signal),
+    })
+  }
+
+  async #run(signal: AbortSignal): Promise<undefined> {
+    await this.#keep()
+    await Promise.all([...this.#toJoin].map((peer) => this.#join(peer, signal)))
+    await this.#lookUp(signal)
+  }
+
+  async #keep(): Promise<void> {
+    const { network, configured, present, isTrusted, clock } = this.#deps
+    const now = clock.monotonic()
+    const trusted = present().filter(isTrusted)
+    for (const peer of trusted) if (this.#met.has(peer) || this.#met.size < MET_MAX) this.#met.set(peer, now)
+    for (const [peer, at] of this.#met) if (trusted.length > 0 && now - at > FORGET_MS) this.#met.delete(peer)
+    const peers = [...new Set([...configured, ...this.#met.keys()])]
+    if (peers.join() === this.#kept) return
+    network.connections.keep(peers)
+    await network.book.setMembers(peers)
+    this.#kept = peers.join()
+  }
+
+  /** As in Go, a failure is only logged. It is retried, since the other peer may still be starting. */
+  async #join(peer: PeerId, signal: AbortSignal): Promise<void> {
+    const { self, remote, clock, logger } = this.#deps
+    try {
+      await within(clock, CALL_TIMEOUT_MS, { signal }, (call) => remote.peerAdd(peer, self, call))
+      await this.#learnFrom(peer, signal)
+      this.#toJoin.delete(peer)
+      logger.info(`${self}: joined ${peer}'s cluster`)
+    } catch (err) {
+      signal.throwIfAborted()
+      if (!this.#reported.has(peer)) logger.warn('cannot bootstrap to a peer yet', { peer, err: errorText(err) })
+      this.#reported.add(peer)
+    }
+  }
+
+  /** Metrics also arrive from peers that this one has never been connected to. */
+  async #lookUp(signal: AbortSignal): Promise<void> {
+    const { network, present, isTrusted, clock, random, logger } = this.#deps
+    const { connections, book } = network
+    const unknown = present()
+      .filter((peer) => !connections.isConnected(peer) && book.addressesOf(peer).length === 0)
+      .join()
+    const sources = present().filter((peer) => connections.isConnected(peer) && isTrusted(peer))
+    const source = sources[Math.floor(random.next() * sources.length)]
+    const isDue = unknown !== this.#lookedUp.peers || clock.monotonic() - this.#lookedUp.at >= LOOKUP_INTERVAL_MS
+    if (unknown === '' || source === undefined || !isDue) return
+    this.#lookedUp = { at: clock.monotonic(), peers: unknown }
+    await this.#learnFrom(source, signal).catch((err: unknown) => logger.debug('cannot get addresses', { source, err }))
+  }
+
+  #learnFrom(peer: PeerId, signal: AbortSignal): Promise<void> {
+    const { network, remote, clock } = this.#deps
+    return within(clock, CALL_TIMEOUT_MS, { signal }, async (call) => {
+      const { clusterPeersAddresses } = await remote.id(peer, call)
+      await network.book.learn(
+        usableFrom(clusterPeersAddresses, await network.connections.probe(peer, RPC_PROTOCOL, call)),
+      )
+    })
+  }
+}

@@ -1,0 +1,233 @@
+import { MerkleCrdt, topicOf } from '@cluster/crdt'
+import {
+  type BatchedWrite,
+  ClusterError,
+  type ConsensusProvider,
+  type ConsensusSession,
+  errorText,
+  type MultiaddrText,
+  type PeerId,
+  type PeerSet,
+  type PinsetSync,
+  type SessionHooks,
+  type WriteOptions,
+} from '@cluster/interface'
+import { parsePeerAddress } from '@cluster/peerstore'
+import type { CrdtContext } from './context.ts'
+import { CrdtFolder } from './folder.ts'
+import { HeadExchange } from './head-exchange.ts'
+import { type GossipHost, Libp2pTransport } from './libp2p-transport.ts'
+import { Neighbours } from './neighbours.ts'
+import { writeOf } from './records.ts'
+import { type CrdtSettings, defaultCrdtSettings } from './section.ts'
+import { type CrdtInfo, CrdtState } from './state.ts'
+import { SyncState } from './sync-state.ts'
+
+export interface CrdtOptions {
+  readonly libp2p: GossipHost
+  /** The directory for the DAG and the pinset. Without it, they are kept in memory. */
+  readonly folder?: string | undefined
+  readonly settings?: Partial<CrdtSettings>
+  /** Addresses of peers to introduce this peer to. */
+  readonly bootstrap?: readonly MultiaddrText[]
+  /** Whether the bootstrap peers are trusted during this run. Default: true. */
+  readonly trustsBootstrap?: boolean
+  /** Addresses of further peers to stay connected to. */
+  readonly peerAddresses?: readonly MultiaddrText[]
+}
+
+export interface CrdtSession extends ConsensusSession {
+  readonly sync: PinsetSync
+  info(): CrdtInfo
+}
+
+/** Returns the `consensus` option of `createPeer` for a cluster without a leader (docs/crdt.md). */
+export const crdtConsensus =
+  (options: CrdtOptions) =>
+  (context: CrdtContext): ConsensusProvider<CrdtSession> =>
+    new CrdtProvider(options, { ...context, logger: context.logger.child('crdt') })
+
+const peersAt = (addresses: readonly MultiaddrText[] = []) => addresses.map((address) => parsePeerAddress(address).peer)
+
+class CrdtProvider implements ConsensusProvider<CrdtSession> {
+  readonly folder: CrdtFolder | undefined
+  readonly #options: CrdtOptions
+  readonly #context: CrdtContext
+  readonly #settings: CrdtSettings
+  readonly #trusted: ReadonlySet<string>
+  readonly #transport: Libp2pTransport
+  readonly #topic: string
+  #exchange: HeadExchange | undefined
+
+  constructor(options: CrdtOptions, context: CrdtContext) {
+    const { libp2p, folder, bootstrap, trustsBootstrap = true } = options
+    this.folder = folder === undefined ? undefined : new CrdtFolder(folder)
+    this.#options = options
+    this.#context = context
+    this.#settings = { ...defaultCrdtSettings, ...options.settings }
+    this.#trusted = new Set([
+      context.self,
+      ...this.#settings.trustedPeers,
+      ...(trustsBootstrap ? peersAt(bootstrap) : []),
+    ])
+    this.#topic = topicOf(this.#settings.clusterName)
+    this.#transport = new Libp2pTransport({ ...context, libp2p, topic: this.#topic, isTrusted: this.#isTrusted })
+  }
+
+  readonly #isTrusted = (peer: PeerId): boolean => this.#trusted.has('*') || this.#trusted.has(peer)
+
+  start(): Promise<void> {
+    return this.#transport.start()
+  }
+
+  handshake(_from: PeerId, message: string): string {
+    if (this.#exchange === undefined) throw new ClusterError('STARTING', {})
+    return this.#exchange.answer(message)
+  }
+
+  async prepare(): Promise<void> {
+    const { bootstrap = [], peerAddresses = [] } = this.#options
+    await this.folder?.create()
+    await this.#context.network.book.learn([...bootstrap, ...peerAddresses])
+  }
+
+  stop(): Promise<void> {
+    return this.#transport.stop()
+  }
+
+  async open({ journal, presentPeers }: SessionHooks): Promise<CrdtSession> {
+    const { folder } = this
+    const { clock, logger } = this.#context
+    const state = await CrdtState.open({ folder, journal, clock, logger })
+    const { store, pinset } = state
+    const failed = Promise.withResolvers<unknown>()
+    const peers = this.#peerSet(() => presentPeers?.(this.#settings.peersetMetric) ?? NOBODY)
+    let running: Running | undefined
+    let marking: Promise<unknown> | undefined
+    const onSynced = () => {
+      logger.info('the pinset is synced', { pins: pinset.count, height: store.dag.state.height })
+      if (folder?.hasBeenSynced === false)
+        marking = folder.markSynced().catch((err: unknown) => logger.error(errorText(err)))
+    }
+    const sync = new SyncState({ store, replica: () => running?.replica, onSynced, clock, logger })
+    const write = async (writes: readonly BatchedWrite[], { operation, signal }: WriteOptions = {}) => {
+      signal?.throwIfAborted()
+      if (running === undefined) throw new ClusterError('STARTING', {})
+      await running.replica.write(writes.map((one) => writeOf(one, operation)))
+    }
+    const logPin: CrdtSession['logPin'] = (pin, options) => write([{ type: 'pin', pin }], options)
+    const logUnpin: CrdtSession['logUnpin'] = (pin, options) => write([{ type: 'unpin', pin }], options)
+    pinset.onDamage(failed.resolve)
+    return {
+      pinset,
+      peers,
+      sync,
+      readiness: sync,
+      service: { logPin, logUnpin, addPeer: peers.add, rmPeer: peers.remove, ...WITHOUT_LOG },
+      logPin,
+      logUnpin,
+      logBatch: (writes, options) => write(writes, options).then(() => true),
+      info: () => state.info(),
+      status: () => ({
+        ready: sync.hasBeenSynced,
+        role: 'peer',
+        leader: undefined,
+        appliedIndex: pinset.appliedIndex(),
+        commitIndex: store.sequence,
+        leaderContactMs: undefined,
+        cluster: undefined,
+        sync: sync.status(),
+      }),
+      stateAge: () => ({ appliedIndex: pinset.appliedIndex(), ageMs: sync.ageMs }),
+      divergence: () => undefined,
+      alerts: () => [],
+      start: async () => {
+        running = this.#run(state, sync, peers, failed.resolve)
+        sync.update()
+      },
+      whenReady: (options) => sync.whenCaughtUp(options),
+      onFatal: (listener) => void failed.promise.then(listener),
+      onRemoved: () => {},
+      async stop() {
+        sync.stop()
+        await Promise.all([running?.stop(), marking])
+      },
+      close: () => state.close(),
+    }
+  }
+
+  #peerSet(present: () => readonly PeerId[]): PeerSet {
+    const { self } = this.#context
+    const { raftPeers } = this.#transport
+    let cached: { of: readonly PeerId[]; raft: string; peers: readonly PeerId[] } | undefined
+    return {
+      storagePeers() {
+        const [of, raft] = [present(), [...raftPeers].join()]
+        if (cached?.of !== of || cached.raft !== raft)
+          cached = { of, raft, peers: [self, ...of.filter((peer) => peer !== self && !raftPeers.has(peer))].sort() }
+        return cached.peers
+      },
+      voters: () => NOBODY,
+      isTrusted: this.#isTrusted,
+      add: async () => {},
+      remove: () => Promise.reject(new ClusterError('NO_MEMBERSHIP', {})),
+      removalRefusal: () => new ClusterError('NO_MEMBERSHIP', {}),
+    }
+  }
+
+  #run(state: CrdtState, sync: SyncState, peers: PeerSet, onFatal: (err: unknown) => void): Running {
+    const context = this.#context
+    const transport = this.#transport
+    const isTrusted = this.#isTrusted
+    const { bootstrap = [], peerAddresses } = this.#options
+    const others = (ids: readonly string[]) => [...new Set(ids)].filter((id) => id !== '*' && id !== context.self)
+    const configured = others([...this.#trusted, ...peersAt(bootstrap), ...peersAt(peerAddresses)])
+    const replica = new MerkleCrdt({
+      ...context,
+      ...this.#settings,
+      store: state.store,
+      transport,
+      onChange: (changes) => state.apply(changes),
+      onProgress: () => sync.update(),
+      onFatal,
+    })
+    transport.attach(replica)
+    sync.start()
+    const exchange = new HeadExchange({
+      ...context,
+      ...this.#settings,
+      topic: this.#topic,
+      replica,
+      sync,
+      expected: others([...configured, ...context.network.knownPeers]).filter(isTrusted),
+      connectedTrusted: () =>
+        transport.connectedPeers().filter((peer) => isTrusted(peer) && !transport.raftPeers.has(peer)),
+      wasSyncedBefore: this.folder?.hasBeenSynced === true,
+    })
+    this.#exchange = exchange
+    const present = () => others(peers.storagePeers())
+    const neighbours = new Neighbours({ ...context, configured, bootstrap, present, isTrusted })
+    const unsubscribe = context.network.connections.onConnect(() => exchange.loop.trigger())
+    exchange.loop.trigger()
+    neighbours.loop.trigger()
+    return {
+      replica,
+      async stop() {
+        unsubscribe()
+        await Promise.all([exchange.loop.stop(), neighbours.loop.stop(), replica.stop()])
+      },
+    }
+  }
+}
+
+interface Running {
+  readonly replica: MerkleCrdt
+  stop(): Promise<void>
+}
+
+const NOBODY: readonly PeerId[] = []
+
+const unsupported = (what: string) => () =>
+  Promise.reject(new ClusterError('CONSENSUS_UNSUPPORTED', { what, capability: 'shared log' }))
+
+const WITHOUT_LOG = { readIndex: unsupported('read consistently'), comparePinset: unsupported('compare pinsets') }

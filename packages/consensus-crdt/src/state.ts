@@ -1,0 +1,177 @@
+import { type Change, CrdtStore, cidOfNode, dotOf, type Level } from '@cluster/crdt'
+import {
+  type Clock,
+  ClusterError,
+  errorText,
+  type Logger,
+  type Pin,
+  type PinWrite,
+  type StateJournal,
+} from '@cluster/interface'
+import { damageIn, levelStores, memoryStores, PinStore } from '@cluster/pinset'
+import { ClassicLevel } from 'classic-level'
+import { MemoryLevel } from 'memory-level'
+import type { CrdtFolder } from './folder.ts'
+import { pinWriteOf, writeOf } from './records.ts'
+
+/** An import writes a node for this many pins. */
+const IMPORT_BATCH = 4_096
+
+export interface CrdtStateOptions {
+  /** Without a folder, the state is kept in memory. */
+  readonly folder: CrdtFolder | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly journal?: StateJournal
+}
+
+export interface CrdtInfo {
+  readonly heads: readonly string[]
+  readonly height: number
+  /** Nodes are missing, or a repair has been requested. */
+  readonly isDirty: boolean
+  readonly missingNodes: number
+}
+
+/** The Merkle-CRDT of a peer, and the pinset that follows it. */
+export class CrdtState {
+  readonly store: CrdtStore
+  readonly pinset: PinStore
+  readonly #level: Level
+  readonly #logger: Logger
+
+  private constructor(level: Level, store: CrdtStore, pinset: PinStore, logger: Logger) {
+    this.#level = level
+    this.store = store
+    this.pinset = pinset
+    this.#logger = logger
+  }
+
+  /** Opens both, and brings the pinset up to date. Throws LOCKED, DATA_DAMAGED, DISK_FAILED. */
+  static async open(options: CrdtStateOptions): Promise<CrdtState> {
+    const { folder, logger } = options
+    const level = folder ? await openLevel(folder) : new MemoryLevel<string, Uint8Array>({ valueEncoding: 'view' })
+    let pinset: PinStore | undefined
+    try {
+      const store = await CrdtStore.open(level)
+      pinset = await PinStore.open({ ...options, stores: folder ? levelStores(folder.statePath) : memoryStores() })
+      const applied = pinset.appliedIndex()
+      if (applied > store.sequence)
+        throw damaged(folder?.dagPath ?? '', `it has ${store.sequence} changes, but the pinset has ${applied}`)
+      const state = new CrdtState(level, store, pinset, logger)
+      await state.#catchUp()
+      return state
+    } catch (err) {
+      // The first error is the one to report.
+      await Promise.allSettled([pinset?.close(), level.close()])
+      throw err
+    }
+  }
+
+  /** Applies the next changes of the CRDT to the pinset. */
+  async apply(changes: readonly Change[]): Promise<void> {
+    const last = changes.at(-1)
+    if (last !== undefined) await this.pinset.commit(this.#decode(changes), last.sequence)
+  }
+
+  info(): CrdtInfo {
+    const { dag, isMarkedDirty } = this.store
+    const { heads, height } = dag.state
+    const missingNodes = dag.missing.size
+    const cids = heads.toSorted().map((id) => String(cidOfNode(id)))
+    return { heads: cids, height, missingNodes, isDirty: isMarkedDirty || missingNodes > 0 }
+  }
+
+  dot(): AsyncIterable<string> {
+    return dotOf(this.store.dag)
+  }
+
+  markDirty(): Promise<void> {
+    return this.store.markDirty()
+  }
+
+  /** Also gives up on the missing nodes, so that the peer counts as synced without them. */
+  markClean(): Promise<void> {
+    return this.store.markClean()
+  }
+
+  async close(): Promise<void> {
+    await this.pinset.close().finally(() => this.#level.close())
+  }
+
+  async #catchUp(): Promise<void> {
+    const changes = await this.store.changesAfter(this.pinset.appliedIndex())
+    if (changes !== undefined) return this.apply(changes)
+    this.#logger.info('rebuilding the pinset from the crdt store')
+    await this.pinset.replaceWith(this.store.sequence, this.#records())
+  }
+
+  async *#records(): AsyncGenerator<readonly Uint8Array[]> {
+    for await (const entries of this.store.entries())
+      yield this.#decode(entries.map(([key, value]) => ({ key, value, sequence: 0 }))).flatMap(
+        ({ value }) => value ?? [],
+      )
+  }
+
+  /** Skips what is not a pin, as Go does, so that one faulty writer cannot stop all peers. */
+  #decode(changes: readonly Change[]): readonly PinWrite[] {
+    const invalid: { key: string; err: unknown }[] = []
+    const writes = changes.flatMap((change) => {
+      try {
+        return pinWriteOf(change)
+      } catch (err) {
+        invalid.push({ key: change.key.slice(0, 200), err })
+        return []
+      }
+    })
+    if (invalid.length > 0)
+      this.#logger.warn('ignoring crdt entries that are not pins', { count: invalid.length, ...invalid[0] })
+    return writes
+  }
+}
+
+/**
+ * Replaces the state of a stopped peer by a new DAG with these pins. Returns the path of the backup, if there was a
+ * state. Other peers merge the new DAG with theirs, so no pin is removed from the cluster.
+ */
+export function importState(
+  { folder, backups, ...options }: CrdtStateOptions & { readonly folder: CrdtFolder; readonly backups: number },
+  pins: AsyncIterable<readonly Pin[]>,
+): Promise<string | undefined> {
+  return folder.replaceBy(async (draft) => {
+    const state = await CrdtState.open({ ...options, folder: draft })
+    const batch: Pin[] = []
+    const flush = async () => {
+      const { changes } = await state.store.write(batch.splice(0).map((pin) => writeOf({ type: 'pin', pin })))
+      await state.apply(changes)
+    }
+    try {
+      for await (const chunk of pins) for (const pin of chunk) if (batch.push(pin) === IMPORT_BATCH) await flush()
+      await flush()
+    } finally {
+      await state.close()
+    }
+    await draft.markSynced()
+  }, backups)
+}
+
+const damaged = (file: string, why: string): ClusterError => new ClusterError('DATA_DAMAGED', { file, offset: 0, why })
+
+async function openLevel(folder: CrdtFolder): Promise<Level> {
+  const path = folder.dagPath
+  await folder.create()
+  // LevelDB would skip what it cannot read, and the peer would take the rest for the whole pinset.
+  const damage = await damageIn(path)
+  if (damage !== undefined) throw damaged(path, damage)
+  const level = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' })
+  try {
+    await level.open()
+    return level
+  } catch (err) {
+    const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
+    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
+    if (code === 'LEVEL_LOCKED') throw new ClusterError('LOCKED', { folder: path }, { cause: err })
+    if (code === 'LEVEL_CORRUPTION') throw damaged(path, errorText(cause))
+    throw new ClusterError('DISK_FAILED', { file: path, why: errorText(cause) }, { cause: err })
+  }
+}

@@ -1,0 +1,153 @@
+import type { CrdtStore, MerkleCrdt } from '@cluster/crdt'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type Logger,
+  type PinsetSync,
+  type Readiness,
+  type SyncStatus,
+  type Timer,
+} from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
+
+/** A starting peer that is not synced begins to serve after this long without progress, as it would in a partition. */
+const STALL_MS = 10_000
+const VERSION_HEADS_MAX = 200
+/** The version of a pinset that cannot be described by its heads. No peer includes it. */
+const UNPUBLISHED = '+'
+
+export interface SyncStateDeps {
+  readonly store: Pick<CrdtStore, 'dag' | 'hasOpenBatch' | 'sequence'>
+  readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard'> | undefined
+  /** Called when the peer is synced for the first time in this run. */
+  readonly onSynced: () => void
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** Decides whether a peer is synced, and whether it may serve (docs/crdt.md#when-a-peer-is-synced). */
+export class SyncState implements PinsetSync, Readiness {
+  readonly #deps: SyncStateDeps
+  readonly #caughtUp = Promise.withResolvers<void>()
+  #synced: PromiseWithResolvers<void> | undefined
+  #stall: Timer | undefined
+  #stopped: ClusterError | undefined
+  #hasNothingToHear = false
+  #isCaughtUp = false
+  #syncedAt: number | undefined
+
+  constructor(deps: SyncStateDeps) {
+    this.#deps = deps
+    // Nobody may be waiting when the peer stops.
+    this.#caughtUp.promise.catch(() => undefined)
+  }
+
+  start(): void {
+    const { store, clock, logger } = this.#deps
+    const { state } = store.dag
+    this.#stall = clock.schedule(STALL_MS, () => {
+      if (store.dag.state !== state && this.#hasHeard) {
+        logger.info('syncing the pinset', { changes: store.sequence, missingNodes: store.dag.missing.size })
+        return this.start()
+      }
+      const { message, fix } = this.#notSynced()
+      logger.warn(`${message}. Until then it unpins nothing, and collects no garbage. Fix: ${fix}`)
+      this.#catchUp()
+    })
+  }
+
+  stop(): void {
+    this.#stopped = new ClusterError('STOPPED', {})
+    this.#stall?.cancel()
+    this.#caughtUp.reject(this.#stopped)
+    this.#synced?.reject(this.#stopped)
+  }
+
+  /** Ends the wait for the heads of a trusted peer. */
+  expectNoHeads(): void {
+    this.#hasNothingToHear = true
+    this.update()
+  }
+
+  /** Call this when the replica has made progress. */
+  update(): void {
+    if (!this.isSynced) return
+    if (this.#syncedAt === undefined) this.#deps.onSynced()
+    this.#syncedAt = this.#deps.clock.monotonic()
+    this.#catchUp()
+    this.#synced?.resolve()
+    this.#synced = undefined
+  }
+
+  get isWaiting(): boolean {
+    return !this.#hasHeard
+  }
+
+  get isSynced(): boolean {
+    return this.#stopped === undefined && this.#hasHeard && this.#deps.replica()?.isSynced === true
+  }
+
+  get hasBeenSynced(): boolean {
+    return this.#syncedAt !== undefined
+  }
+
+  /** The time since the peer was last synced. */
+  get ageMs(): number | undefined {
+    if (this.#syncedAt === undefined) return undefined
+    return this.isSynced ? 0 : Math.round(this.#deps.clock.monotonic() - this.#syncedAt)
+  }
+
+  status(): SyncStatus {
+    const { state, missing } = this.#deps.store.dag
+    const name = this.isSynced ? 'synced' : this.#hasHeard ? 'syncing' : 'waiting'
+    return { state: name, heads: state.heads.length, height: state.height, missingNodes: missing.size }
+  }
+
+  async whenSynced({ signal }: AbortOptions = {}): Promise<void> {
+    if (this.#stopped) throw this.#stopped
+    if (this.isSynced) return
+    this.#synced ??= Promise.withResolvers()
+    // The caller may have given up by the time that the peer stops.
+    this.#synced.promise.catch(() => undefined)
+    await unlessAborted(this.#synced.promise, signal)
+  }
+
+  version(): string {
+    const { dag, hasOpenBatch } = this.#deps.store
+    const { heads } = dag.state
+    return hasOpenBatch || heads.length > VERSION_HEADS_MAX ? UNPUBLISHED : heads.join()
+  }
+
+  async includes(version: string): Promise<boolean> {
+    const heads = version === '' ? [] : version.split(',', VERSION_HEADS_MAX + 1)
+    const isStored = (id: string) => /^[0-9a-f]{64}$/.test(id) && this.#deps.store.dag.has(id)
+    return this.isSynced && heads.length <= VERSION_HEADS_MAX && heads.every(isStored)
+  }
+
+  get isCaughtUp(): boolean {
+    return this.#isCaughtUp
+  }
+
+  whenCaughtUp({ signal }: AbortOptions = {}): Promise<void> {
+    return unlessAborted(this.#caughtUp.promise, signal)
+  }
+
+  assertCaughtUp(): void {
+    if (!this.#isCaughtUp) throw this.#notSynced()
+  }
+
+  get #hasHeard(): boolean {
+    return this.#hasNothingToHear || this.#deps.replica()?.hasHeard === true
+  }
+
+  #notSynced(): ClusterError {
+    return new ClusterError('NOT_SYNCED', { missingNodes: this.#deps.store.dag.missing.size })
+  }
+
+  #catchUp(): void {
+    this.#stall?.cancel()
+    this.#isCaughtUp = true
+    this.#caughtUp.resolve()
+  }
+}
