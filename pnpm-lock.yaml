@@ -130,6 +130,9 @@ importers:
       '@cluster/cli':
         specifier: workspace:*
         version: link:../../packages/cli
+      '@cluster/consensus-crdt':
+        specifier: workspace:*
+        version: link:../../packages/consensus-crdt
       '@cluster/core':
         specifier: workspace:*
         version: link:../../packages/core

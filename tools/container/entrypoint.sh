@@ -1,7 +1,7 @@
 #!/bin/sh
 # Container entry point. The arguments are those of ipfs-cluster-service, and the default command is `daemon`. On first
 # start it writes the configuration from the CLUSTER_* environment variables and IPFS_CLUSTER_PEERS, a comma-separated
-# list of the other peers' addresses.
+# list of the other peers' addresses. IPFS_CLUSTER_CONSENSUS selects raft or crdt.
 set -e
 
 user=ipfs
@@ -52,8 +52,11 @@ case $command in
     ;;
 esac
 if [ "$command" = daemon ] && [ ! -e "$folder/service.json" ]; then
+  consensus=$IPFS_CLUSTER_CONSENSUS
+  # Go's image defaults to crdt, so files that were written for it set CLUSTER_CRDT_* variables without naming the mode.
+  if [ -z "$consensus" ] && env | grep -q '^CLUSTER_CRDT_[A-Z_]*=.'; then consensus=crdt; fi
   ipfs-cluster-service --config "$folder" init \
-    ${IPFS_CLUSTER_CONSENSUS:+--consensus "$IPFS_CLUSTER_CONSENSUS"} ${IPFS_CLUSTER_PEERS:+--peers "$IPFS_CLUSTER_PEERS"}
+    ${consensus:+--consensus "$consensus"} ${IPFS_CLUSTER_PEERS:+--peers "$IPFS_CLUSTER_PEERS"}
 fi
 case $1 in
   ipfs-cluster-* | sh) exec "$@" ;;

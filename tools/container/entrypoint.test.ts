@@ -73,6 +73,16 @@ describe('the entry script', () => {
     expect(calls).toEqual([`${INIT} --consensus raft --peers A,B`, 'daemon'])
   })
 
+  it.each([
+    [{ IPFS_CLUSTER_CONSENSUS: 'crdt' }, ' --consensus crdt'],
+    [{ CLUSTER_CRDT_TRUSTEDPEERS: '*' }, ' --consensus crdt'],
+    [{ CLUSTER_CRDT_BATCHING_MAXBATCHSIZE: '9' }, ' --consensus crdt'],
+    [{ CLUSTER_CRDT_TRUSTEDPEERS: '*', IPFS_CLUSTER_CONSENSUS: 'raft' }, ' --consensus raft'],
+    [{ CLUSTER_CRDT_TRUSTEDPEERS: '' }, ''],
+  ])('chooses the consensus from %j', (env, flag) => {
+    expect(container().run('daemon', env).calls).toEqual([`${INIT}${flag}`, 'daemon'])
+  })
+
   it('does not start the peer if init fails', () => {
     expect(container('echo "$*"; exit 2').run('daemon')).toMatchObject({ status: 2, calls: [INIT] })
   })

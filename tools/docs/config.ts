@@ -5,7 +5,8 @@ import { initFile } from '../../apps/service/src/config/schema.ts'
 
 /** Generates `docs/reference/config.md` from the schema of service.json. */
 export function configPage(): string {
-  const { $schema: _schema, source: _source, ...groups } = editorSchema().properties ?? {}
+  const { $schema: _schema, source: _source, datastore: _datastore, ...groups } = editorSchema().properties ?? {}
+  const consensus = { ...initFile().consensus, ...initFile('kubo', 'crdt').consensus }
   return `# service.json
 
 \`ipfs-cluster-service init\` writes this file, and the daemon reads it at startup. An unknown key is an error, reported with the
@@ -19,13 +20,16 @@ Every key can be overridden by an environment variable. Its name is the section'
 without underscores: \`CLUSTER_RAFT_INITPEERSET\` sets \`consensus.raft.init_peerset\`. Write lists as comma-separated values and
 maps as \`NAME:VALUE,NAME:VALUE\`, or use JSON for either.
 
+The file must have exactly one of \`consensus.raft\` and \`consensus.crdt\`: see [choosing a consensus mode](../consensus.md). With
+crdt, \`init\` also writes a \`datastore\` section. It has no effect, but lets Go start in the same directory.
+
 If the file contains only \`{"source": "https://…"}\`, the configuration is fetched from that URL on every start.
 
 \`init\` also writes \`service.schema.json\`, which gives editors such as VS Code completion and inline help. To enable this for an
 older file, add \`"$schema": "./service.schema.json"\` at the top and copy [service.schema.json](service.schema.json) next to it.
 Copy the schema again after an upgrade to pick up new keys.
 
-${sections([], { properties: groups }, initFile()).join('\n\n')}
+${sections([], { properties: groups }, { ...initFile(), consensus }).join('\n\n')}
 `
 }
 

@@ -73,6 +73,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   WRONG_CLUSTER: 'the data directory belongs to another cluster or peer',
   TWO_HISTORIES: 'split brain: this peer and its leader have committed different log entries',
   NEWER_DATA: 'the data was written by a newer version, in a format that this version cannot read',
+  FORMER_DATA:
+    "the only pinset in the configuration directory is in Go's crdt datastore, or of the other consensus mode",
   GO_DATA: "the data directory contains a Go peer's raft log",
   PINSETS_DIFFER: 'two peers have different pinsets at the same log index',
   PINSET_DIVERGED: "this peer's pinset has diverged from the majority's, so the peer is out of service",

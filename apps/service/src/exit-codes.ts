@@ -97,6 +97,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   TWO_HISTORIES: EXIT.data,
   NEWER_DATA: EXIT.data,
   GO_DATA: EXIT.data,
+  FORMER_DATA: EXIT.data,
   PINSETS_DIFFER: EXIT.data,
   PINSET_DIVERGED: EXIT.data,
   INTERNAL: EXIT.internal,

@@ -22,7 +22,7 @@ import { failureLine, rootCauseOf } from './failure.ts'
 import { pluginHost } from './plugin-host.ts'
 
 const ABOUT = `ipfs-cluster-service runs a peer of an IPFS Cluster: a group of peers that
-agree on a shared pinset using Raft, each managing one IPFS node.
+agree on a shared pinset using Raft or a CRDT, each managing one IPFS node.
 
 It needs a configuration and an identity, which "init" writes to
 ~/.ipfs-cluster/service.json and ~/.ipfs-cluster/identity.json.`
@@ -58,6 +58,7 @@ export const PROGRAM: Program = {
   topics: {
     config: 'Inspects and validates the configuration',
     state: "Manages the peer's persistent state (pinset)",
+    'state:crdt': 'CRDT-state commands',
     ...PLUGINS_TOPIC,
   },
   commands: COMMANDS,

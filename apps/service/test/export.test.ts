@@ -7,9 +7,10 @@ import { systemClock } from '@cluster/runtime'
 import { writeStream } from '@cluster/runtime/files'
 import { MemoryLogger, NEEDS_LINUX } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
+import { raftOf } from '../src/config/consensus.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
-import { exportedLines } from '../src/state/export.ts'
-import { recoverPeerset } from '../src/state/recover.ts'
+import { recoverPeerset } from '../src/state/raft/recover.ts'
+import { storedStateOf } from '../src/state/stored-state.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -29,7 +30,7 @@ async function peerWith(entries: readonly Entry[], applied: number) {
   for (const name of ['service.json', 'identity.json']) writeFileSync(join(folder, name), goldenText(name))
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: false, logger, env: {} }, () => undefined)
-  const { path, statePath } = new RaftFolder(peer.config.consensus.raft.data_folder)
+  const { path, statePath } = raftOf(peer.config).folder
   const storage = new FileStorage({ folder: path, nodeId: peer.identity.id, logger })
   await storage.open()
   await storage.write({ truncateFrom: undefined, entries, hardState: { term: 1, vote: undefined } })
@@ -38,7 +39,7 @@ async function peerWith(entries: readonly Entry[], applied: number) {
   await state.apply(entries.filter(({ index, type }) => index <= applied && type === EntryType.command))
   await state.close()
   const exported = async (): Promise<[string, string][]> =>
-    (await Array.fromAsync(exportedLines(peer, logger)))
+    (await Array.fromAsync(storedStateOf(peer, logger).lines()))
       .join('')
       .split('\n')
       .filter((line) => line !== '')
@@ -82,8 +83,8 @@ it('an export with a corrupt log returns the stored pinset on request', async ()
   const { peer, logger, statePath } = await peerWith([pin(1, A, 'a'), pin(2, B, 'b')], 1)
   const wal = join(statePath, '../wal')
   for (const name of readdirSync(wal)) writeFileSync(join(wal, name), 'no log')
-  await expect(Array.fromAsync(exportedLines(peer, logger))).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
-  const lines = await Array.fromAsync(exportedLines(peer, logger, { withoutLog: true }))
+  await expect(Array.fromAsync(storedStateOf(peer, logger).lines())).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
+  const lines = await Array.fromAsync(storedStateOf(peer, logger).lines({ withoutLog: true }))
   expect(JSON.parse(lines.join(''))).toMatchObject({ cid: A, name: 'a' })
   expect(logger.lines.at(-1)).toMatchObject({ level: 'warn' })
 })
@@ -118,7 +119,7 @@ it('exporting or recovering an empty peer creates no state', async () => {
   mkdirSync(join(folder, 'raft'))
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: false, logger, env: {} }, () => undefined)
-  expect(await Array.fromAsync(exportedLines(peer, logger))).toEqual([])
+  expect(await Array.fromAsync(storedStateOf(peer, logger).lines())).toEqual([])
   await expect(recoverPeerset(peer, { survivors: [], readmitted: [] }, logger)).rejects.toThrow(
     'there is nothing to recover',
   )

@@ -8,9 +8,8 @@ import { lastApplied } from '@cluster/core'
 import { MemoryLogger, needs } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
-import { cleanRaftFolder } from '../src/state/clean.ts'
-import { exportedLines } from '../src/state/export.ts'
 import { runImport } from '../src/state/run-import.ts'
+import { storedStateOf } from '../src/state/stored-state.ts'
 import { withStoppedPeer } from '../src/state/with-peer.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
@@ -46,7 +45,7 @@ it(
     const pipe = join(session.folder, 'pipe')
     execFileSync('mkfifo', [pipe])
     await Promise.all([importFrom(session, pipe), writeFile(pipe, `{"cid":"${CID}"}`)])
-    const lines = await Array.fromAsync(exportedLines(await loadPeer(session, say), logger))
+    const lines = await Array.fromAsync(storedStateOf(await loadPeer(session, say), logger).lines())
     expect(lines.join('')).toContain(CID)
   },
 )
@@ -54,7 +53,8 @@ it(
 it('an import reports the number of pins, and rejects empty input unless allowed', async () => {
   const session = stoppedPeer()
   const file = join(session.folder, 'pins')
-  const pinsOf = async () => (await Array.fromAsync(exportedLines(await loadPeer(session, say), logger))).join('')
+  const pinsOf = async () =>
+    (await Array.fromAsync(storedStateOf(await loadPeer(session, say), logger).lines())).join('')
   writeFileSync(file, `{"cid":"${CID}"}`)
   await importFrom(session, file)
   expect(logger.lines.map(({ text }) => text)).toContain(`1 pins read from ${file}`)
@@ -82,7 +82,7 @@ it('an import stays on the disk that a symlinked raft directory points to', asyn
     expect(readdirSync(session.folder).sort()).toEqual(['identity.json', 'raft', 'service.json'])
   }
   // The cleanup renames the symlink's target, so the next import starts with a dangling `raft` symlink.
-  await cleanRaftFolder((await loadPeer(session, say)).config, logger)
+  await storedStateOf(await loadPeer(session, say), logger).clean()
   await importFrom(session, file)
   expect(readdirSync(disk).sort()).toEqual(['pins', 'raft', 'raft.format', 'raft.old.0', 'raft.old.1'])
 })

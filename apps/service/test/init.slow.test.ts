@@ -114,15 +114,6 @@ describe('init differs from Go, on purpose:', () => {
     })
   })
 
-  it('crdt is rejected with a fix', async () => {
-    const { code, stderr } = await run(['init', '--consensus', 'crdt'])
-    expect(code).toBe(2)
-    expect(stderr).toBe(
-      'error choosing consensus: crdt is not supported, only raft. Fix: omit --consensus, or use --consensus raft\n',
-    )
-    expect(existsSync(conf())).toBe(false)
-  })
-
   it.each([
     [['--peers', '/ip4/1.2.3.4/tcp/9096'], 2, 'error parsing --peers multiaddress "/ip4/1.2.3.4/tcp/9096"'],
     [['--peers', 'foo'], 2, 'error parsing --peers multiaddress "foo": a multiaddress must start with /'],
@@ -259,7 +250,7 @@ describe('init with a seed', () => {
     // These ids must never change in a later release.
     expect(ids).toEqual(IDS)
     for (const { config } of all) {
-      expect(config.consensus.raft.init_peerset).toEqual(ids)
+      expect(config.consensus.raft?.init_peerset).toEqual(ids)
       expect(config.cluster.secret).toBe(all[0]?.config.cluster.secret)
     }
     expect(readFileSync(at('peerstore'), 'utf8')).toBe(ids.map((id, n) => `/dns4/c-${n}/tcp/9096/p2p/${id}\n`).join(''))
@@ -270,7 +261,7 @@ describe('init with a seed', () => {
     const secret = 'ab'.repeat(32)
     for (let i = 0; i < 2; i++) expect(await run(args, { env: { CLUSTER_SECRET: secret } })).toMatchObject({ code: 0 })
     expect(written().config.cluster.secret).toBe(secret)
-    expect(written().config.consensus.raft.init_peerset).toEqual([])
+    expect(written().config.consensus.raft?.init_peerset).toEqual([])
     const other = await run([...args.slice(0, -1), '8'])
     expect(other.code).toBe(1)
     expect(other.stderr).toContain(`this peer already has the id ${written().id}, but the seed and index yield 12D3`)

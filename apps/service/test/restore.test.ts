@@ -7,9 +7,9 @@ import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { rootCauseOf } from '../src/failure.ts'
-import { exportedLines } from '../src/state/export.ts'
 import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
+import { storedStateOf } from '../src/state/stored-state.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
@@ -40,7 +40,7 @@ function stoppedPeer() {
   }
   const peer = () => loadPeer(session, say)
   const pins = async () => {
-    const text = (await Array.fromAsync(exportedLines(await peer(), session.logger))).join('')
+    const text = (await Array.fromAsync(storedStateOf(await peer(), session.logger).lines())).join('')
     const lines = text.split('\n').filter((line) => line !== '')
     return lines.map((line) => JSON.parse(line)).map(({ cid, name }) => `${cid} ${name}`)
   }
@@ -112,7 +112,7 @@ describe('a backup from stdin', () => {
     const output = new PassThrough()
     const session = { ...peer.session, force }
     await runRestore({ session, file: '-', isDryRun: false, say, input, output, ...more })
-    const stored = (await Array.fromAsync(exportedLines(await peer.peer(), session.logger))).join('')
+    const stored = (await Array.fromAsync(storedStateOf(await peer.peer(), session.logger).lines())).join('')
     return { output: String(output.read()), stored }
   }
   const same = (text: string) => text

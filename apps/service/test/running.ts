@@ -9,7 +9,7 @@ import type { ServiceConfig } from '../src/config/schema.ts'
 import type { Json } from '../src/config/walk.ts'
 import { generateIdentity, type Identity } from '../src/identity.ts'
 import { type RunningPeer, runPeer } from '../src/peer/run-peer.ts'
-import { recoverPeerset } from '../src/state/recover.ts'
+import { recoverPeerset } from '../src/state/raft/recover.ts'
 import { changed } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 

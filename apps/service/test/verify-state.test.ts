@@ -6,8 +6,10 @@ import { type Entry, EntryType, FileStorage } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import { FakeKubo, MemoryLogger } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { raftOf } from '../src/config/consensus.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
-import { verifyState } from '../src/state/verify.ts'
+import { ipfsFinding } from '../src/state/ipfs-finding.ts'
+import { storedStateOf } from '../src/state/stored-state.ts'
 import { changed, goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -28,9 +30,11 @@ it('compares the log, pinset and IPFS of a stopped peer, and reports each differ
   writeFileSync(join(folder, 'identity.json'), goldenText('identity.json'))
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: true, logger, env: {} }, () => undefined)
-  const { path, statePath } = new RaftFolder(peer.config.consensus.raft.data_folder)
+  const { path, statePath } = raftOf(peer.config).folder
   const verify = async () => {
-    const findings = await Array.fromAsync(verifyState(peer, folder, logger))
+    const findings = await Array.fromAsync(
+      storedStateOf(peer, logger).verify((pinset) => ipfsFinding(peer, pinset, folder, logger)),
+    )
     return findings.map(({ level, subject, text }) => `${level} ${subject}: ${text}`)
   }
   expect(await verify()).toEqual([`PASS log: ${path} has no data`])

@@ -333,6 +333,13 @@ export const ERRORS: ErrorTable = {
       `${folder} contains the raft log of a Go peer (raft.db), which only the Go implementation can read`,
     fix: 'remove this peer with `ipfs-cluster-ctl peers rm` on another member, then start it with --bootstrap and the address of that member. If this is the only peer, run `state export` with the Go program, then `state cleanup` and `state import` with this program',
   },
+  FORMER_DATA: {
+    text: ({ folder, kind }) =>
+      kind === 'go'
+        ? `${folder} holds the pinset of a Go peer, which only the Go implementation can read`
+        : `${folder} holds the pinset of a ${kind} peer, but service.json selects the other consensus mode`,
+    fix: 'start this peer with --bootstrap and the address of a running peer that has the pinset. If there is none, run `state export` with the former program and configuration, then `state import` with these. To do without that pinset, move its directory away',
+  },
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>
       `split brain: ${peer} and ${other} have different pinsets after log entry ${index}`,

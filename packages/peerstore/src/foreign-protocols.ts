@@ -6,6 +6,12 @@ import { peerIdFromString } from '@libp2p/peer-id'
 const STARTUP_GRACE_MS = 5_000
 const PEERS_MAX = 1_000
 
+/** Whether a peer with these protocols is in crdt mode: only then does a cluster's host speak bitswap. */
+export const isCrdtPeer = (protocols: readonly string[]): boolean => protocols.includes('/ipfs/bitswap/1.2.0')
+
+export const CRDT_PEER_TEXT =
+  'the peer uses crdt consensus, but this one uses raft, so they cannot share a pinset. Use the same mode on all peers, or give each cluster its own secret (docs/consensus.md)'
+
 export interface ForeignProtocolsDeps {
   libp2p: Pick<Libp2p, 'peerStore'>
   clock: Clock
@@ -31,7 +37,8 @@ export class ForeignProtocols {
   /** Returns the error message for the failed call. Also logs it once if the problem persists. */
   async unsupported(peer: PeerId, protocol: string): Promise<string> {
     const { clock, logger } = this.#deps
-    const agent = await this.#agentOf(peer)
+    const { agent, protocols = [] } = await this.#identityOf(peer)
+    if (isCrdtPeer(protocols) && protocol.startsWith('/raft/')) return CRDT_PEER_TEXT
     const text =
       `the peer does not support ${protocol}: it is still starting, or is not ` +
       `a raft cluster peer (crdt mode, another version, or another program)${agent === undefined ? '' : `; it runs ${agent}`}`
@@ -45,13 +52,13 @@ export class ForeignProtocols {
     return text
   }
 
-  async #agentOf(peer: PeerId): Promise<string | undefined> {
+  async #identityOf(peer: PeerId): Promise<{ agent?: string | undefined; protocols?: readonly string[] }> {
     try {
-      const { metadata } = await this.#deps.libp2p.peerStore.get(peerIdFromString(peer))
+      const { metadata, protocols } = await this.#deps.libp2p.peerStore.get(peerIdFromString(peer))
       const agent = metadata.get('AgentVersion')
-      return agent === undefined ? undefined : new TextDecoder().decode(agent)
+      return { agent: agent && new TextDecoder().decode(agent), protocols }
     } catch {
-      return undefined
+      return {}
     }
   }
 }

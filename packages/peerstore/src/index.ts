@@ -33,5 +33,6 @@ export {
   parsePeerAddress,
   parsePeerstore,
 } from './file-format.ts'
+export { CRDT_PEER_TEXT, isCrdtPeer } from './foreign-protocols.ts'
 export { observedAddresses, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'
 export { typedPeerId } from './typed-peer-id.ts'

@@ -32,6 +32,8 @@ export interface PeerSetup {
   secret: string | undefined
   /** `embedded`, or the API address of a Kubo. */
   ipfs: 'embedded' | { kubo: string }
+  /** Default: raft. */
+  consensus?: 'crdt'
   /** Environment for `init` and every start. */
   env: Record<string, string>
   /** A command prefix that runs programs on the peer's host, if that is not this machine. */
@@ -123,9 +125,10 @@ export class Peer {
   }
 
   async init(args: readonly string[] = []): Promise<void> {
-    const { ipfs, name } = this.setup
+    const { ipfs, name, consensus } = this.setup
+    const mode = consensus === undefined ? [] : ['--consensus', consensus]
     const kind = ipfs === 'embedded' ? 'embedded' : 'kubo'
-    const { code, stderr } = await this.service(['init', '--ipfs', kind, ...args], this.initEnv)
+    const { code, stderr } = await this.service(['init', '--ipfs', kind, ...mode, ...args], this.initEnv)
     if (code !== 0) throw new Error(`init of ${name} exited with code ${code}: ${stderr}`)
   }
 

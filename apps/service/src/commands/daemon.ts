@@ -11,7 +11,11 @@ On SIGHUP the peer reloads service.json and applies the changes. It logs
 which changes need a restart. When run in a terminal, SIGHUP stops the peer.
 
 --bootstrap makes the peer join the cluster of the given peers on its first start.
-The flag has no effect on a member, so it can stay in a systemd unit file.`
+The flag has no effect on a member, so it can stay in a systemd unit file.
+
+In crdt mode, --bootstrap connects to the given peers and trusts them for this run,
+unless --no-trust is given. They do not trust this peer in return: see
+consensus.crdt.trusted_peers.`
 
   static override flags = {
     upgrade: Flags.boolean({ char: 'u', description: 'no effect; accepted for compatibility' }),
@@ -22,7 +26,7 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
     leave: Flags.boolean({ char: 'x', hidden: true, description: 'remove peer from cluster on exit' }),
     stats: Flags.boolean({ description: 'enable stats collection' }),
     tracing: Flags.boolean({ description: 'send request traces to observations.tracing.otlp_endpoint' }),
-    'no-trust': Flags.boolean({ description: 'no effect; accepted for compatibility' }),
+    'no-trust': Flags.boolean({ description: 'with crdt: do not trust the peers given with --bootstrap' }),
   }
 
   run(): Promise<void> {
@@ -42,6 +46,9 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
     const { runDaemon } = await import('../daemon/run-daemon.ts')
     const { runPeer } = await import('../peer/run-peer.ts')
     const { bootstrap, leave, stats, tracing } = flags
-    await runDaemon({ session, bootstrap, leave, stats, tracing, stop, hangUp, say: this.say }, runPeer)
+    await runDaemon(
+      { session, bootstrap, noTrust: flags['no-trust'], leave, stats, tracing, stop, hangUp, say: this.say },
+      runPeer,
+    )
   }
 }

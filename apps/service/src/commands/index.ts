@@ -7,6 +7,7 @@ import { Daemon } from './daemon.ts'
 import { Doctor } from './doctor.ts'
 import { Init } from './init.ts'
 import { StateCleanup } from './state/cleanup.ts'
+import { StateCrdtDot, StateCrdtInfo, StateCrdtMarkClean, StateCrdtMarkDirty } from './state/crdt.ts'
 import { StateExport } from './state/export.ts'
 import { StateImport } from './state/import.ts'
 import { StateRecover } from './state/recover.ts'
@@ -31,6 +32,10 @@ export const COMMANDS = {
   'state:verify': StateVerify,
   'state:cleanup': StateCleanup,
   'state:recover': StateRecover,
+  'state:crdt:info': StateCrdtInfo,
+  'state:crdt:dot': StateCrdtDot,
+  'state:crdt:mark-dirty': StateCrdtMarkDirty,
+  'state:crdt:mark-clean': StateCrdtMarkClean,
   ...pluginCommands(pluginHost, BaseCommand.baseFlags),
   completion: completionCommand('ipfs-cluster-service', pluginHost, BaseCommand.baseFlags),
   version: Version,

@@ -14,13 +14,14 @@ A cluster secret is generated unless CLUSTER_SECRET is set or --custom-secret
 prompts for one. All peers of a cluster need the same secret. Values from
 CLUSTER_* environment variables are written to the file.
 
---join makes this peer a new member of a running cluster. It exchanges a token from
+--join makes this peer a new member of a running raft cluster. It exchanges a token from
 "ipfs-cluster-ctl peers invite" for the cluster secret and the cluster-wide
 settings. "daemon" then joins that cluster. If the token is refused, nothing is
 written.
 
 --peers fills the peerstore with the given multiaddresses, and
-consensus.raft.init_peerset with their peer ids.
+consensus.raft.init_peerset or consensus.crdt.trusted_peers with their peer ids.
+Without it, a crdt peer trusts all peers that have the secret.
 
 When peers must know each other's ids in advance, for example in containers,
 derive their identities from a shared seed and a per-peer index. With
@@ -41,11 +42,15 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
   }
 
   static override flags = {
-    consensus: Flags.string({ default: 'raft', helpValue: ['raft'], description: "select consensus: 'raft'" }),
+    consensus: Flags.string({
+      default: 'raft',
+      helpValue: ['raft', 'crdt'],
+      description: "select consensus: 'raft' or 'crdt'",
+    }),
     datastore: Flags.string({
       default: 'pebble',
-      hidden: true,
-      description: 'no effect with raft; accepted for compatibility',
+      helpValue: ['pebble', 'badger', 'badger3', 'leveldb'],
+      description: 'with crdt: the datastore section to write, which only the Go implementation uses',
     }),
     ipfs: Flags.string({
       default: 'kubo',

@@ -56,6 +56,7 @@ export function editorSchema(): EditorSchema {
         description: 'URL of a remote configuration to use instead of this file. It is fetched on every start.',
       },
       ...properties,
+      datastore: { description: "Go's storage settings for crdt mode. They have no effect here." },
     },
   }
 }

@@ -7,7 +7,9 @@ import * as z from 'zod'
 import { metricsInit } from '../metrics/section.ts'
 import { tracingInit } from '../tracing/section.ts'
 import { allocationWarnings } from './allocation-metrics.ts'
+import { modeOf } from './consensus.ts'
 import { applyEnvironment, type Environment } from './environment.ts'
+import { goDatastorePaths } from './go-datastore.ts'
 import { JsonError, parseJsonObject, repeatedKeys } from './json.ts'
 import { dropOldKeys } from './old-keys.ts'
 import { problemTexts } from './problems.ts'
@@ -15,7 +17,7 @@ import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
 import { fetchSource } from './source.ts'
 import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
-import { variableWarnings } from './variable-names.ts'
+import { ignoredWarnings, variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
 import type { ConfigWarning } from './warning.ts'
 
@@ -32,6 +34,8 @@ export interface LoadedConfig {
    * value are omitted.
    */
   origins: ReadonlyMap<string, string>
+  /** Where a Go peer with this configuration may have stored its pinset. Empty with raft. */
+  goDatastores: readonly string[]
 }
 
 export interface LoadOptions {
@@ -54,7 +58,7 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
   const local = parse(text, path)
   const source = local.source
   if (typeof source !== 'string' || source === '') {
-    const loaded = await resolveRaftSymlink(readConfig(local, path, folder, env))
+    const loaded = await resolveDataSymlink(readConfig(local, path, folder, env))
     return { ...loaded, warnings: [...duplicateKeyWarnings(text), ...loaded.warnings] }
   }
   const url = publicUrl(source)
@@ -66,7 +70,7 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
       problems: ['a sourced configuration cannot point to another source'],
     })
   }
-  return resolveRaftSymlink(readConfig(remote, url, folder, env))
+  return resolveDataSymlink(readConfig(remote, url, folder, env))
 }
 
 const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
@@ -76,19 +80,23 @@ const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
   }))
 
 /**
- * If the raft directory is a symlink, for example to another disk, replaces its path in the configuration with the
+ * If the data directory is a symlink, for example to another disk, replaces its path in the configuration with the
  * link's target. Otherwise, commands that rename the directory to a backup would only rename the link.
  */
-async function resolveRaftSymlink(loaded: LoadedConfig): Promise<LoadedConfig> {
-  const { raft } = loaded.config.consensus
-  const path = raft.data_folder
+async function resolveDataSymlink(loaded: LoadedConfig): Promise<LoadedConfig> {
+  const { path } = modeOf(loaded.config).folder
   const data_folder = await realpath(path).catch(async () => {
     // `realpath` fails if the link's target does not exist, as after `state cleanup`. Read the link itself in that
     // case.
     const target = await readlink(path).catch(() => '')
     return resolve(dirname(path), target || path)
   })
-  return { ...loaded, config: { ...loaded.config, consensus: { raft: { ...raft, data_folder } } } }
+  return { ...loaded, config: { ...loaded.config, consensus: withDataFolder(loaded.config, data_folder) } }
+}
+
+function withDataFolder(config: ServiceConfig, data_folder: string): ServiceConfig['consensus'] {
+  const { name, section } = modeOf(config)
+  return { [name]: { ...section, data_folder } }
 }
 
 function parse(text: Uint8Array, file: string): JsonObject {
@@ -108,6 +116,9 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
   const consensusError = consensusProblem(json)
   if (consensusError !== undefined) throw new ClusterError('CONFIG_INVALID', { file, problems: [consensusError] })
   const legacyIdentity = legacyIdentityOf(json)
+  const isCrdt = isObject(valueAt(json, ['consensus', 'crdt']))
+  const goDatastores = isCrdt ? goDatastorePaths(json.datastore, folder, env) : []
+  if (isCrdt) delete json.datastore
   const oldKeys = dropOldKeys(json)
   dropUnset(json, serviceSchema)
   const inFile = [...leaves(serviceSchema)].filter(({ path }) => valueAt(json, path) !== undefined)
@@ -127,27 +138,20 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
     ...oldKeys,
     ...secretWarnings(config, env),
     ...variableWarnings(env),
-    ...[...ignored].map(([name, section]) => ({
-      text: `the environment variable ${name} has no effect: the configuration has no section ${section}`,
-      fix: `add the section, or unset ${name}`,
-    })),
+    ...ignoredWarnings(ignored),
     ...shellWarnings(json),
     ...allocationWarnings(config),
   ]
   const origins = new Map([...inFile.map(({ path }) => [path.join('.'), file] as const), ...setBy])
-  return { config, warnings, legacyIdentity, origins }
+  return { config, warnings, legacyIdentity, origins, goDatastores }
 }
 
 function consensusProblem(json: JsonObject): string | undefined {
-  const consensus = json.consensus
-  const has = (name: string) => isObject(consensus) && name in consensus
+  const has = (name: string) => (valueAt(json, ['consensus', name]) ?? null) !== null
   const what = 'could not determine the consensus component'
-  if (has('crdt')) {
-    return has('raft')
-      ? `consensus has raft and crdt: ${what}. Remove consensus.crdt`
-      : 'consensus.crdt: only raft is supported. `init --consensus raft` writes a raft configuration; to migrate the pins, run `state export` on a Go peer and `state import` here'
-  }
-  return has('raft') ? undefined : `consensus.raft is missing: ${what}. Add "consensus": {"raft": {}}`
+  if (has('crdt') && has('raft')) return `consensus has raft and crdt: ${what}. Remove one of them`
+  if (has('crdt') || has('raft')) return undefined
+  return `consensus has neither raft nor crdt: ${what}. Add "consensus": {"raft": {}} or {"crdt": {"trusted_peers": ["*"]}}`
 }
 
 /** Extracts the identity, which service.json contained before Go release 0.11. */
@@ -215,10 +219,11 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
   })
   const { restapi, pinsvcapi, ipfsproxy } = config.api
   const { embedded, ipfshttp } = config.ipfs_connector
+  const { name, section } = modeOf(config)
   return {
     ...config,
     cluster: { ...config.cluster, backup_folder: at(config.cluster.backup_folder) },
-    consensus: { raft: { ...config.consensus.raft, data_folder: at(config.consensus.raft.data_folder || 'raft') } },
+    consensus: withDataFolder(config, at(section.data_folder || name)),
     api: {
       ...(ipfsproxy && { ipfsproxy: { ...ipfsproxy, log_file: at(ipfsproxy.log_file) } }),
       ...(pinsvcapi && { pinsvcapi: http(pinsvcapi) }),

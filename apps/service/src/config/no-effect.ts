@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import { modeOf } from './consensus.ts'
 import { type Environment, variableOf } from './environment.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
 import { leaves, valueAt } from './walk.ts'
@@ -9,7 +10,7 @@ import { fileOf } from './write.ts'
 /** Warns about settings that the user has changed but that have no effect. */
 export function withoutEffectWarnings(config: ServiceConfig, env: Environment): readonly ConfigWarning[] {
   const file = fileOf(config)
-  const initial = fileOf(serviceSchema.parse(initFile()))
+  const initial = fileOf(serviceSchema.parse(initFile('kubo', modeOf(config).name)))
   const isInitial = (path: readonly string[]) => isDeepStrictEqual(valueAt(file, path), valueAt(initial, path))
   return [...leaves(serviceSchema)].flatMap(({ path, schema, meta: { noEffect, tiedTo, formerInit } }) => {
     if (noEffect === undefined || isInitial(path)) return []

@@ -1,3 +1,4 @@
+import { crdtInit } from '@cluster/consensus-crdt'
 import {
   allocatorSection,
   diskConfig,
@@ -16,6 +17,7 @@ import { metricsInit, metricsSection } from '../metrics/section.ts'
 import { tracingInit, tracingSection } from '../tracing/section.ts'
 import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
 import { cluster } from './sections/cluster.ts'
+import { crdt } from './sections/crdt.ts'
 import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 
 const oneIpfs = { error: 'has both ipfshttp and embedded: a peer uses only one IPFS node, so remove one of them' }
@@ -26,7 +28,7 @@ const oneIpfs = { error: 'has both ipfshttp and embedded: a peer uses only one I
  */
 export const serviceSchema = z.strictObject({
   cluster,
-  consensus: z.strictObject({ raft: raftSection }),
+  consensus: z.strictObject({ crdt: crdt.optional(), raft: raftSection.optional() }),
   api: z.strictObject({
     ipfsproxy: ipfsproxy.optional(),
     pinsvcapi: pinsvcapi.optional(),
@@ -50,10 +52,12 @@ export type ServiceConfig = z.output<typeof serviceSchema>
 /** The content of service.json before parsing. */
 export type ServiceFile = z.input<typeof serviceSchema>
 
+export type ConsensusName = keyof ServiceConfig['consensus']
+
 /** The configuration that `init` writes. Omitted keys get their defaults. */
-export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo'): ServiceFile => ({
+export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo', consensus: ConsensusName = 'raft'): ServiceFile => ({
   cluster: hostInit,
-  consensus: { raft: raftInit },
+  consensus: consensus === 'raft' ? { raft: raftInit } : { crdt: crdtInit },
   api: { ipfsproxy: {}, pinsvcapi: { ...httpApiInit }, restapi: { ...httpApiInit } },
   ipfs_connector: ipfs === 'kubo' ? { ipfshttp: ipfshttpInit } : { embedded: {} },
   pin_tracker: { stateless: {} },

@@ -14,7 +14,7 @@ const SERVICE_LINK = /_(SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)|PORT(_\d+_(TCP|UDP|SCT
  * Matches the variables for Go components that this implementation does not have. A Compose file that is used with both
  * implementations may set them.
  */
-const GO_ONLY = /^CLUSTER_(CRDT|BADGER3?|LEVELDB|PEBBLE)_/
+const GO_ONLY = /^CLUSTER_(BADGER3?|LEVELDB|PEBBLE)_/
 
 const letters = (words: readonly string[]): string => words.join('').replaceAll('_', '').toUpperCase()
 
@@ -79,3 +79,12 @@ export const variableWarnings = (env: Environment): readonly { text: string; fix
       const fix = fixFor(name)
       return fix === undefined ? [] : [{ text: `the environment variable ${name} is unknown`, fix }]
     })
+
+/** Warns about variables whose section is missing. `ignored` maps each of them to that section. */
+export const ignoredWarnings = (ignored: ReadonlyMap<string, string>): readonly { text: string; fix: string }[] =>
+  [...ignored].map(([name, section]) => ({
+    text: `the environment variable ${name} has no effect: the configuration has no section ${section}`,
+    fix: section.startsWith('consensus.')
+      ? `unset ${name}, or choose that mode with \`init --consensus ${section.slice('consensus.'.length)}\` (docs/consensus.md)`
+      : `add the section, or unset ${name}`,
+  }))

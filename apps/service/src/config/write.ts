@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN_VALUE } from '@cluster/interface'
 import * as z from 'zod'
+import { modeOf } from './consensus.ts'
 import { formatJson } from './json.ts'
 import { publicJson } from './redact.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
@@ -30,10 +31,10 @@ export function fileOf(config: ServiceConfig): JsonObject {
   return z.encode(serviceSchema, config) as unknown as JsonObject
 }
 
-/** Formats service.json exactly as Go does. The entries of the object `first` are placed at the top of the file. */
-export function formatConfig(config: ServiceConfig, first: JsonObject = {}): string {
+/** Formats service.json exactly as Go does. The entries of `first` and `last` go at the top and the end. */
+export function formatConfig(config: ServiceConfig, first: JsonObject = {}, last: JsonObject = {}): string {
   const file = fileOf(config)
-  const defaults = fileOf(serviceSchema.parse(initFile()))
+  const defaults = fileOf(serviceSchema.parse(initFile('kubo', modeOf(config).name)))
   for (const { path, meta } of FIELDS) {
     const parent = valueAt(file, path.slice(0, -1))
     const key = path.at(-1)
@@ -43,7 +44,7 @@ export function formatConfig(config: ServiceConfig, first: JsonObject = {}): str
   for (const [group, sections] of Object.entries(file)) {
     if (isObject(sections) && Object.keys(sections).length === 0) delete file[group]
   }
-  return formatJson(withSortedMaps({ ...first, ...file }, MAPS, ''), 2)
+  return formatJson(withSortedMaps({ ...first, ...file, ...last }, MAPS, ''), 2)
 }
 
 /** Formats the effective configuration for display, with secrets redacted. */

@@ -1,5 +1,5 @@
-import { RaftFolder } from '@cluster/core'
 import type { Session } from '../commands/base-command.ts'
+import { modeOf } from '../config/consensus.ts'
 import { type LoadedConfig, loadConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { displayConfig } from '../config/write.ts'
@@ -12,8 +12,8 @@ export interface LoadedPeer {
   identity: Identity
 }
 
-/** A `LoadedPeer` with the source of each configuration value. */
-type PeerWithOrigins = LoadedPeer & Pick<LoadedConfig, 'origins'>
+/** A `LoadedPeer` with what else is known about its configuration. */
+export type PeerWithOrigins = LoadedPeer & Pick<LoadedConfig, 'origins' | 'goDatastores'>
 
 /**
  * Loads the configuration and identity from the configuration directory and logs any warnings. Error messages start
@@ -28,7 +28,7 @@ export async function loadPeer(
     for (const warning of loaded.warnings) logger.child('cluster').warn(warningLine(warning))
     const identity = await loadIdentity({ folder, env, legacy: loaded.legacyIdentity, notice: say })
     if (logger.child('config').debugEnabled()) logger.child('config').debug(displayConfig(loaded.config))
-    return { config: loaded.config, origins: loaded.origins, identity }
+    return { config: loaded.config, origins: loaded.origins, goDatastores: loaded.goDatastores, identity }
   })
 }
 
@@ -38,6 +38,6 @@ export async function loadPeer(
  */
 export async function loadLockedPeer(session: Session, say: (text: string) => void): Promise<PeerWithOrigins> {
   const peer = await loadPeer(session, say)
-  await during('loading state', () => new RaftFolder(peer.config.consensus.raft.data_folder).settle())
+  await during('loading state', () => modeOf(peer.config).folder.settle())
   return peer
 }

@@ -1,10 +1,10 @@
 import { UsageError } from '@cluster/cli'
-import { RaftFolder } from '@cluster/core'
 import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { checkCertificates } from '../config/certificates.ts'
+import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { Settings } from '../config/show.ts'
@@ -12,6 +12,7 @@ import { during, Failure, rootCauseOf } from '../failure.ts'
 import { parsePeers } from '../init/peers.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
+import { checkFormerData } from '../upgrade/former-data.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
@@ -21,6 +22,7 @@ export interface DaemonOptions {
   session: Session
   /** The value of `--bootstrap`, or undefined if the flag was not given. */
   bootstrap: string | undefined
+  noTrust?: boolean
   leave: boolean
   stats: boolean
   tracing: boolean
@@ -44,7 +46,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
   try {
     const { identity, ...loaded } = await loadLockedPeer(session, say)
     const { config } = loaded
-    if (options.bootstrap !== undefined && bootstrap.length === 0) await requireExistingLog(config)
+    if (options.bootstrap !== undefined && bootstrap.length === 0) await requireExistingData(config)
     const settings = withFlags(loaded, options)
     const { config: effective } = settings
     const expired = await checkCertificates(config, systemClock.now())
@@ -52,6 +54,9 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     for (const warning of [...expired, ...startWarnings(effective, identity.id, environment)]) {
       session.logger.child('cluster').warn(warningLine(warning))
     }
+    const formerData = await during('preparing data', () =>
+      checkFormerData(session, { ...loaded, identity }, bootstrap),
+    )
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
     const live = new LiveConfig(settings, async () => {
       const fresh = await (session.loadConfig ?? loadConfig)(session)
@@ -66,6 +71,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       live,
       identity,
       bootstrap,
+      trustsBootstrap: !options.noTrust,
+      formerData,
       leaveOnShutdown: effective.cluster.leave_on_shutdown,
       stop: options.stop,
       logger: session.logger,
@@ -104,12 +111,12 @@ async function reloadAndLog(live: LiveConfig, logger: Logger): Promise<void> {
 }
 
 /**
- * Throws if the peer has no raft log yet. Called when `--bootstrap` has an empty value, which usually comes from
+ * Throws if the peer has no data yet. Called when `--bootstrap` has an empty value, which usually comes from
  * `--bootstrap "$PEERS"` with an unset variable. Without this check, the peer would start a new cluster although the
- * user meant to join one. A peer that has a log is already a member and needs no address.
+ * user meant to join one. A peer that has data is already a member and needs no address.
  */
-async function requireExistingLog({ consensus }: ServiceConfig): Promise<void> {
-  if (await new RaftFolder(consensus.raft.data_folder).hasContent()) return
+async function requireExistingData(config: ServiceConfig): Promise<void> {
+  if (await modeOf(config).folder.hasContent()) return
   throw new UsageError(
     '--bootstrap is empty and this peer is not in a cluster yet. Fix: pass the address of a member (is an environment variable unset?), or omit the flag to start a new cluster',
   )

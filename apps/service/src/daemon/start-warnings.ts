@@ -1,5 +1,6 @@
 import { DEFAULT_MAX_VOTERS } from '@cluster/core'
 import { isLoopback, type PeerId } from '@cluster/interface'
+import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
@@ -34,8 +35,9 @@ export function startWarnings(
   id: PeerId,
   environment: RuntimeEnvironment,
 ): readonly ConfigWarning[] {
+  const mode = modeOf(config)
   return [
-    ...peersetWarnings(config.consensus.raft, id),
+    ...(mode.name === 'raft' ? peersetWarnings(mode.section, id) : crdtWarnings(mode.section, config.cluster)),
     ...openApiWarnings(config),
     ...addressWarnings(config, environment),
     ...containerWarnings(config, environment),
@@ -67,7 +69,7 @@ export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[
 }
 
 /** Warns about likely mistakes in `init_peerset`. An empty list is fine: the peer runs alone or joins a cluster. */
-export function peersetWarnings(raft: ServiceConfig['consensus']['raft'], id: PeerId): readonly ConfigWarning[] {
+export function peersetWarnings(raft: RaftMode['section'], id: PeerId): readonly ConfigWarning[] {
   const { init_peerset: peerset, max_voters: maxVoters = DEFAULT_MAX_VOTERS } = raft
   if (peerset.length === 0) return []
   const warnings: ConfigWarning[] = []
@@ -90,6 +92,32 @@ export function peersetWarnings(raft: ServiceConfig['consensus']['raft'], id: Pe
   } else if (voters % 2 === 0) {
     const text = `${voters} voters tolerate ${voters / 2 - 1} failures, the same number as ${voters - 1} voters`
     warnings.push({ text, fix: 'use an odd number of peers' })
+  }
+  return warnings
+}
+
+/** Warns about settings that rarely do what their user expects in crdt mode. */
+export function crdtWarnings(
+  { trusted_peers: trusted }: CrdtMode['section'],
+  cluster: ServiceConfig['cluster'],
+): readonly ConfigWarning[] {
+  const warnings: ConfigWarning[] = []
+  if (trusted.length === 0) {
+    const text =
+      'consensus.crdt.trusted_peers is empty: this peer ignores the pins of all others, except of those given with --bootstrap'
+    warnings.push({
+      text,
+      fix: 'list the ids of the peers that may change the pinset, or "*" for all peers with the secret',
+    })
+  }
+  if (trusted.includes('*') && cluster.secret === undefined) {
+    const text =
+      'all peers are trusted and there is no cluster secret: anyone who can reach this peer can change the pinset'
+    warnings.push({ text, fix: 'set cluster.secret, or list peer ids in consensus.crdt.trusted_peers' })
+  }
+  if (cluster.leave_on_shutdown) {
+    const text = '--leave and cluster.leave_on_shutdown have no effect with crdt: there is no membership to leave'
+    warnings.push({ text, fix: 'to erase the data of this peer, stop it and run `state cleanup`' })
   }
   return warnings
 }

@@ -1,16 +1,18 @@
 import { access, constants, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { divergedError, quarantineFiles, RaftFolder } from '@cluster/core'
+import { divergedError, quarantineFiles, type RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
 import { ClusterError, errorText } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
 import { LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { checkCertificates } from '../config/certificates.ts'
+import { modeOf } from '../config/consensus.ts'
 import { CONFIG_FILE, type LoadedConfig, loadConfig } from '../config/load.ts'
 import { withoutEffectWarnings } from '../config/no-effect.ts'
-import { peersetWarnings } from '../daemon/start-warnings.ts'
+import { crdtWarnings, peersetWarnings } from '../daemon/start-warnings.ts'
 import { findIdentity, IDENTITY_FILE, type Identity } from '../identity.ts'
+import { firstStartWarning } from '../upgrade/former-data.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
 /** The permission bits for group and others. */
@@ -60,7 +62,7 @@ export async function checkConfig(session: Session): Promise<Checked<LoadedConfi
     const value = await loadConfig(session)
     const { config, warnings } = value
     const findings = [
-      pass(CONFIG_FILE, `${path} (raft, ${config.cluster.peername})`),
+      pass(CONFIG_FILE, `${path} (${modeOf(config).name}, ${config.cluster.peername})`),
       ...(await checkPermissions(path)),
     ]
     for (const { text, fix } of [...warnings, ...withoutEffectWarnings(config, session.env)])
@@ -121,36 +123,60 @@ const PENDING = {
   discard: warn('state', `${INTERRUPTED}, and this peer still has its old state`, 'run the import again'),
 } as const
 
-/**
- * Reports whether the raft directory is empty or holds raft data. Also reports if the peer has an unfinished join, or
- * was removed from its cluster.
- */
-export async function checkState({ config }: LoadedConfig): Promise<Checked<boolean>> {
-  const folder = new RaftFolder(config.consensus.raft.data_folder)
+/** Reports whether the peer has data, and whether it can start with what the configuration directory holds. */
+export async function checkState(
+  configFolder: string,
+  loaded: LoadedConfig,
+  self: string | undefined,
+): Promise<Checked<boolean>> {
+  const mode = modeOf(loaded.config)
   try {
-    const pending = await folder.pending()
-    if (pending !== undefined) return { value: true, findings: [PENDING[pending]] }
-    const intent = await folder.joinIntent()
-    const cluster = await folder.clusterId()
-    const hasState = await folder.hasContent()
-    if (intent?.addresses.length === 0) throw new ClusterError('REMOVED', {})
-    if (intent !== undefined) {
-      const { message, fix } = new ClusterError('JOIN_INTENT', { addresses: [...intent.addresses] })
-      return { value: hasState, findings: [warn('state', message, fix)] }
-    }
-    folder.refuseGoData()
-    const divergence = await quarantineFiles(folder.path).read()
-    if (divergence !== undefined) throw divergedError(divergence)
-    const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} belongs to cluster ${cluster}`
-    return { value: hasState, findings: [pass('state', hasState ? text : 'none yet')] }
+    const warning = await firstStartWarning(configFolder, loaded, { self })
+    if (warning !== undefined) return { value: false, findings: [warn('state', warning.text, warning.fix)] }
+    if (mode.name === 'raft') return await checkRaftState(mode.folder)
+    const value = await mode.folder.hasContent()
+    return { value, findings: [pass('state', value ? `in ${mode.folder.path}` : 'none yet')] }
   } catch (err) {
     return { value: undefined, findings: [failed('state', err)] }
   }
 }
 
-export function checkPeerset({ config }: LoadedConfig, { id }: Identity): readonly Finding[] {
-  const peerset = config.consensus.raft.init_peerset
-  const warnings = peersetWarnings(config.consensus.raft, id)
+/**
+ * Reports whether the raft directory is empty or holds raft data. Also reports if the peer has an unfinished join, or
+ * was removed from its cluster.
+ */
+async function checkRaftState(folder: RaftFolder): Promise<Checked<boolean>> {
+  const pending = await folder.pending()
+  if (pending !== undefined) return { value: true, findings: [PENDING[pending]] }
+  const intent = await folder.joinIntent()
+  const cluster = await folder.clusterId()
+  const hasState = await folder.hasContent()
+  if (intent?.addresses.length === 0) throw new ClusterError('REMOVED', {})
+  if (intent !== undefined) {
+    const { message, fix } = new ClusterError('JOIN_INTENT', { addresses: [...intent.addresses] })
+    return { value: hasState, findings: [warn('state', message, fix)] }
+  }
+  folder.refuseGoData()
+  const divergence = await quarantineFiles(folder.path).read()
+  if (divergence !== undefined) throw divergedError(divergence)
+  const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} belongs to cluster ${cluster}`
+  return { value: hasState, findings: [pass('state', hasState ? text : 'none yet')] }
+}
+
+/** Checks the list of peers in the consensus section. `newPeer` is undefined once the peer has data. */
+export function checkPeerset({ config }: LoadedConfig, newPeer: Identity | undefined): readonly Finding[] {
+  const mode = modeOf(config)
+  if (mode.name === 'crdt') {
+    const { trusted_peers: trusted } = mode.section
+    const found = crdtWarnings(mode.section, config.cluster).map(({ text, fix }) => warn('crdt', text, fix))
+    return found.length > 0
+      ? found
+      : [pass('trusted_peers', trusted.includes('*') ? 'all peers with the secret' : trusted.join(', '))]
+  }
+  // `init_peerset` is only used at the very first start.
+  if (newPeer === undefined) return []
+  const peerset = mode.section.init_peerset
+  const warnings = peersetWarnings(mode.section, newPeer.id)
   if (warnings.length > 0) return warnings.map(({ text, fix }) => warn('init_peerset', text, fix))
   const text =
     peerset.length === 0 ? 'empty: this peer starts alone, or joins with --bootstrap' : `${peerset.length} peers`
@@ -175,7 +201,7 @@ export async function checkPeerstore(
   )
   const known = [...config.cluster.peer_addresses, ...addresses.map(({ address }) => address)]
   const others = [...new Set(known)].filter((address) => self === undefined || !address.endsWith(`/p2p/${self}`))
-  const missing = config.consensus.raft.init_peerset.filter(
+  const missing = (config.consensus.raft?.init_peerset ?? []).filter(
     (peer) => peer !== self && !others.some((address) => address.endsWith(`/p2p/${peer}`)),
   )
   if (missing.length > 0) {

@@ -2,6 +2,7 @@ import { divergedError } from '@cluster/core'
 import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf } from '../status/own-client.ts'
+import { syncText } from '../status/sync-text.ts'
 import { checkPeerUsers } from './api-users.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
@@ -17,7 +18,7 @@ export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus
   }
 }
 
-/** Asks the running peer whether any pinsets have diverged, any pins lack replicas, or any peers lack users. */
+/** Asks the running peer whether it is synced, any pinsets have diverged, any pins lack replicas, or any peers lack users. */
 export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
   const { client } = clientOf(config)
@@ -30,11 +31,30 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
     return [warn('history', `cannot query the running peer: ${errorText(err)}`, 'check its log')]
   }
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
+  const { raft } = config.consensus
   return [
-    ...historyFindings(status, self),
-    ...voterFindings(status, config.consensus.raft, members),
+    ...(raft === undefined
+      ? syncFindings(status)
+      : [...historyFindings(status, self), ...voterFindings(status, raft, members)]),
     ...replicaFindings(status),
     ...(await checkPeerUsers(client)),
+  ]
+}
+
+const SYNC_FIXES = {
+  waiting:
+    'start a peer that consensus.crdt.trusted_peers lists, and check that both have the same secret and cluster_name. If it is not in the peerstore, pass its address with --bootstrap',
+  syncing:
+    'wait. If the number does not change, start the peer that made those writes. If it is lost for good, stop this peer and run `state crdt mark-clean`',
+} as const
+
+function syncFindings({ sync }: PeerStatus): readonly Finding[] {
+  if (sync === undefined) return []
+  const text = syncText(sync)
+  return [
+    sync.state === 'synced'
+      ? pass('sync', text)
+      : warn('sync', `${text}; until then it unpins nothing`, SYNC_FIXES[sync.state]),
   ]
 }
 

@@ -129,7 +129,7 @@ export interface LocalPeerInfo {
 }
 
 /**
- * Checks whether a majority of the expected peers is reachable. Before this peer's first start, the expected peers are
+ * With raft, checks whether a majority of the expected peers is reachable. Before this peer's first start, the expected peers are
  * those in `init_peerset`. Afterwards they are the voters of the running peer, or else the peers in the peerstore file.
  */
 export function checkQuorum(
@@ -137,8 +137,10 @@ export function checkQuorum(
   { id: self, isMember, status }: LocalPeerInfo,
   dials: readonly DialResult[],
 ): readonly Finding[] {
+  const { raft } = consensus
+  if (raft === undefined) return []
   if (status?.role === 'outsider') return [warn('majority', 'this peer is not in the peerset', OUTSIDER_FIX)]
-  const others = isMember ? dials.map(({ peer }) => peer) : consensus.raft.init_peerset
+  const others = isMember ? dials.map(({ peer }) => peer) : raft.init_peerset
   const peers = [...new Set([...others, self])]
   if (peers.length === 1) return []
   const voters = status?.quorum?.voters ?? peers
@@ -159,7 +161,7 @@ export function checkQuorum(
   const missing = `; unreachable: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
   if (!isMember) return [warn('majority', `${text}${missing}`, 'start these peers within wait_for_leader_timeout')]
   // Only a running peer knows who votes. In a larger cluster, the unreachable peers may all be non-voters.
-  if (status?.quorum === undefined && peers.length > (consensus.raft.max_voters || DEFAULT_MAX_VOTERS))
+  if (status?.quorum === undefined && peers.length > (raft.max_voters || DEFAULT_MAX_VOTERS))
     return [warn('majority', `${text} if all of them vote${missing}`, 'start this peer, and run `doctor` again')]
   const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_OUTAGE_MS
   const since =

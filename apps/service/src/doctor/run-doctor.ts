@@ -61,12 +61,11 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* await checkTls(loaded.value, systemClock.now())
   for (const { text, fix } of openApiWarnings(config)) yield warn('API', text, fix)
   yield* checkApiUsers(config)
-  const state = await checkState(loaded.value)
+  const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
   if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
-  // `init_peerset` is only used at the very first start.
   const newPeer = state.value === false ? identity.value : undefined
-  if (newPeer !== undefined) yield* checkPeerset(loaded.value, newPeer)
+  yield* checkPeerset(loaded.value, newPeer)
   const known = await checkPeerstore(folder, loaded.value, identity.value?.id)
   yield* known.findings
   yield* await checkPorts(config, pid !== undefined)

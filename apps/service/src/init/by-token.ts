@@ -68,7 +68,7 @@ export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer:
     ...(isOverridden && ours !== offer.fingerprint
       ? ['CLUSTER_SECRET is not the secret of the cluster to join, and would override it: unset the variable']
       : []),
-    ...(consensus.raft.init_peerset.length > 0
+    ...(consensus.raft?.init_peerset.length
       ? ['CLUSTER_RAFT_INITPEERSET is for a new cluster, and cannot be combined with a join token: unset it']
       : []),
   ]

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { readSecret, UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
@@ -11,13 +11,15 @@ import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
+import { raftOf } from '../config/consensus.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
 import { applyEnvironment, plainValue } from '../config/environment.ts'
+import { GO_DATASTORES, isGoDatastore } from '../config/go-datastore.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
 import { addAbsentObjects, CONFIG_FILE, legacyIdentityOf } from '../config/load.ts'
 import { problemTexts } from '../config/problems.ts'
-import { initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
-import { variableWarnings } from '../config/variable-names.ts'
+import { type ConsensusName, initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
+import { ignoredWarnings, variableWarnings } from '../config/variable-names.ts'
 import { type JsonObject, setAt } from '../config/walk.ts'
 import { formatConfig } from '../config/write.ts'
 import { isContainer } from '../container.ts'
@@ -75,11 +77,11 @@ export interface InitOptions {
 /** Writes the files of a new peer. All input is validated before anything is written. */
 export async function initialise(options: InitOptions): Promise<void> {
   const { session } = options
-  const ipfs = checkChoices(options)
+  const kinds = checkChoices(options)
   const seeded = await fromSeed(options.seed)
   if (seeded !== undefined) await checkSeeded(options, seeded)
   const token = await tokenOf(options)
-  if (token !== undefined) return initialiseByToken(options, token, { ipfs, seeded })
+  if (token !== undefined) return initialiseByToken(options, token, { ...kinds, seeded })
   const peers = parsePeers(options.peers ?? '', '--peers', seeded?.initialPeers)
   const has = (name: string) => existsSync(join(session.folder, name))
   const isInitialized = has(CONFIG_FILE) || has(IDENTITY_FILE)
@@ -93,7 +95,7 @@ export async function initialise(options: InitOptions): Promise<void> {
     const old = await identityInConfig(session.folder)
     if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
-    const config = await configOf(options, { ipfs, peers, seeded, secret })
+    const config = await configOf(options, { ...kinds, peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
     const raft = new RaftFolder(raftFolderPath(session.folder, config))
     const abandonsJoin = await checkUnfinishedJoin(session, raft)
@@ -122,7 +124,7 @@ export async function initialise(options: InitOptions): Promise<void> {
 async function initialiseByToken(
   options: InitOptions,
   token: string,
-  { ipfs, seeded }: Pick<Choices, 'ipfs' | 'seeded'>,
+  { seeded, ...kinds }: Kinds & Pick<Choices, 'seeded'>,
 ): Promise<void> {
   const { session, say } = options
   const { folder, env } = session
@@ -133,9 +135,9 @@ async function initialiseByToken(
   const { checkToken } = await import('../invitations/redeem.ts')
   const checked = await during('joining', () => checkToken(token, identity.privateKey, systemClock))
   const peers = parsePeers(checked.addresses.join(), "the inviting peer's")
-  const draft = await configOf(options, { ipfs, peers: [], seeded: undefined, offer: checked.offer })
+  const draft = await configOf(options, { ...kinds, peers: [], seeded: undefined, offer: checked.offer })
   checkJoiningConfig(draft, checked.offer, env)
-  const raft = new RaftFolder(raftFolderPath(folder, draft))
+  const raft = new RaftFolder(resolve(folder, raftOf(draft).section.data_folder || 'raft'))
   await rejectUsedFolder(session, raft)
   await redeemInto(session, created, checked, async (secret) => {
     if (created !== undefined) say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
@@ -154,6 +156,10 @@ async function tokenOf(options: InitOptions): Promise<string | undefined> {
   // Docker Compose turns an unset variable into an empty string.
   const given = options.join ?? (plainValue(readSecret(session.env, 'CLUSTER_JOINTOKEN') ?? '') || undefined)
   if (given === undefined) return undefined
+  if (options.consensus === 'crdt')
+    throw new UsageError(
+      'a join token cannot be combined with --consensus crdt, because a crdt cluster has no membership. Fix: set CLUSTER_SECRET to the secret of the cluster, and pass the addresses of its trusted peers with --peers',
+    )
   const others = {
     'a source URL': source,
     '--custom-secret': customSecret,
@@ -192,15 +198,10 @@ async function promptForToken({ input, output }: InitOptions): Promise<string> {
   }
 }
 
-function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): 'kubo' | 'embedded' {
-  if (consensus === 'crdt') {
-    throw new UsageError(
-      'error choosing consensus: crdt is not supported, only raft. Fix: omit --consensus, or use --consensus raft',
-    )
-  }
-  if (consensus !== 'raft')
-    throw new UsageError(`error choosing consensus: "${consensus}": flag value must be set to 'raft'`)
-  if (!['leveldb', 'badger', 'badger3', 'pebble'].includes(datastore)) {
+function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): Kinds {
+  if (consensus !== 'raft' && consensus !== 'crdt')
+    throw new UsageError(`error choosing consensus: "${consensus}": flag value must be set to 'raft' or 'crdt'`)
+  if (!isGoDatastore(datastore)) {
     throw new UsageError(
       `error choosing datastore: flag value must be set to 'leveldb', 'badger', 'badger3' or 'pebble', not "${datastore}"`,
     )
@@ -212,7 +213,7 @@ function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): 'kub
   if (source !== undefined && !/^https?:\/\//.test(source)) {
     throw new UsageError(`error in the source URL "${source}": it must start with http:// or https://`)
   }
-  return ipfs
+  return { ipfs, consensus }
 }
 
 async function checkSeeded({ session, source }: InitOptions, { identity, initialPeers }: Seeded): Promise<void> {
@@ -262,8 +263,15 @@ async function rejectLostIdentity({ folder, force, env }: Session): Promise<void
   )
 }
 
-interface Choices {
+interface Kinds {
   ipfs: 'kubo' | 'embedded'
+  consensus: ConsensusName
+}
+
+/** The key of each consensus section that receives the ids of the initial peers. */
+const PEERS_KEY = { raft: 'init_peerset', crdt: 'trusted_peers' } as const
+
+interface Choices extends Kinds {
   peers: readonly InitialPeer[]
   seeded: Seeded | undefined
   /** The secret that the user has typed. */
@@ -274,18 +282,20 @@ interface Choices {
 
 async function configOf(
   { session, randomPorts }: InitOptions,
-  { ipfs, peers, seeded, secret, offer }: Choices,
+  { ipfs, consensus, peers, seeded, secret, offer }: Choices,
 ): Promise<ServiceConfig> {
   // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
-  const file = structuredClone(initFile(ipfs)) as unknown as JsonObject
+  const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
   if (randomPorts) await withRandomPorts(file)
   if (offer !== undefined) inherit(file, offer)
-  const { setBy, problems } = applyEnvironment(file, session.env)
+  const { setBy, problems, ignored } = applyEnvironment(file, session.env)
+  const ofOtherMode = new Map([...ignored].filter(([, section]) => section.startsWith('consensus.')))
+  for (const warning of ignoredWarnings(ofOtherMode)) session.logger.child('config').warn(warningLine(warning))
   if (secret !== undefined) setAt(file, ['cluster', 'secret'], secret)
   const first = seeded?.initialPeers.length ? seeded.initialPeers : peers.map(({ id }) => id)
-  if (first.length > 0) setAt(file, ['consensus', 'raft', 'init_peerset'], [...new Set(first)])
+  if (first.length > 0) setAt(file, ['consensus', consensus, PEERS_KEY[consensus]], [...new Set(first)])
   const result = serviceSchema.safeParse(file)
   const all = [...problems, ...(result.success ? [] : problemTexts(result.error.issues, file, setBy))]
   if (!result.success || all.length > 0) {
@@ -329,7 +339,7 @@ async function write(
 
 const save = (file: string, content: string, mode?: number) => onDisk(file, () => writeDurably(file, content, mode))
 
-async function saveConfig({ session, say, source }: InitOptions, config: ServiceConfig): Promise<void> {
+async function saveConfig({ session, say, source, datastore }: InitOptions, config: ServiceConfig): Promise<void> {
   const { folder, env, logger } = session
   for (const warning of variableWarnings(env)) logger.child('config').warn(warningLine(warning))
   if (config.cluster.secret === undefined && source === undefined) {
@@ -340,7 +350,9 @@ async function saveConfig({ session, say, source }: InitOptions, config: Service
   await during('saving configuration', async () => {
     if (source !== undefined) return save(file, formatJson({ source }, 2))
     await save(join(folder, SCHEMA_FILE), JSON.stringify(editorSchema()), 0o666)
-    await save(file, formatConfig(config, { $schema: `./${SCHEMA_FILE}` }))
+    const forGo =
+      config.consensus.crdt && isGoDatastore(datastore) ? { datastore: { [datastore]: GO_DATASTORES[datastore] } } : {}
+    await save(file, formatConfig(config, { $schema: `./${SCHEMA_FILE}` }, forGo))
   })
   say(`configuration written to ${file}.`)
 }

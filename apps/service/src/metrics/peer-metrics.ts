@@ -1,4 +1,4 @@
-import type { ComposedPeer } from '@cluster/core'
+import type { ComposedPeer, Peer } from '@cluster/core'
 import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES } from '@cluster/interface'
 import type { RequestRecord } from '@cluster/rest-api'
@@ -26,7 +26,7 @@ export class PeerMetrics {
     name: 'ipfscluster_raft_commit_duration_seconds',
     help: 'Time to replicate a write to a quorum, as measured by the leader',
     buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 2, 10],
-    registers: [this.#registry],
+    registers: [],
   })
 
   /** Returns all metrics in the Prometheus text format. */
@@ -51,23 +51,17 @@ export class PeerMetrics {
   }
 
   /** Registers the metrics of the peer. Call this once, after the peer has been created. */
-  follow(peer: ComposedPeer, host: Pick<Host, 'getConnections'>): void {
+  follow({ cluster, session }: Peer, host: Pick<Host, 'getConnections' | 'peerId'>): void {
     collectDefaultMetrics({ register: this.#registry })
-    let { term } = peer.raft.status()
-    peer.raft.onChange((change) => {
-      if (change.term > term) this.#elections++
-      term = change.term
-    })
-    registerPinGauges(this.#registry, peer)
-    this.#ipfs(peer)
-    this.#raft(peer)
+    registerPinGauges(this.#registry, { state: session.pinset, cluster })
+    this.#ipfs(cluster, host.peerId.toString())
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
     this.#gauge('network_streams', 'Open streams on connections to other peers', () =>
       host.getConnections().reduce((sum, { streams }) => sum + streams.length, 0),
     )
   }
 
-  #ipfs({ cluster, raft }: ComposedPeer): void {
+  #ipfs(cluster: Peer['cluster'], self: string): void {
     const counter = (name: string, help: string, value: (counts: IpfsCounts) => number) =>
       this.#counter(name, help, () => (this.#counts === undefined ? 0 : value(this.#counts)))
     this.#gauge('pins_ipfs_pins', 'Current number of items pinned on IPFS', () => this.#counts?.pinned ?? 0)
@@ -81,15 +75,35 @@ export class PeerMetrics {
       'informer_disk',
       'Free IPFS storage of this peer in bytes, as used to rank peers for new pins. If metric_type is reposize, the value is the repository size with a minus sign',
       () => {
-        const own = ['freespace', 'reposize']
-          .flatMap((name) => cluster.metrics(name))
-          .find(({ peer }) => peer === raft.id)
+        const own = ['freespace', 'reposize'].flatMap((name) => cluster.metrics(name)).find(({ peer }) => peer === self)
         return Number(own?.weight ?? 0)
       },
     )
   }
 
-  #raft({ raft, cluster }: ComposedPeer): void {
+  /** Registers the metrics that only a crdt peer has. */
+  followCrdt({ session }: Peer): void {
+    const sync = () => session.status().sync
+    this.#gauge('crdt_synced', '1 if this peer has merged all writes that it has heard of, otherwise 0', () =>
+      Number(sync()?.state === 'synced'),
+    )
+    this.#gauge('crdt_heads', 'Number of heads of the crdt DAG', () => sync()?.heads ?? 0)
+    this.#gauge('crdt_height', 'Greatest priority in the crdt DAG', () => sync()?.height ?? 0)
+    this.#gauge(
+      'crdt_missing_nodes',
+      'Nodes of the crdt DAG that are known to be missing',
+      () => sync()?.missingNodes ?? 0,
+    )
+  }
+
+  /** Registers the metrics that only a raft peer has. */
+  followRaft({ raft, cluster }: ComposedPeer): void {
+    this.#registry.registerMetric(this.#commits)
+    let { term } = raft.status()
+    raft.onChange((change) => {
+      if (change.term > term) this.#elections++
+      term = change.term
+    })
     this.#gauge('raft_term', 'Current raft term', () => raft.status().term)
     this.#gauge('raft_commit_index', 'Index of the last committed log entry', () => raft.status().commit)
     this.#gauge('raft_applied_index', 'Index of the last log entry applied to the pinset', () => raft.status().applied)
@@ -117,7 +131,7 @@ export class PeerMetrics {
       registers: [this.#registry],
       collect() {
         const { role: current } = cluster.peerStatus()
-        for (const role of PEER_ROLES) this.set({ role }, role === current ? 1 : 0)
+        for (const role of PEER_ROLES) if (role !== 'peer') this.set({ role }, role === current ? 1 : 0)
       },
     })
   }

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { createPeer, type PeerOptions, type RaftPeer } from '@cluster/core'
+import type { Peer } from '@cluster/core'
 import { HostPubSub, onDuplicateIdentity } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
-import { assertNotDiverged, type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import { Stops, systemRandom } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
@@ -10,15 +10,18 @@ import { backupSettingsOf } from '../backup/section.ts'
 import { clashOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { shownValues } from '../config/show.ts'
+import { warningLine } from '../daemon/start-warnings.ts'
 import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
+import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { Apis } from './apis.ts'
+import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
 import { lateApi } from './late-api.ts'
 import { createNetwork, type Network } from './network.ts'
 import { metricsOf, tracingOf } from './observability.ts'
-import { peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
+import { peerSettings, peerstorePath } from './settings.ts'
 
 export interface RunPeerOptions {
   configFolder: string
@@ -28,7 +31,11 @@ export interface RunPeerOptions {
   identity: Identity
   /** Multiaddresses of peers to join, each with a peer id. */
   bootstrap: readonly string[]
+  /** Whether a crdt peer trusts the peers in `bootstrap` during this run. Default: true. */
+  trustsBootstrap?: boolean | undefined
   leaveOnShutdown: boolean
+  /** A directory with a pinset that this peer cannot read. */
+  formerData?: FormerData | undefined
   /**
    * Aborts the start at any point. Components that have already started must still be stopped with `RunningPeer.stop`.
    */
@@ -81,7 +88,7 @@ async function startDaemonPeer(
   starting: AbortController,
   observers: Stops,
 ): Promise<RunningPeer> {
-  const { config, configFolder, identity, live, clock, logger } = options
+  const { config, configFolder, identity, live, bootstrap, trustsBootstrap = true, clock, logger } = options
   const inviter = new Inviter({
     self: identity.id,
     secret: config.cluster.secret,
@@ -95,19 +102,27 @@ async function startDaemonPeer(
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
   const late = lateApi(live && { reloadConfig: () => live.reload() })
   const listening = new AbortController()
-  let peer: RaftPeer | undefined
-  await apis.offerOn(network.host)
+  const consensus = daemonConsensus(config, {
+    self: identity.id,
+    host: network.host,
+    bootstrap,
+    trustsBootstrap,
+    metrics,
+    logger: logger.child('cluster'),
+  })
+  let peer: Peer | undefined
+  if (consensus.sharesHost) await apis.offerOn(network.host)
   await onDuplicateIdentity(network.host, (place, from) => {
-    // Two processes with one identity could vote twice in one election. The report makes this peer exit, so accept it
-    // only from a member, or from anyone while this peer knows no members.
-    const members = peer?.membership.peers() ?? []
-    if (members.length > 0 && !members.includes(from)) return
+    if (!consensus.believes(peer, from)) return
     const error = new ClusterError('IDENTITY_IN_USE', { peer: identity.id, place })
     if (peer === undefined) starting.abort(error)
     else peer.fail(error)
   })
-  peer = await createPeer({
-    ...clusterOptionsOf(options),
+  peer = await consensus.start({
+    version: pjson.version,
+    settings: peerSettings(config, options.leaveOnShutdown),
+    clock,
+    logger,
     network,
     pubsub: new HostPubSub(network.host),
     host: { ...hostInfoOf(options, network, apis), invitations: inviter },
@@ -115,12 +130,11 @@ async function startDaemonPeer(
     freeBytes: ipfs.freeBytes,
     onRemoved: ipfs.whenUnneeded,
     tracing,
-    onCommit: metrics?.observeCommit,
     signal: starting.signal,
     waitUntilReady: false,
     listeners: {
       async start() {
-        await apis.start(late.api, network.addresses())
+        await apis.start(late.api, consensus.sharesHost ? network.addresses() : [])
         if (live !== undefined) onReload(live, listening.signal, (next) => apis.configure(next))
       },
       async stop() {
@@ -130,11 +144,8 @@ async function startDaemonPeer(
       },
     },
   })
-  // The file is in the raft directory, so that the invitations end when this peer leaves its cluster.
-  await inviter.open(
-    join(raftFolderPath(configFolder, config), 'invitations.json'),
-    invitingPeerOf(options, peer, network),
-  )
+  // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
+  await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
   late.open(peer.cluster)
   metrics?.follow(peer, network.host)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }
@@ -159,22 +170,6 @@ function networkOf(
   })
 }
 
-function clusterOptionsOf(options: RunPeerOptions): Partial<PeerOptions> {
-  const { config, configFolder, identity, bootstrap, leaveOnShutdown, clock, logger } = options
-  const { init_peerset: listed, wait_for_leader_timeout: bootstrapTimeoutMs } = config.consensus.raft
-  return {
-    version: pjson.version,
-    settings: peerSettings(config, leaveOnShutdown),
-    raftFolder: raftFolderPath(configFolder, config),
-    // As in Go, a peer is an initial peer even if `init_peerset` omits it.
-    ...(listed.length > 0 && { initPeerset: [...listed, identity.id] }),
-    bootstrap,
-    bootstrapTimeoutMs,
-    clock,
-    logger,
-  }
-}
-
 const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network, apis: Apis) => ({
   addresses: () => network.addresses(),
   bandwidth: () => network.bandwidth.byProtocol(),
@@ -183,24 +178,24 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })
 
-function invitingPeerOf({ config, live }: RunPeerOptions, { session }: RaftPeer, network: Network): InvitingPeer {
-  const members = () => session.peers.storagePeers()
+function invitingPeerOf(
+  { config, live }: RunPeerOptions,
+  peer: Peer,
+  network: Network,
+  consensus: DaemonConsensus,
+): InvitingPeer {
+  const { session } = peer
   return {
-    members,
+    members: () => session.peers.storagePeers(),
+    assertMember: () => consensus.assertCanInvite(peer),
     cluster: () => session.status().cluster,
-    assertMember() {
-      assertNotDiverged(session.divergence())
-      // A peer that has not caught up may have been removed while it was down.
-      session.readiness.assertCaughtUp()
-      if (!members().includes(network.self)) throw new ClusterError('REMOVED', {})
-    },
     addressesOf: (member) => (member === network.self ? network.addresses() : network.book.addressesOf(member)),
     settings: () => shownValues(live?.settings ?? { config, origins: new Map() }),
   }
 }
 
 /** Applies configuration reloads, and starts the daemon's own tasks once the peer is ready. */
-async function serve(options: RunPeerOptions, peer: RaftPeer, ipfs: Ipfs, signal: AbortSignal): Promise<void> {
+async function serve(options: RunPeerOptions, peer: Peer, ipfs: Ipfs, signal: AbortSignal): Promise<void> {
   const { live, clock } = options
   const { cluster } = peer
   const logger = options.logger.child('cluster')
@@ -226,6 +221,8 @@ async function serve(options: RunPeerOptions, peer: RaftPeer, ipfs: Ipfs, signal
     await peer.stopped
     throw new ClusterError('STOPPED', {})
   }
+  if (options.formerData !== undefined && peer.session.pinset.count === 0)
+    logger.warn(warningLine(emptyPinsetWarning(options.formerData)))
   ipfs.onDoubt(() => void recoverLocalPins(peer).catch((err: unknown) => logger.warn(errorText(err))))
   backups = new ScheduledBackups({ cluster, clock, logger }, signal)
   backups.configure(backupSettingsOf((live?.config ?? options.config).cluster))
@@ -238,6 +235,6 @@ function onReload(live: LiveConfig, signal: AbortSignal, listener: Parameters<Li
   signal.addEventListener('abort', () => void remove(), { once: true })
 }
 
-async function recoverLocalPins({ cluster }: RaftPeer): Promise<void> {
+async function recoverLocalPins({ cluster }: Peer): Promise<void> {
   for await (const _ of cluster.recoverAll({ local: true }));
 }

@@ -1,20 +1,7 @@
-import { randomBytes } from 'node:crypto'
-import { rm } from 'node:fs/promises'
-import {
-  importPins,
-  initialVoters,
-  lastApplied,
-  levelStores,
-  type PinOverrides,
-  PinState,
-  RaftFolder,
-  teeToSnapshot,
-} from '@cluster/core'
+import { importPins, type PinOverrides } from '@cluster/core'
 import { ClusterError, type ErrorData, isClusterError, type Logger, type PeerId } from '@cluster/interface'
-import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
-import { systemClock } from '@cluster/runtime'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { cleanRaftFolder } from './clean.ts'
+import { storedStateOf } from './stored-state.ts'
 
 /** Options that, if set, override those of every imported pin. */
 export interface Overrides {
@@ -34,65 +21,25 @@ export interface ImportRequest {
   logger: Logger
 }
 
-/**
- * Replaces the state of a stopped peer with the pins from the input and returns their number. With an `init_peerset`,
- * all listed peers must import the same pins before they start. Without one, this peer forms a single-peer cluster that
- * others can join.
- */
+/** Replaces the state of a stopped peer with the pins from the input and returns their number. */
 export async function importState(request: ImportRequest): Promise<number> {
   const { peer, input, name, overrides, allowEmpty, logger } = request
-  const voters = initialVoters(peer.config.consensus.raft.init_peerset, peer.identity.id)
+  let count = 0
   const pins = async function* () {
-    let isEmpty = true
     for await (const records of importPins(input, { file: name, overrides: given(overrides), limitsSize: true })) {
-      isEmpty &&= records.length === 0
+      count += records.length
       yield records
     }
-    if (isEmpty && !allowEmpty)
+    if (count === 0 && !allowEmpty)
       throw new ClusterError('BAD_REQUEST', {
         why: `${name}: it contains no pins. If that is intended, add --allow-empty`,
       })
   }
   try {
-    const count = await replaceState(peer, voters, pins(), logger)
-    if (voters.length > 1)
-      logger.info(`init_peerset: import the same pins on each of ${voters.join(', ')}, then start them`)
+    await storedStateOf(peer, logger).import(pins())
     return count
   } catch (err) {
     throw isClusterError(err, 'DATA_DAMAGED') && err.data.file === name ? badInput(err.data) : err
-  }
-}
-
-/**
- * Replaces the state of a stopped peer with the state of a new cluster. `voters` are its members, and the given pin
- * records are its pinset. Returns the number of pins. The new state is built in a separate directory and only replaces
- * the old one when it is complete. The old state is kept as a backup.
- */
-export async function replaceState(
-  peer: LoadedPeer,
-  voters: readonly PeerId[],
-  pins: AsyncIterable<readonly Uint8Array[]>,
-  logger: Logger,
-): Promise<number> {
-  const target = new RaftFolder(peer.config.consensus.raft.data_folder)
-  const draft = await target.draft()
-  await rm(draft.path, { recursive: true, force: true })
-  try {
-    await draft.create()
-    const meta = snapshotOf(voters, await lastApplied(target.statePath))
-    let count = 0
-    const counted = async function* () {
-      for await (const records of pins) {
-        count += records.length
-        yield records
-      }
-    }
-    await buildState(draft, { self: peer.identity.id, meta }, counted(), logger)
-    await cleanRaftFolder(peer.config, logger, draft)
-    return count
-  } catch (err) {
-    await rm(draft.path, { recursive: true, force: true })
-    throw err
   }
 }
 
@@ -105,55 +52,3 @@ const given = ({ replicationFactorMin: min, replicationFactorMax: max, allocatio
   ...(max > 0 && { replicationFactorMax: max }),
   ...(allocations.length > 0 && { allocations }),
 })
-
-/**
- * The log index of the snapshot that an import creates. Go uses the same index. All voters must use the same value,
- * because their logs continue from this index.
- */
-const FIRST_INDEX = 2
-
-/**
- * Returns the metadata of the snapshot that holds the imported pins. `replaced` is the last log index of the old state.
- * If there is only one voter, the snapshot gets a higher index than that. A `GET /events` client that resumes from an
- * old index is then told to reread the whole pinset.
- */
-const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta => ({
-  index: voters.length === 1 ? Math.max(FIRST_INDEX, replaced + 1) : FIRST_INDEX,
-  term: 1,
-  configuration: { servers: voters.map((id) => ({ id, suffrage: 'voter' })) },
-  configurationIndex: 1,
-})
-
-/** Builds the state and the initial snapshot in a single pass over the pins. */
-async function buildState(
-  folder: RaftFolder,
-  { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
-  pins: AsyncIterable<readonly Uint8Array[]>,
-  logger: Logger,
-): Promise<void> {
-  const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
-  await storage.open()
-  try {
-    const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
-    const sink = await storage.createSnapshot(meta)
-    try {
-      await state.replaceWith(
-        meta.index,
-        teeToSnapshot(pins, (bytes) => sink.write(bytes)),
-      )
-    } catch (err) {
-      await sink.abort()
-      throw err
-    } finally {
-      await state.close()
-    }
-    await sink.commit()
-    // Generate a cluster id now if this peer is the only voter. Without an id, this peer would accept raft messages
-    // from its former cluster, and could follow or vote for a peer of that cluster. A cluster with several voters gets
-    // its id from its first leader instead.
-    const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
-    await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
-  } finally {
-    await storage.close()
-  }
-}

@@ -9,9 +9,8 @@ import type { Session } from '../commands/base-command.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
-import { exportedLines } from './export.ts'
-import { replaceState } from './import.ts'
 import { type Factors, RestoreNotes, withFactors } from './restored-pins.ts'
+import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 export interface RestoreCommand {
@@ -26,8 +25,8 @@ export interface RestoreCommand {
 }
 
 /**
- * Verifies a backup and reports what restoring it would change. Then makes the stopped peer the only voter of a new
- * cluster that has the pins from the backup.
+ * Verifies a backup and reports what restoring it would change. Then replaces the state of the stopped peer with the
+ * pins from the backup.
  */
 export async function runRestore(command: RestoreCommand): Promise<void> {
   const { session, file, isDryRun, factors, say, input, output } = command
@@ -42,13 +41,8 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     if (isDryRun) return
     if (!(session.force || (await confirm(command))))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
-    const count = await during('restoring state', () =>
-      replaceState(peer, [peer.identity.id], recordsOf(backup, factors), logger),
-    )
-    logger.info(
-      `state restored: ${count} pins. This peer is the only member of a new cluster. Start it first; then run ` +
-        '`state cleanup` on each other peer and start it with --bootstrap and the address of this peer',
-    )
+    const next = await during('restoring state', () => storedStateOf(peer, logger).restore(recordsOf(backup, factors)))
+    logger.info(`state restored: ${pins} pins. ${next}`)
   })
 }
 
@@ -115,6 +109,6 @@ async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable
 
 async function* currentPins(peer: LoadedPeer, logger: Logger): AsyncGenerator<readonly Pin[]> {
   const reader = new PinTextReader({ file: 'the current state' })
-  for await (const text of exportedLines(peer, logger))
+  for await (const text of storedStateOf(peer, logger).lines())
     yield reader.read(Buffer.from(text)).map((record) => decodePinRecord(record))
 }

@@ -1,13 +1,14 @@
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { type LoadedPeer, loadLockedPeer } from '../daemon/load-peer.ts'
+import { loadLockedPeer, type PeerWithOrigins } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
+import { rejectStrandedData } from '../upgrade/former-data.ts'
 
 /** Runs a command on the data of a stopped peer while holding the lock on its configuration directory. */
 export async function withStoppedPeer<T>(
   session: Session,
   say: (text: string) => void,
-  run: (peer: LoadedPeer) => Promise<T>,
+  run: (peer: PeerWithOrigins) => Promise<T>,
 ): Promise<T> {
   const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
   try {
@@ -16,3 +17,10 @@ export async function withStoppedPeer<T>(
     lock.release()
   }
 }
+
+/** Like `withStoppedPeer`, for a command that must not mistake a pinset that it cannot read for an empty one. */
+export const withStoredPinset: typeof withStoppedPeer = (session, say, run) =>
+  withStoppedPeer(session, say, async (peer) => {
+    await during('loading state', () => rejectStrandedData(session.folder, peer))
+    return run(peer)
+  })

@@ -19,6 +19,7 @@ import { during } from '../failure.ts'
 import { readIdentityFile, withEnvironment } from '../identity.ts'
 import { clientOf } from './own-client.ts'
 import { replicaProblems } from './replica-problems.ts'
+import { syncText } from './sync-text.ts'
 
 const POLL_MS = 200
 
@@ -84,18 +85,20 @@ export interface StatusFacts {
 }
 
 export function statusLine({ status, self, peers }: StatusFacts): string {
-  const { ready, role, leader, appliedIndex, commitIndex, cluster } = status
+  const { ready, role, leader, appliedIndex, commitIndex, cluster, sync } = status
   const up = peers.filter(({ error }) => error === '').length
   const missing = peers.filter(({ error }) => error !== '').map(({ id }) => id)
   const behind = commitIndex - appliedIndex
+  const raftRole = leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`
+  const raftProgress = behind === 0 ? 'up to date' : `${behind} log entries behind`
   return [
     ready ? 'READY' : 'NOT READY',
     ...problemsOf(status),
     // A cluster bootstrapped by Go peers has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
-    leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`,
+    sync === undefined ? raftRole : 'crdt',
     `${up} of ${peers.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`,
-    behind === 0 ? 'up to date' : `${behind} log entries behind`,
+    sync === undefined ? raftProgress : syncText(sync),
     ipfsText(self),
   ].join('; ')
 }
@@ -108,6 +111,12 @@ export const statusJson = ({ status, self, peers }: StatusFacts): string =>
     cluster: status.cluster ?? null,
     applied_index: status.appliedIndex,
     commit_index: status.commitIndex,
+    sync: status.sync && {
+      state: status.sync.state,
+      heads: status.sync.heads,
+      height: status.sync.height,
+      missing_nodes: status.sync.missingNodes,
+    },
     problems: problemsOf(status),
     peers: peers.map(({ id, peername, error }) => ({ id, peername, up: error === '' })),
     ipfs: self === undefined ? null : { id: self.ipfs.id, error: self.ipfs.error },

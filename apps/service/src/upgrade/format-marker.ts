@@ -1,28 +1,34 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { RaftFolder } from '@cluster/core'
+import { RaftFolder } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
+import type { ConsensusMode } from '../config/consensus.ts'
+
+type Folder = ConsensusMode['folder']
 
 /**
- * The version of the on-disk format. It is incremented whenever earlier releases can no longer read the data. Format 1
- * is that of the first release, which writes no marker file. Format 2 adds the cluster id to the raft log.
+ * The version of the on-disk format. It is incremented whenever earlier releases can no longer read the data. For raft,
+ * format 1 is that of the first release, which writes no marker file. Format 2 adds the cluster id to the log.
  */
-export const DATA_FORMAT = 2
+export const currentFormat = (folder: Folder): number => (folder instanceof RaftFolder ? 2 : 1)
 
-/** The content of the marker file next to the raft directory. */
+/** The content of the marker file next to the data directory. */
 const FormatMarker = z.object({ format: z.int().positive(), version: z.string() })
 type FormatMarker = z.infer<typeof FormatMarker>
 
 const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
 
-const markerFile = (folder: RaftFolder): string => `${folder.path}.format`
+const markerFile = (folder: Folder): string => `${folder.path}.format`
+
+/** Whether a peer has started in this directory, or `state import` or `state cleanup` has prepared it. */
+export const wasUsed = async (folder: Folder): Promise<boolean> => existsSync(markerFile(folder)) || folder.hasContent()
 
 /** Returns the data format of a stopped peer and the version that wrote the data, or undefined if there is no data. */
-export async function dataFormatOf(folder: RaftFolder): Promise<FormatMarker | undefined> {
+export async function dataFormatOf(folder: Folder): Promise<FormatMarker | undefined> {
   const file = markerFile(folder)
   if (!(await folder.hasContent())) return undefined
   if (!existsSync(file)) return OLDEST
@@ -30,22 +36,22 @@ export async function dataFormatOf(folder: RaftFolder): Promise<FormatMarker | u
     return FormatMarker.parse(JSON.parse(await readFile(file, 'utf8')))
   } catch {
     // Treat an unreadable marker as the oldest format, so that the marker is rewritten. This is safe even for data from
-    // a newer version, because opening the raft log rejects such data too.
+    // a newer version, because opening the store rejects such data too.
     return OLDEST
   }
 }
 
 /** Throws NEWER_DATA if only a newer version can read the data. */
-export async function rejectNewerData(folder: RaftFolder): Promise<FormatMarker | undefined> {
+export async function rejectNewerData(folder: Folder): Promise<FormatMarker | undefined> {
   const marker = await dataFormatOf(folder)
-  if (marker === undefined || marker.format <= DATA_FORMAT) return marker
-  throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known: DATA_FORMAT })
+  if (marker === undefined || marker.format <= currentFormat(folder)) return marker
+  throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known: currentFormat(folder) })
 }
 
 /** Records in the marker file that this version wrote the data. */
-export async function markData(folder: RaftFolder): Promise<void> {
+export async function markData(folder: Folder): Promise<void> {
   const file = markerFile(folder)
-  const text = JSON.stringify({ format: DATA_FORMAT, version: pjson.version } satisfies FormatMarker)
+  const text = JSON.stringify({ format: currentFormat(folder), version: pjson.version } satisfies FormatMarker)
   await onDisk(file, async () => {
     await makeFolder(dirname(file))
     await writeDurably(file, `${text}\n`)

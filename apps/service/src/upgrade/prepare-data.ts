@@ -1,12 +1,13 @@
-import { lastApplied, RaftFolder } from '@cluster/core'
+import { lastApplied } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { withTrailer } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import pjson from '../../package.json' with { type: 'json' }
+import { modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { exportedLines } from '../state/export.ts'
-import { DATA_FORMAT, markData, rejectNewerData } from './format-marker.ts'
+import { raftLines } from '../state/raft/export.ts'
+import { currentFormat, markData, rejectNewerData } from './format-marker.ts'
 
 /**
  * If an earlier version wrote the peer's data, backs up the pinset and returns the path of the backup. Call this before
@@ -14,20 +15,24 @@ import { DATA_FORMAT, markData, rejectNewerData } from './format-marker.ts'
  * the data.
  */
 export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<string | undefined> {
-  const folder = new RaftFolder(peer.config.consensus.raft.data_folder)
+  const mode = modeOf(peer.config)
+  const { folder } = mode
   const marker = await rejectNewerData(folder)
-  if (marker?.format === DATA_FORMAT && marker.version === pjson.version) return undefined
-  const isOlder = marker !== undefined && marker.format < DATA_FORMAT && !folder.hasGoData()
-  const backup = isOlder ? await backUpBeforeUpgrade(peer, folder, logger) : undefined
+  if (marker?.format === currentFormat(folder) && marker.version === pjson.version) return undefined
+  const isOlder = marker !== undefined && marker.format < currentFormat(folder)
+  const backup =
+    isOlder && mode.name === 'raft' && !mode.folder.hasGoData()
+      ? await backUpBeforeUpgrade(peer, mode, logger)
+      : undefined
   await markData(folder)
   return backup
 }
 
-async function backUpBeforeUpgrade(peer: LoadedPeer, folder: RaftFolder, logger: Logger): Promise<string> {
-  const file = `${folder.path}.before-${DATA_FORMAT}.backup`
+async function backUpBeforeUpgrade(peer: LoadedPeer, { folder }: RaftMode, logger: Logger): Promise<string> {
+  const file = `${folder.path}.before-${currentFormat(folder)}.backup`
   const time = new Date(systemClock.now()).toISOString()
   const facts = { cluster: (await folder.clusterId()) ?? null, index: await lastApplied(folder.statePath), time }
-  await writeStream(withTrailer(exportedLines(peer, logger), facts), file)
+  await writeStream(withTrailer(raftLines(folder, peer.identity.id, logger), facts), file)
   logger.child('raft').info('upgrading data written by an earlier version', { backup: file })
   return file
 }

@@ -1,15 +1,18 @@
-import { RaftFolder } from '@cluster/core'
 import { errorText, type PeerInfo } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
 import type { Session } from '../commands/base-command.ts'
+import { modeOf } from '../config/consensus.ts'
+import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkTls } from '../doctor/files.ts'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
 import { runningStatusOf } from '../doctor/history.ts'
+import { readIdentityFile } from '../identity.ts'
 import { clientOf } from '../status/own-client.ts'
-import { DATA_FORMAT, rejectNewerData } from './format-marker.ts'
+import { currentFormat, rejectNewerData } from './format-marker.ts'
+import { firstStartWarning } from './former-data.ts'
 
 /**
  * Checks whether this version can use the configuration and data, and whether the peer can safely restart now.
@@ -20,22 +23,26 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   yield* findings
   if (value === undefined) return
   yield* await checkTls(value, systemClock.now())
-  yield await dataFinding(value.config)
+  yield await dataFinding(session, value)
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config)
 }
 
-async function dataFinding({ consensus }: ServiceConfig): Promise<Finding> {
-  const folder = new RaftFolder(consensus.raft.data_folder)
+async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Finding> {
+  const mode = modeOf(loaded.config)
+  const { folder } = mode
   try {
-    folder.refuseGoData()
+    if (mode.name === 'raft') mode.folder.refuseGoData()
+    const self = (await readIdentityFile(session.folder))?.id
+    const warning = await firstStartWarning(session.folder, loaded, { self })
+    if (warning !== undefined) return warn('data', warning.text, warning.fix)
     const marker = await rejectNewerData(folder)
     if (marker === undefined) return pass('data', `no data in ${folder.path}`)
     const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
     return pass(
       'data',
-      marker.format === DATA_FORMAT
+      marker.format === currentFormat(folder)
         ? `${what}: version ${pjson.version} can use it as is`
-        : `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${DATA_FORMAT}`,
+        : `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}`,
     )
   } catch (err) {
     return failed('data', err)
@@ -55,6 +62,7 @@ async function peersFinding(config: ServiceConfig): Promise<Finding> {
   const up = peers.filter(({ error }) => error === '').length
   const versions = [...new Set(peers.map(({ version }) => version).filter((version) => version !== ''))].sort()
   const text = `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
+  if (modeOf(config).name === 'crdt') return pass('peers', `${text}: the others accept pins while one restarts`)
   if (peers.length < 3) return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 peers')
   const voting = (await runningStatusOf(config))?.quorum?.voters
   const voters = peers.filter(({ id }) => voting?.includes(id) ?? true)

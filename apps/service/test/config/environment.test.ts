@@ -35,9 +35,9 @@ describe('environment variables', () => {
       (c) => c.cluster.listen_multiaddress.length,
       2,
     ],
-    ['CLUSTER_RAFT_WAITFORLEADERTIMEOUT', '20s', (c) => c.consensus.raft.wait_for_leader_timeout, 20_000],
-    ['CLUSTER_RAFT_COMMITRETRIES', '0x12', (c) => c.consensus.raft.commit_retries, 18],
-    ['CLUSTER_RAFT_INITPEERSET', '', (c) => c.consensus.raft.init_peerset, []],
+    ['CLUSTER_RAFT_WAITFORLEADERTIMEOUT', '20s', (c) => c.consensus.raft?.wait_for_leader_timeout, 20_000],
+    ['CLUSTER_RAFT_COMMITRETRIES', '0x12', (c) => c.consensus.raft?.commit_retries, 18],
+    ['CLUSTER_RAFT_INITPEERSET', '', (c) => c.consensus.raft?.init_peerset, []],
     [
       'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS',
       'u:p,v:q',

@@ -29,8 +29,8 @@ describe('a service.json written by Go', () => {
     ['cluster.dial_peer_timeout', (c) => c.cluster.dial_peer_timeout, 3_000],
     ['cluster.replication_factor_min', (c) => c.cluster.replication_factor_min, -1],
     ['cluster.secret', (c) => c.cluster.secret, undefined],
-    ['consensus.raft.commit_retries', (c) => c.consensus.raft.commit_retries, 0],
-    ['consensus.raft.heartbeat_timeout', (c) => c.consensus.raft.heartbeat_timeout, 1_000],
+    ['consensus.raft.commit_retries', (c) => c.consensus.raft?.commit_retries, 0],
+    ['consensus.raft.heartbeat_timeout', (c) => c.consensus.raft?.heartbeat_timeout, 1_000],
     ['api.restapi.cors_allow_credentials', (c) => c.api.restapi?.cors_allow_credentials, false],
     ['api.restapi.cors_exposed_headers', (c) => c.api.restapi?.cors_exposed_headers, []],
     ['api.restapi.max_header_bytes', (c) => c.api.restapi?.max_header_bytes, 4_096],
@@ -56,8 +56,8 @@ describe('a service.json written by Go', () => {
   })
 
   const explicit: ReadonlyArray<readonly [string, Json, (config: ServiceConfig) => unknown, unknown]> = [
-    ['consensus.raft.wait_for_leader_timeout', '0s', (c) => c.consensus.raft.wait_for_leader_timeout, 0],
-    ['consensus.raft.commit_retries', 0, (c) => c.consensus.raft.commit_retries, 0],
+    ['consensus.raft.wait_for_leader_timeout', '0s', (c) => c.consensus.raft?.wait_for_leader_timeout, 0],
+    ['consensus.raft.commit_retries', 0, (c) => c.consensus.raft?.commit_retries, 0],
     ['ipfs_connector.ipfshttp.connect_swarms_delay', '0s', (c) => c.ipfs_connector.ipfshttp?.connect_swarms_delay, 0],
     ['cluster.mdns_interval', '0s', (c) => c.cluster.mdns_interval, 0],
     ['cluster.disable_repinning', false, (c) => c.cluster.disable_repinning, false],
@@ -78,7 +78,7 @@ describe('a service.json written by Go', () => {
     ],
     ['cluster.peer_addresses', null, (c) => c.cluster.peer_addresses, []],
     ['cluster.listen_multiaddress', '/ip4/1.2.3.4/tcp/1', (c) => c.cluster.listen_multiaddress, ['/ip4/1.2.3.4/tcp/1']],
-    ['consensus.raft.data_folder', 'there', (c) => c.consensus.raft.data_folder, '/conf/there'],
+    ['consensus.raft.data_folder', 'there', (c) => c.consensus.raft?.data_folder, '/conf/there'],
     ['api.restapi.http_log_file', '/var/log/x', (c) => c.api.restapi?.http_log_file, '/var/log/x'],
   ]
   it.each(explicit)('with %s = %j keeps the explicit value', (path, value, get, expected) => {
@@ -117,7 +117,7 @@ describe('init_peerset', () => {
   it('accepts peer ids and multiaddresses, and remembers the addresses', () => {
     const address = `/ip4/10.0.0.1/tcp/9096/p2p/${PEER}`
     const config = read(changed({ 'consensus.raft.init_peerset': [address] }))
-    expect(config.consensus.raft.init_peerset).toEqual([PEER])
+    expect(config.consensus.raft?.init_peerset).toEqual([PEER])
     expect(config.cluster.peer_addresses).toEqual([address])
     const spaced = read(changed({ 'consensus.raft.init_peerset': [` ${address}`, ` ${PEER} `] }))
     expect(spaced.consensus.raft.init_peerset).toEqual([PEER, PEER])

@@ -73,6 +73,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   TWO_HISTORIES: 500,
   NEWER_DATA: 500,
   GO_DATA: 500,
+  FORMER_DATA: 500,
   PINSETS_DIFFER: 500,
   PINSET_DIVERGED: 503,
   INTERNAL: 500,

@@ -5,7 +5,7 @@ export class StateCleanup extends BaseCommand {
   static override summary = 'remove persistent data'
   static override description = `
 Removes the consensus data of this peer, including the pinset. The next start
-behaves like a first start. The old data is kept as raft.old.N.`
+behaves like a first start. The old data is kept as raft.old.N or crdt.old.N.`
 
   static override flags = { force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }) }
   static override strict = true
@@ -15,15 +15,15 @@ behaves like a first start. The old data is kept as raft.old.N.`
     const session = this.session(flags)
     const { during } = await import('../../failure.ts')
     const { Prompt } = await import('../../prompt.ts')
-    const { cleanRaftFolder } = await import('../../state/clean.ts')
+    const { storedStateOf } = await import('../../state/stored-state.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
-    await withStoppedPeer(session, this.say, async ({ config }) => {
+    await withStoppedPeer(session, this.say, async (peer) => {
       const prompt = new Prompt(process.stdin, process.stdout)
       const question = 'The peer state will be removed.  Existing pins may be lost. Continue? [y/n]:'
       const isConfirmed = session.force || (await prompt.confirm(question))
       await prompt.close()
       if (!isConfirmed) return
-      await during('cleaning state', () => cleanRaftFolder(config, session.logger))
+      await during('cleaning state', () => storedStateOf(peer, session.logger).clean())
       session.logger.info('data correctly cleaned up')
     })
   }

@@ -7,7 +7,7 @@ export class StateExport extends BaseCommand {
 Writes the pinset of this stopped peer to a file or to standard output, one
 JSON object per line.
 
-If the peer cannot start because its log or a snapshot is corrupt, and no other
+If a raft peer cannot start because its log or a snapshot is corrupt, and no other
 peer has the pins, --damaged exports the pins that are still in its pinset.
 Then run "state cleanup" and "state import" to create a new cluster from them.`
 
@@ -26,19 +26,13 @@ Then run "state cleanup" and "state import" to create a new cluster from them.`
   async run(): Promise<void> {
     const { flags } = await this.parse(StateExport)
     const session = this.session(flags)
-    const { Readable } = await import('node:stream')
-    const { pipeline } = await import('node:stream/promises')
-    const { writeStream } = await import('@cluster/runtime/files')
+    const { writeOutput } = await import('../../state/output.ts')
     const { during } = await import('../../failure.ts')
-    const { exportedLines } = await import('../../state/export.ts')
-    const { withStoppedPeer } = await import('../../state/with-peer.ts')
-    await withStoppedPeer(session, this.say, async (peer) => {
-      const lines = exportedLines(peer, session.logger, { withoutLog: flags.damaged })
-      await during('exporting state', () =>
-        flags.file === ''
-          ? pipeline(Readable.from(lines), process.stdout, { end: false })
-          : writeStream(lines, flags.file),
-      )
+    const { storedStateOf } = await import('../../state/stored-state.ts')
+    const { withStoredPinset } = await import('../../state/with-peer.ts')
+    await withStoredPinset(session, this.say, async (peer) => {
+      const lines = storedStateOf(peer, session.logger).lines({ withoutLog: flags.damaged })
+      await during('exporting state', () => writeOutput(lines, flags.file))
     })
     session.logger.info('state successfully exported')
   }

@@ -6,11 +6,15 @@ export class StateImport extends BaseCommand {
   static override description = `
 Replaces the pinset of this stopped peer with the pins from a file or from
 standard input. Nothing changes until all input has been read. The old state
-is kept as raft.old.N.
+is kept as raft.old.N or crdt.old.N.
 
-Afterwards this peer is a single-peer cluster. Run "state cleanup" on the other
-peers and start them with --bootstrap to join it. If init_peerset is set, import
-the same file on each listed peer instead.`
+With raft, this peer is then a single-peer cluster. Run "state cleanup" on the
+other peers and start them with --bootstrap to join it. If init_peerset is set,
+import the same file on each listed peer instead.
+
+With crdt, the pins form a new DAG, which other peers merge with theirs: nothing
+is unpinned, and removed pins can return. To prevent that, stop the other peers
+and run "state cleanup" on them.`
 
   static override args = {
     file: Args.string({ description: 'the file to import' }),

@@ -4,7 +4,7 @@ import { BaseCommand } from '../base-command.ts'
 export class StateRecover extends BaseCommand {
   static override summary = 'recover from a permanent loss of quorum'
   static override description = `
-Use this when a cluster has permanently lost its quorum. It replaces the peerset
+Use this when a raft cluster has permanently lost its quorum. It replaces the peerset
 with this peer and those given with --peers. All data on this peer is kept.
 
 Stop all surviving peers. Run this command on each of them, with the other
@@ -25,13 +25,15 @@ old data is not readmitted: run "state cleanup" on it, then start it with
   async run(): Promise<void> {
     const { flags } = await this.parse(StateRecover)
     const session = this.session(flags)
+    const { raftOf } = await import('../../config/consensus.ts')
     const { during } = await import('../../failure.ts')
     const { Prompt } = await import('../../prompt.ts')
-    const { parsePeerIds, recoverPeerset } = await import('../../state/recover.ts')
+    const { parsePeerIds, recoverPeerset } = await import('../../state/raft/recover.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
     const survivors = parsePeerIds(flags.peers ?? '')
     const readmitted = parsePeerIds(flags.readmit ?? '', '--readmit')
     await withStoppedPeer(session, this.say, async (peer) => {
+      raftOf(peer.config, 'just start it: a crdt cluster needs no quorum, and any peer can pin on its own')
       const prompt = new Prompt(process.stdin, process.stdout)
       const question =
         'Peers not listed in --peers or --readmit will be removed from the cluster. Pins that only they had will be lost. Continue? [y/n]:'

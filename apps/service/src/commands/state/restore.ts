@@ -8,10 +8,11 @@ Reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe or standard
 input ("-"). It verifies the whole backup and reports how many pins it adds,
 changes and removes. --dry-run lists those pins without changing anything.
 
-Afterwards this peer is the only member of a new cluster, regardless of
+With raft, this peer is then the only member of a new cluster, regardless of
 init_peerset. Start it, run "state cleanup" on the other peers, and start them
 with --bootstrap. Pins that are allocated to the other peers are not reallocated
-until repin_grace_period ends.
+until repin_grace_period ends. With crdt, the other peers need "state cleanup"
+before this one starts, or else their pins are merged with the backup.
 
 If the cluster is running, use "ipfs-cluster-ctl restore" instead, which needs
 no downtime.`

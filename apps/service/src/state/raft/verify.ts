@@ -1,25 +1,14 @@
 import { rm } from 'node:fs/promises'
-import { differencesOf, divergedError, levelStores, PinState, quarantineFiles, RaftFolder } from '@cluster/core'
-import {
-  type CidText,
-  errorText,
-  IpfsPinStatus,
-  isAllocatedTo,
-  type Logger,
-  type Pin,
-  PinType,
-} from '@cluster/interface'
+import { differencesOf, divergedError, levelStores, PinState, quarantineFiles, type RaftFolder } from '@cluster/core'
+import type { CidText, Logger, PeerId, StateReader } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
-import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
-import { createIpfs } from '../peer/ipfs.ts'
-import { rejectNewerData } from '../upgrade/format-marker.ts'
+import { type Finding, fail, failed, pass, warn } from '../../doctor/finding.ts'
+import { rejectNewerData } from '../../upgrade/format-marker.ts'
+import { listCids } from '../ipfs-finding.ts'
 
 /** Batch size for applying log entries. */
 const APPLY_BATCH_SIZE = 500
-/** Maximum number of CIDs listed in one line of the output. */
-const LISTED_MAX = 5
 
 const REBUILT_ON_START = 'none needed, the next start rebuilds the pinset from the log'
 
@@ -27,12 +16,16 @@ const REBUILT_ON_START = 'none needed, the next start rebuilds the pinset from t
  * Verifies a stopped peer. Reads all its data, and compares its stored pinset with its raft log and with the pins in
  * its IPFS node.
  */
-export async function* verifyState(peer: LoadedPeer, configFolder: string, logger: Logger): AsyncGenerator<Finding> {
-  const folder = new RaftFolder(peer.config.consensus.raft.data_folder)
+export async function* verifyRaftState(
+  folder: RaftFolder,
+  self: PeerId,
+  checkIpfs: (state: StateReader) => Promise<Finding>,
+  logger: Logger,
+): AsyncGenerator<Finding> {
   if (!(await folder.hasContent())) return yield pass('log', `${folder.path} has no data`)
   folder.refuseGoData()
   await rejectNewerData(folder)
-  const storage = new FileStorage({ folder: folder.path, nodeId: peer.identity.id, logger })
+  const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
   let state: PinState | undefined
   try {
     const { entries, snapshot } = await storage.open()
@@ -52,7 +45,7 @@ export async function* verifyState(peer: LoadedPeer, configFolder: string, logge
     else yield await compareWithLog(folder, { storage, entries, snapshot, state, logger })
     const divergence = await quarantineFiles(folder.path).read()
     if (divergence !== undefined) yield failed('pinset', divergedError(divergence))
-    yield await ipfsFinding(peer, state, configFolder, logger)
+    yield await checkIpfs(state)
   } catch (err) {
     yield failed('data', err)
   } finally {
@@ -102,45 +95,3 @@ async function compareWithLog(
     await rm(path, { recursive: true, force: true })
   }
 }
-
-/** Checks that IPFS has every pin that is allocated to this peer. */
-async function ipfsFinding(
-  { config, identity }: LoadedPeer,
-  state: PinState,
-  configFolder: string,
-  logger: Logger,
-): Promise<Finding> {
-  const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: logger.child('ipfshttp') })
-  const isAllocatedHere = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
-  try {
-    await connector.start()
-    const held = new Set<CidText>()
-    for await (const { cid } of connector.pinLs()) held.add(cid)
-    const missing: CidText[] = []
-    let count = 0
-    for await (const pins of state.list()) {
-      for (const pin of pins.filter(isAllocatedHere)) {
-        count++
-        if (held.has(pin.cid)) continue
-        // Ask IPFS about this CID before reporting it as missing. The content may be pinned under another form of the
-        // CID, or indirectly through another pin.
-        const status = await connector.pinLsCid(pin)
-        if (status === IpfsPinStatus.unpinned) missing.push(pin.cid)
-      }
-    }
-    if (missing.length === 0) return pass('IPFS', `has all ${count} pins allocated to this peer`)
-    const text = `lacks ${missing.length} of the ${count} pins allocated to this peer: ${listCids(missing)}`
-    return warn('IPFS', text, 'start the peer, which pins them again; `ipfs-cluster-ctl status` shows the progress')
-  } catch (err) {
-    return warn(
-      'IPFS',
-      `cannot compare the pinset with the pins in IPFS: ${errorText(err)}`,
-      'start the IPFS daemon and run this command again',
-    )
-  } finally {
-    await connector.stop()
-  }
-}
-
-const listCids = (cids: readonly CidText[]): string =>
-  `${cids.slice(0, LISTED_MAX).join(', ')}${cids.length > LISTED_MAX ? ' and more' : ''}`

@@ -1,9 +1,10 @@
 import { UsageError } from '@cluster/cli'
-import { quarantineFiles, RaftFolder, typedPeerId } from '@cluster/core'
+import { quarantineFiles, typedPeerId } from '@cluster/core'
 import { ClusterError, errorText, type Logger, type PeerId } from '@cluster/interface'
 import { type Configuration, FileStorage, recover } from '@cluster/raft'
-import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { rejectNewerData } from '../upgrade/format-marker.ts'
+import { raftOf } from '../../config/consensus.ts'
+import type { LoadedPeer } from '../../daemon/load-peer.ts'
+import { rejectNewerData } from '../../upgrade/format-marker.ts'
 
 /**
  * Parses a comma-separated list of peer ids. An item may also be a multiaddress that ends in a peer id. For an invalid
@@ -54,7 +55,7 @@ export async function recoverPeerset(
       ...[...new Set(readmitted)].sort().map((id) => ({ id, suffrage: 'non-voter' }) as const),
     ],
   }
-  const folder = new RaftFolder(config.consensus.raft.data_folder)
+  const { folder } = raftOf(config)
   folder.refuseGoData()
   await rejectNewerData(folder)
   // Check for existing state first, because opening the raft log would create an empty one.

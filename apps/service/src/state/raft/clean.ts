@@ -1,7 +1,7 @@
-import { RaftFolder } from '@cluster/core'
+import type { RaftFolder } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
-import type { ServiceConfig } from '../config/schema.ts'
-import { markData } from '../upgrade/format-marker.ts'
+import type { RaftMode } from '../../config/consensus.ts'
+import { markData } from '../../upgrade/format-marker.ts'
 
 /**
  * Renames a peer's raft directory to a backup, and makes the peer forget its former cluster and any pending join. If
@@ -9,12 +9,11 @@ import { markData } from '../upgrade/format-marker.ts'
  * cluster.
  */
 export async function cleanRaftFolder(
-  { consensus: { raft } }: ServiceConfig,
+  { section, folder }: RaftMode,
   logger: Logger,
   successor?: RaftFolder,
 ): Promise<void> {
-  const folder = new RaftFolder(raft.data_folder)
-  const keep = raft.backups_rotate
+  const keep = section.backups_rotate
   const backup = await (successor === undefined ? folder.replace(keep) : folder.replaceBy(successor, keep))
   await folder.forgetJoin()
   if (successor === undefined) await folder.writeStartNote({ peerset: [], members: [], isAnew: true })

@@ -1,9 +1,8 @@
-import { exportPins, lastApplied, levelStores, PinState, RaftFolder, withLogTail } from '@cluster/core'
+import { exportPins, lastApplied, levelStores, PinState, type RaftFolder, withLogTail } from '@cluster/core'
 import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type Index, type RaftStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
-import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { rejectNewerData } from '../upgrade/format-marker.ts'
+import { rejectNewerData } from '../../upgrade/format-marker.ts'
 
 /** Batch size for applying log entries. */
 const APPLY_BATCH_SIZE = 500
@@ -13,16 +12,16 @@ const NO_LOG: { entries: readonly Entry[]; snapshot: SnapshotMeta | undefined } 
  * Yields the pinset of a stopped peer as JSON lines, including pins that are only in its log. Yields nothing if the
  * peer has no state. With `withoutLog`, a corrupt log or snapshot is skipped.
  */
-export async function* exportedLines(
-  { config, identity }: LoadedPeer,
+export async function* raftLines(
+  folder: RaftFolder,
+  self: PeerId,
   logger: Logger,
   { withoutLog = false } = {},
 ): AsyncGenerator<string> {
-  const folder = new RaftFolder(config.consensus.raft.data_folder)
   if (!(await folder.hasContent())) return
   folder.refuseGoData()
   await rejectNewerData(folder)
-  const storage = new FileStorage({ folder: folder.path, nodeId: identity.id, logger })
+  const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
   const { entries, snapshot } = await storage.open().catch((err: unknown) => {
     if (!withoutLog || !isClusterError(err, 'DATA_DAMAGED')) throw err
     logger.warn('the log is corrupt: pins added shortly before the peer stopped may be missing', { err })
@@ -31,7 +30,7 @@ export async function* exportedLines(
   try {
     const [voter, ...others] = votersOf(entries, snapshot)
     // If this peer is the only voter, its whole log is committed.
-    const isAlone = voter === identity.id && others.length === 0
+    const isAlone = voter === self && others.length === 0
     const committed = isAlone ? Number.POSITIVE_INFINITY : await lastApplied(folder.statePath)
     const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
     try {

@@ -1,0 +1,66 @@
+import { initialVoters } from '@cluster/core'
+import type { Logger, PeerId, StateReader } from '@cluster/interface'
+import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
+import type { LoadedPeer } from '../daemon/load-peer.ts'
+import type { Finding } from '../doctor/finding.ts'
+import { cleanCrdtFolder, crdtLines, replaceCrdtState, verifyCrdtState } from './crdt.ts'
+import { cleanRaftFolder } from './raft/clean.ts'
+import { raftLines } from './raft/export.ts'
+import { replaceRaftState } from './raft/replace.ts'
+import { verifyRaftState } from './raft/verify.ts'
+
+type Records = AsyncIterable<readonly Uint8Array[]>
+
+/** The data of a stopped peer, in either consensus mode. Whatever is replaced or removed is kept as a backup. */
+export interface StoredState {
+  /** Yields the pinset as JSON lines. With `withoutLog`, a corrupt raft log or snapshot is skipped. */
+  lines(options?: { withoutLog?: boolean }): AsyncGenerator<string>
+  /** Replaces the pinset. With raft, all peers in `init_peerset` must import the same pins before they start. */
+  import(pins: Records): Promise<void>
+  /** Replaces the pinset, regardless of `init_peerset`. Returns what the operator must do next. */
+  restore(pins: Records): Promise<string>
+  clean(): Promise<void>
+  /** Reads all data, and passes the pinset to `checkIpfs`. */
+  verify(checkIpfs: (pinset: StateReader) => Promise<Finding>): AsyncGenerator<Finding>
+}
+
+export function storedStateOf({ config, identity }: LoadedPeer, logger: Logger): StoredState {
+  const mode = modeOf(config)
+  return mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
+}
+
+const raftState = (mode: RaftMode, self: PeerId, logger: Logger): StoredState => ({
+  lines: (options) => raftLines(mode.folder, self, logger, options),
+  async import(pins) {
+    const voters = initialVoters(mode.section.init_peerset, self)
+    await replaceRaftState(mode, { self, voters }, pins, logger)
+    if (voters.length > 1)
+      logger.info(`init_peerset: import the same pins on each of ${voters.join(', ')}, then start them`)
+  },
+  async restore(pins) {
+    await replaceRaftState(mode, { self, voters: [self] }, pins, logger)
+    return (
+      'This peer is the only member of a new cluster. Start it first; then run ' +
+      '`state cleanup` on each other peer and start it with --bootstrap and the address of this peer'
+    )
+  },
+  clean: () => cleanRaftFolder(mode, logger),
+  verify: (checkIpfs) => verifyRaftState(mode.folder, self, checkIpfs, logger),
+})
+
+const MERGES =
+  'Peers that keep their data merge it with these pins, so removed pins can return. To prevent that, stop all other peers and run `state cleanup` on them before you start this one'
+
+const crdtState = ({ folder }: CrdtMode, logger: Logger): StoredState => ({
+  lines: () => crdtLines(folder, logger),
+  async import(pins) {
+    await replaceCrdtState(folder, pins, logger)
+    logger.info(MERGES)
+  },
+  async restore(pins) {
+    await replaceCrdtState(folder, pins, logger)
+    return MERGES
+  },
+  clean: () => cleanCrdtFolder(folder, logger),
+  verify: (checkIpfs) => verifyCrdtState(folder, checkIpfs, logger),
+})

@@ -1,0 +1,9 @@
+import type { SyncStatus } from '@cluster/interface'
+
+/** Says whether a crdt peer is synced, and if not, why. */
+export const syncText = ({ state, heads, height, missingNodes }: SyncStatus): string =>
+  ({
+    synced: `synced at height ${height} with ${heads} ${heads === 1 ? 'head' : 'heads'}`,
+    syncing: `not synced: still fetching ${missingNodes} or more nodes`,
+    waiting: 'not synced: waiting to hear from a trusted peer',
+  })[state]
