@@ -1,6 +1,6 @@
 import { lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encodeLogOp, levelStores, PinState, RaftFolder } from '@cluster/core'
+import { encodeLogOp, levelStores, PinState } from '@cluster/core'
 import { pinOf } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'

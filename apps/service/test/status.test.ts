@@ -71,3 +71,17 @@ it('the JSON status has the facts of the line', () => {
     ipfs: { id: 'I', error: '' },
   })
 })
+
+it.each([
+  ['synced', 0, 'synced at height 9 with 1 head'],
+  ['syncing', 4, 'not synced: still fetching 4 or more nodes'],
+  ['waiting', 0, 'not synced: waiting to hear from a trusted peer'],
+] as const)('the status of a crdt peer that is %s has no leader and no log', (state, missingNodes, text) => {
+  const sync = { state, heads: 1, height: 9, missingNodes }
+  const crdt = {
+    ...facts,
+    status: { ...facts.status, role: 'peer' as const, leader: undefined, cluster: undefined, sync },
+  }
+  expect(statusLine(crdt)).toBe(`READY; crdt; 2 of 2 peers up; ${text}; IPFS I`)
+  expect(JSON.parse(statusJson(crdt)).sync).toEqual({ state, heads: 1, height: 9, missing_nodes: missingNodes })
+})

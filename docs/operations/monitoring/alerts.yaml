@@ -14,6 +14,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is falling behind in applying the Raft log. Check its disk performance."
+      # A crdt peer is not synced for a moment whenever writes arrive.
+      - alert: ClusterPeerNotSynced
+        expr: max_over_time(ipfscluster_crdt_synced[30m]) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lacks writes of other peers. `ipfs-cluster-service doctor` shows why."
       # A new pin counts as unavailable, and then as under-replicated, until its replicas are complete.
       - alert: ClusterPinsUnavailable
         expr: max(ipfscluster_pins_unavailable) > 0

@@ -47,12 +47,12 @@ async function interrupt(child: ChildProcess): Promise<void> {
   await once(child, 'close')
 }
 
-it('the commands in replacing-go.md migrate a Go crdt cluster under write load', {
+it('the commands in replacing-go.md move a Go crdt cluster to raft under write load', {
   ...NEEDS_GO_SERVICE,
   timeout: 600_000,
 }, async () => {
   const page = await readFile(join(ROOT, 'docs/operations/replacing-go.md'), 'utf8')
-  const [, section = ''] = page.split('## A cluster in crdt mode\n')
+  const [, section = ''] = page.split('## Moving a crdt cluster to raft\n')
   const lines = [...(section.split('\n## ')[0] ?? '').matchAll(/^ *\$ (.*)$/gm)].map(([, line = '']) => line)
   const exported = lines.filter((line) => line.startsWith('export '))
   const [init = '', plan = '', follow = '', rest = '', status = '', ...more] = lines.filter(

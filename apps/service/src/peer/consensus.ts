@@ -12,6 +12,7 @@ export interface ConsensusOptions {
   readonly host: Host
   readonly bootstrap: readonly string[]
   readonly trustsBootstrap: boolean
+  readonly peerAddresses: readonly string[]
   readonly metrics: PeerMetrics | undefined
   readonly logger: Logger
 }
@@ -68,14 +69,21 @@ function withRaft({ section, folder }: RaftMode, options: ConsensusOptions): Dae
 }
 
 function withCrdt({ section, folder }: CrdtMode, options: ConsensusOptions): DaemonConsensus {
-  const { host: libp2p, bootstrap, trustsBootstrap, metrics } = options
+  const { host: libp2p, bootstrap, trustsBootstrap, peerAddresses, metrics } = options
   const settings = crdtSettingsOf(section)
   return {
     folder: folder.path,
     // Untrusted peers know the secret too, and must not be able to write through the API.
     sharesHost: false,
     async start(common) {
-      const consensus = crdtConsensus({ libp2p, folder: folder.path, settings, bootstrap, trustsBootstrap })
+      const consensus = crdtConsensus({
+        libp2p,
+        folder: folder.path,
+        settings,
+        bootstrap,
+        trustsBootstrap,
+        peerAddresses,
+      })
       const peer = await createPeer({ ...common, consensus })
       metrics?.followCrdt(peer)
       return peer

@@ -107,6 +107,7 @@ async function startDaemonPeer(
     host: network.host,
     bootstrap,
     trustsBootstrap,
+    peerAddresses: config.cluster.peer_addresses,
     metrics,
     logger: logger.child('cluster'),
   })

@@ -120,7 +120,7 @@ describe('init_peerset', () => {
     expect(config.consensus.raft?.init_peerset).toEqual([PEER])
     expect(config.cluster.peer_addresses).toEqual([address])
     const spaced = read(changed({ 'consensus.raft.init_peerset': [` ${address}`, ` ${PEER} `] }))
-    expect(spaced.consensus.raft.init_peerset).toEqual([PEER, PEER])
+    expect(spaced.consensus.raft?.init_peerset).toEqual([PEER, PEER])
     expect(spaced.cluster.peer_addresses).toEqual([address])
   })
 })
