@@ -186,7 +186,7 @@ describe('the state of a stopped crdt peer', () => {
       ['markClean', false],
     ] as const) {
       await withCrdtStore(made.session, say, async (store) => store[mark]())
-      await withCrdtStore(made.session, say, async (store) => expect(await store.info()).toMatchObject({ isDirty }))
+      await withCrdtStore(made.session, say, async (store) => expect(store.info()).toMatchObject({ isDirty }))
     }
   })
 

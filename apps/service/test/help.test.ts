@@ -19,7 +19,7 @@ describe('help', () => {
 
   it.each(['state', ...Object.keys(COMMANDS)])('for %s has a summary and fits in 120 columns', (id) => {
     const text = help(id)
-    expect(text).toContain(`ipfs-cluster-service ${id.replace(':', ' ')} - `)
+    expect(text).toContain(`ipfs-cluster-service ${id.replaceAll(':', ' ')} - `)
     expect(Math.max(...`${help()}${text}`.split('\n').map((line) => line.length))).toBeLessThanOrEqual(120)
   })
 
@@ -28,6 +28,6 @@ describe('help', () => {
     expect(text).toContain('--custom-secret, -s')
     expect(text).toContain('(default: "raft")')
     expect(text).toContain('[http-source-url]')
-    expect(text).not.toContain('--datastore')
+    expect(help('daemon')).not.toContain('--leave')
   })
 })

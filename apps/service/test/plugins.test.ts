@@ -44,7 +44,7 @@ it('a plugin shares the configuration directory and error handling of the progra
   }
   expect(await run('-c', '/some/place', 'state', 'where')).toEqual([0, '/some/place\n'])
   expect(await run('state', 'where', '-f')).toEqual([2, 'not by force\n'])
-  expect((await run('state', '--help'))[1]).toContain('where    Print the folder')
+  expect((await run('state', '--help'))[1]).toMatch(/where +Print the folder/)
   expect((await run('completion', 'zsh'))[1]).toContain("'where:Print the folder'")
   expect(await run('completion', 'csh')).toEqual([2, 'specify a shell: bash, zsh, fish\n'])
   expect((await run('state', 'nowhere'))[0]).toBe(2)

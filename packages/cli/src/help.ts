@@ -115,13 +115,14 @@ function rootHelp(program: ProgramHelp): string {
 }
 
 function topicHelp(program: ProgramHelp, topic: string): string {
+  const words = topic.replaceAll(':', ' ')
   const { name, topics } = program
   const rows = commandsOf(program, topic).map(
-    ([id, command]) => [id.slice(topic.length + 1), command.summary ?? ''] as const,
+    ([id, command]) => [id.slice(topic.length + 1).replaceAll(':', ' '), command.summary ?? ''] as const,
   )
   return (
-    section('NAME', `   ${name} ${topic} - ${topics[topic] ?? ''}`) +
-    section('USAGE', `   ${name} ${topic} command [command options] [arguments...]`) +
+    section('NAME', `   ${name} ${words} - ${topics[topic] ?? ''}`) +
+    section('USAGE', `   ${name} ${words} command [command options] [arguments...]`) +
     section('COMMANDS', table(rows)) +
     `OPTIONS:\n${flagTable({})}\n`
   )

@@ -18,7 +18,7 @@ export async function* crdtLines(folder: CrdtFolder, logger: Logger): AsyncGener
   const state = await openCrdtState(folder, logger)
   if (state === undefined) return
   try {
-    const { missingNodes } = await state.info()
+    const { missingNodes } = state.info()
     if (missingNodes > 0) logger.warn(`${notSynced(missingNodes)}: pins may be missing or outdated`)
     yield* exportPins(state.pinset.records())
   } finally {
@@ -56,7 +56,7 @@ export async function* verifyCrdtState(
   try {
     state = await openCrdtState(folder, logger)
     if (state === undefined) return yield pass('DAG', `${folder.path} has no data`)
-    const { heads, height, isDirty, missingNodes } = await state.info()
+    const { heads, height, isDirty, missingNodes } = state.info()
     // Drawing the DAG reads and decodes every node.
     for await (const _ of state.dot());
     if (missingNodes > 0) yield warn('DAG', notSynced(missingNodes), 'start it while a peer that has them is running')

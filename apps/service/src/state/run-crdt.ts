@@ -9,7 +9,7 @@ import { withStoredPinset } from './with-peer.ts'
 export type CrdtStore = Pick<CrdtState, 'info' | 'dot' | 'markDirty' | 'markClean'>
 
 const NO_DATA: CrdtStore = {
-  info: async () => ({ heads: [], height: 0, isDirty: false, missingNodes: 0 }),
+  info: () => ({ heads: [], height: 0, isDirty: false, missingNodes: 0 }),
   async *dot() {
     yield 'digraph CRDTDAG {\n}\n'
   },

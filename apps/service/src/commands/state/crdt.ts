@@ -20,7 +20,7 @@ store is dirty.`
   async run(): Promise<void> {
     const { flags } = await this.parse(StateCrdtInfo)
     await this.withStore(this.session(flags), async (store) => {
-      const { heads, height, isDirty, missingNodes } = await store.info()
+      const { heads, height, isDirty, missingNodes } = store.info()
       process.stdout.write(
         `Number of heads: ${heads.length}. Current max-height: ${height}. Dirty: ${isDirty}\nHeads: [${heads.join(' ')}]\n`,
       )
