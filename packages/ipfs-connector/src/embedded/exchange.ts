@@ -18,9 +18,11 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
+import type { Repo } from './repo.ts'
 import type { StoredBlock } from './sizes.ts'
 
 export interface ExchangeOptions extends BitswapOptions {
+  repo: Pick<Repo, 'has' | 'get' | 'put'>
   privateKey: PrivateKey
   listen: readonly MultiaddrText[]
   announce: readonly MultiaddrText[]
