@@ -17,7 +17,9 @@ const waitTimeout = duration({
 
 /** The `--consistent` flag, shared by the commands that read the pinset. */
 export const consistentFlag = {
-  consistent: Flags.boolean({ description: 'Wait until the contacted peer has applied every acknowledged write' }),
+  consistent: Flags.boolean({
+    description: 'Wait until the contacted peer has applied every acknowledged write (raft only)',
+  }),
 }
 
 /** Flags that filter a pin listing. */

@@ -45,6 +45,17 @@ it('peers ls adds roles and the failure tolerance on lines of their own', async 
   ])
 })
 
+it('peers ls says if a crdt peer is not synced, and otherwise prints what Go prints', async () => {
+  const { api, host } = await startCluster()
+  const listed = async () => (await runProgram(['-l', host, 'peers', 'ls'])).stdout
+  const plain = await listed()
+  const sync = { state: 'syncing', heads: 1, height: 9, missingNodes: 4 } as const
+  api.readiness = { ...api.readiness, role: 'peer', leader: undefined, sync }
+  expect(await listed()).toBe(plain)
+  api.readiness = { ...api.readiness, ready: false }
+  expect(await listed()).toBe(`${plain}The contacted peer is not synced: it is fetching 4 or more nodes.\n`)
+})
+
 describe('untrusted names', () => {
   const NAME = 'a\n\u001b[31mb\u202e | \u009bc'
   const SHOWN = 'a\\n\\u001b[31mb\\u202e | \\u009bc'

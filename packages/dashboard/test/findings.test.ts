@@ -95,3 +95,13 @@ test.each([unreachable, { ipfsError: 'refused' }])('a peer in maintenance causes
 test('a Go peer, which reports no details, causes no finding', () => {
   expect(titles(cluster(peer('a'), peer('go', { ...unreachable, error: '' })))).toEqual([])
 })
+
+test('a crdt cluster needs no leader, and only a peer that has never been synced is a finding', () => {
+  const crdt = (name: string, ready: boolean, state: 'synced' | 'syncing' | 'waiting') => {
+    const { status } = peer(name)
+    const sync = { state, heads: 1, height: 9, missingNodes: 0 }
+    return peer(name, { status: status && { ...status, ready, role: 'peer', leader: undefined, sync } })
+  }
+  const peers = [crdt('a', true, 'synced'), crdt('b', true, 'syncing'), crdt('c', false, 'waiting')]
+  expect(titles(cluster(...peers))).toEqual(['c is not synced'])
+})

@@ -110,13 +110,14 @@ export {
   type RepoStat,
 } from './peer.ts'
 export type { PeerNetwork } from './peer-network.ts'
-export type {
-  PeerStatus,
-  PinsetDifference,
-  PinsetDivergence,
-  QuorumStatus,
-  StateAge,
-  SyncStatus,
+export {
+  type PeerStatus,
+  type PinsetDifference,
+  type PinsetDivergence,
+  type QuorumStatus,
+  type StateAge,
+  SYNC_STATES,
+  type SyncStatus,
 } from './peer-status.ts'
 export {
   type CidText,

@@ -29,10 +29,12 @@ export interface QuorumStatus {
   readonly maxVoters?: number
 }
 
+export const SYNC_STATES = ['synced', 'syncing', 'waiting'] as const
+
 /** How far a crdt peer has merged the writes of the others. */
 export interface SyncStatus {
   /** `waiting`: it has not heard from a trusted peer yet. `syncing`: it is fetching writes that it has heard of. */
-  readonly state: 'synced' | 'syncing' | 'waiting'
+  readonly state: (typeof SYNC_STATES)[number]
   /** The number of heads of the DAG. */
   readonly heads: number
   /** The greatest priority in the DAG. */

@@ -37,7 +37,10 @@ A backup does not include the content, which stays in IPFS.
       throw isClusterError(err) ? new ClientError(`writing ${file}`, errorText(err)) : err
     }
     if (trailer === undefined) return
-    if (out.isJson) out.json(JSON.stringify(trailer))
-    else out.line(`${trailer.pins} ${trailer.pins === 1 ? 'pin' : 'pins'} as of log entry ${trailer.index}: ${file}`)
+    if (out.isJson) return out.json(JSON.stringify(trailer))
+    // The backup is complete even if the status is unavailable.
+    const status = await client.ready().catch(() => undefined)
+    const asOf = status?.sync ? '' : ` as of log entry ${trailer.index}`
+    out.line(`${trailer.pins} ${trailer.pins === 1 ? 'pin' : 'pins'}${asOf}: ${file}`)
   }
 }

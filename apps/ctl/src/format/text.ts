@@ -16,6 +16,7 @@ import {
   type Rebalance,
   type RepoGc,
   type SizedPin,
+  type SyncStatus,
 } from '@cluster/interface'
 import { countOf, humanBytes, relativeTime } from './human.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
@@ -42,6 +43,9 @@ export function peerText(peer: PeerInfo): string {
 /** The role of a peer, on a line of its own, so that the other lines stay identical to the Go program's. */
 export const roleText = (id: PeerId, { leader }: PeerStatus, { voters }: QuorumStatus): string =>
   `  > Role: ${id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'non-voter'}`
+
+export const unsyncedText = ({ state, missingNodes }: SyncStatus): string =>
+  `The contacted peer is not synced: it is ${state === 'waiting' ? 'waiting for a trusted peer' : `fetching ${missingNodes} or more nodes`}.`
 
 export const quorumText = ({ voters, down, failureTolerance, maxVoters }: QuorumStatus): string =>
   `Voters: ${voters.length - down.length} of ${voters.length} up (max_voters: ${maxVoters ?? 'no limit'}). ` +

@@ -88,6 +88,7 @@ export class Adoption implements Startable {
         // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
         // entries to the ledger.
         while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
+        if (this.#deps.sync !== undefined) await this.#deps.sync.whenSynced({ signal })
         this.#due = Promise.withResolvers()
         stage = await this.#pass(stage, signal)
         isFailing = false

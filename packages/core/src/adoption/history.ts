@@ -1,4 +1,4 @@
-import type { Pinset } from '@cluster/interface'
+import type { Pinset, PinsetSync } from '@cluster/interface'
 import { type Clock, isClusterError, type PeerId } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -8,6 +8,7 @@ export interface HistoryDeps {
   /** The other members. */
   readonly others: () => readonly PeerId[]
   readonly clusterId: () => string | undefined
+  readonly sync?: Pick<PinsetSync, 'whenSynced'> | undefined
   readonly state: Pick<Pinset, 'appliedIndex' | 'digestAt'>
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly clock: Clock
@@ -27,6 +28,8 @@ export async function doubtAbout(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { state, remote, clock } = deps
+  if (deps.sync !== undefined)
+    return 'without a log, this peer cannot prove that the cluster ever had its former pinset'
   if (clusterId !== deps.clusterId())
     return 'this peer used to belong to another cluster, or the cluster has been recovered since'
   if (point === undefined || point.index === 0) return 'this peer cannot read the pinset that it had before it rejoined'

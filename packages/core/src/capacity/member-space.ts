@@ -3,6 +3,9 @@ import { alertOf } from '@cluster/runtime'
 import { AlertLog } from '../common/alert-log.ts'
 import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 
+/** Beyond this many reports, those of peers that are offline are dropped. */
+const REPORTS_MAX = 256
+
 /** Tracks the free disk space of all members, based on their metrics. */
 export class MemberSpace {
   readonly #latest: Monitor['latest']
@@ -25,6 +28,9 @@ export class MemberSpace {
     const report = spaceReportOf(metric)
     const before = this.#reports.get(peer)
     const seen = before?.no_space ?? []
+    // Without a membership, any number of peers can come and go.
+    if (before === undefined && this.#reports.size >= REPORTS_MAX)
+      for (const other of this.#reports.keys()) if (!this.#isLive(other)) this.#reports.delete(other)
     this.#reports.set(peer, report)
     if (report.is_full && report.held && !(before?.is_full && before.held))
       this.#alerts.add(

@@ -12,13 +12,14 @@ import {
   type PeerSet,
   type RepoGc,
 } from '@cluster/interface'
-import { catchUp, type Reads } from '../common/consensus.ts'
+import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
 import { decodePing, type OwnIdentity } from '../peers/index.ts'
 import type { PinService } from '../pins/index.ts'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { hasAllBlocks, hasRoot } from '../tracker/root-checks.ts'
@@ -27,6 +28,7 @@ import { type UploadsDeps, untilPinned } from './uploads.ts'
 export interface GcDeps extends UploadsDeps {
   readonly self: PeerId
   readonly identity: OwnIdentity
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly pins: Pick<PinService, 'pinClusterDags'>
@@ -108,7 +110,11 @@ async function* collected(deps: GcDeps, { isFull = false, ...options }: CollectO
     await catchUpOrThrow(deps, options)
     await deps.pins.pinClusterDags(options)
     await tracker.pinLocalContent(options)
-    await assertNotOnlySource(deps, isFull, options)
+    // A follower accepts no uploads, so it is never their only source.
+    if (!onlyFollows(deps)) await assertNotOnlySource(deps, isFull, options)
+    // The steps above can take long, and more writes may have been announced meanwhile.
+    if (deps.consensus.sync?.isSynced === false)
+      await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
     yield* ipfs.repoGc(options)
   } finally {
     reopen()

@@ -52,9 +52,12 @@ export function entryOf(write: PinWrite, record: Uint8Array, now: number): Store
   const { index, term, cid, pin } = write
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
   // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
-  // entry, so that every peer gets the same operation ID.
+  // entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the change itself.
   const operation = parseOperation(write.operation ?? '') ?? {
-    id: operationId(term, index, cid),
+    id:
+      term === 0
+        ? operationId(bufferOf(record).toString('base64'), `${pin?.timestamp}`)
+        : operationId(term, index, cid),
     command: pin === undefined ? 'unpin' : 'pin',
     user: '',
     time: pin?.timestamp === undefined ? now : Math.max(Math.round(millisOf(pin.timestamp)), 0),

@@ -1,6 +1,7 @@
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { isLeaderless } from '../common/consensus.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { UndoDeps } from './deps.ts'
@@ -57,6 +58,11 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
   const { history, consensus, peerSet, self, logger } = deps
   const { gap } = history
   if (gap === undefined) return true
+  if (isLeaderless(deps)) {
+    // The indexes of another peer name other writes, so this peer's history just starts after the gap.
+    await history.closeGap(gap.through, { isComplete: false, truncated: [] })
+    return history.gap === undefined
+  }
   const members = peerSet.storagePeers()
   const { leader } = consensus.status()
   const others = members.filter((peer) => peer !== self).sort((a, b) => Number(b === leader) - Number(a === leader))

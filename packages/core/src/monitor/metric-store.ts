@@ -4,6 +4,11 @@ import { type Arrivals, USUAL_TTL_MS } from './lifetime.ts'
 /** Maximum metric names per peer, to bound memory. */
 const NAMES_MAX = 64
 
+/** The memory that a stored metric takes besides its strings. */
+const BASE_BYTES = 512
+
+export const bytesOf = ({ name, value }: Metric): number => BASE_BYTES + 2 * (name.length + value.length)
+
 export interface StoredMetric {
   readonly metric: Metric
   /** When the metric expires, in monotonic milliseconds. */
@@ -11,18 +16,22 @@ export interface StoredMetric {
   readonly arrivals: Arrivals
   /** Counts the metrics in the order of their arrival. 0 for a metric that is not meant for other peers. */
   readonly position: number
+  readonly isTrusted: boolean
   alerted: boolean
 }
 
 /** The latest metric of each peer and name. */
 export class MetricStore {
   readonly #byPeer = new Map<PeerId, Map<string, StoredMetric>>()
+  readonly #bytes = { trusted: 0, untrusted: 0 }
 
   /** Stores a metric. Returns false instead if its peer already has too many metrics with different names. */
   put(stored: Omit<StoredMetric, 'alerted'>): boolean {
     const { peer, name } = stored.metric
     const own = this.#byPeer.get(peer) ?? new Map<string, StoredMetric>()
     if (!own.has(name) && own.size >= NAMES_MAX) return false
+    this.#count(own.get(name), -1)
+    this.#count(stored, 1)
     own.set(name, { ...stored, alerted: false })
     this.#byPeer.set(peer, own)
     return true
@@ -47,6 +56,11 @@ export class MetricStore {
     return count
   }
 
+  /** The memory that the metrics of all trusted, or all untrusted, peers take. */
+  bytes(isTrusted: boolean): number {
+    return this.#bytes[isTrusted ? 'trusted' : 'untrusted']
+  }
+
   names(): readonly string[] {
     return [...new Set([...this.#byPeer.values()].flatMap((own) => [...own.keys()]))].sort()
   }
@@ -63,6 +77,11 @@ export class MetricStore {
   }
 
   forget(peer: PeerId): void {
+    for (const stored of this.of(peer)) this.#count(stored, -1)
     this.#byPeer.delete(peer)
+  }
+
+  #count(stored: Pick<StoredMetric, 'metric' | 'isTrusted'> | undefined, sign: 1 | -1): void {
+    if (stored !== undefined) this.#bytes[stored.isTrusted ? 'trusted' : 'untrusted'] += sign * bytesOf(stored.metric)
   }
 }

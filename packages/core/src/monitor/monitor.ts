@@ -12,13 +12,21 @@ import {
 } from '@cluster/interface'
 import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
-import { MetricStore } from './metric-store.ts'
+import { bytesOf, MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'
 
 export const METRICS_TOPIC = 'monitor.metrics'
 const MESSAGE_MAX = 64 * 1024
 /** Maximum number of metrics to keep from non-members. Their metrics are kept because they may be about to join. */
 const NON_MEMBER_METRICS_MAX = 1_000
+/**
+ * Without a membership, the memory for the metrics of untrusted peers: enough for a few thousand of them. Trusted peers
+ * have as much again, so that no stranger can displace them.
+ */
+const OPEN_BYTES_MAX = 16 << 20
+const OPEN_NAME_MAX = 256
+/** Without a membership, how long a trusted peer is remembered after its metrics have expired. */
+const ABSENT_FOR_MS = 3_600_000
 /** Go peers before 0.13.3 prefix their messages with these bytes (docs/go/network.md#metrics). */
 const OLD_PREFIX = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')])
 /** Minimum interval between two warnings about the same peer. */
@@ -49,6 +57,8 @@ export interface MonitorDeps {
   isConnected?: (peer: PeerId) => boolean
   /** Whether a peer is expected to be offline. Its alerts are suppressed for that time. */
   isExcused?: (peer: PeerId) => boolean
+  /** Set if the cluster has no membership, so that `members` are the peers that have valid metrics. */
+  open?: { isTrusted(peer: PeerId): boolean } | undefined
 }
 
 /** Publishes metrics and keeps the latest ones of all peers. Raises an alert when a member's metric expires. */
@@ -61,6 +71,8 @@ export class PubSubMonitor implements Monitor {
   readonly #warned = new Map<string, number>()
   /** The peers whose expired metrics have been logged, and when. */
   readonly #expiredSince = new Map<PeerId, number>()
+  /** The result of `present` by metric name, and the monotonic time until which it holds. */
+  readonly #present = new Map<string, { readonly peers: readonly PeerId[]; until: number }>()
   #position = 1
   #timer: Timer | undefined
 
@@ -142,7 +154,12 @@ export class PubSubMonitor implements Monitor {
       this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
     const received = { ...metric, receivedAt: nanosOf(nowMs) }
     const position = isShared ? ++this.#position : 0
-    if (!this.#store.put({ metric: received, expiresAt: arrivedAt + lifetimeMs, arrivals, position })) {
+    const isTrusted = this.#deps.open?.isTrusted(peer) ?? true
+    const expiresAt = arrivedAt + lifetimeMs
+    const present = this.#present.get(name)
+    if (present !== undefined)
+      present.until = this.isValid(name, peer) === metric.valid ? Math.min(present.until, expiresAt) : 0
+    if (!this.#store.put({ metric: received, expiresAt, arrivals, position, isTrusted })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
     }
@@ -171,6 +188,31 @@ export class PubSubMonitor implements Monitor {
       if (stored?.metric.valid && stored.expiresAt > now) good.push(stored.metric)
     }
     return good
+  }
+
+  /** The other peers that have a valid metric of this name, sorted. It is the same array until the list changes. */
+  present(name: string): readonly PeerId[] {
+    const { self, clock } = this.#deps
+    const last = this.#present.get(name)
+    if (last !== undefined && clock.monotonic() < last.until) return last.peers
+    const now = this.#store
+      .peers()
+      .filter((peer) => peer !== self && this.isValid(name, peer))
+      .sort()
+    const peers = last?.peers.join() === now.join() ? last.peers : now
+    this.#present.set(name, {
+      peers,
+      until: Math.min(...now.map((peer) => this.#store.get(name, peer)?.expiresAt ?? 0)),
+    })
+    return peers
+  }
+
+  /** Without a membership: the trusted peers that have dropped out of `members` recently. */
+  absent(): readonly PeerId[] {
+    const { members, open } = this.#deps
+    return open === undefined
+      ? []
+      : this.#store.peers().filter((peer) => open.isTrusted(peer) && !members().includes(peer))
   }
 
   /** Whether a peer has a valid metric of this name that has not expired. */
@@ -216,8 +258,18 @@ export class PubSubMonitor implements Monitor {
    * Whether there is room to store this metric. The metrics of non-members are limited, because anyone with the cluster
    * secret could send metrics under any number of peer IDs.
    */
-  #hasRoomFor({ name, peer }: Metric): boolean {
-    if (this.#store.get(name, peer) !== undefined) return true
+  #hasRoomFor(metric: Metric): boolean {
+    const { self, open } = this.#deps
+    const { name, peer } = metric
+    const before = this.#store.get(name, peer)
+    if (open !== undefined) {
+      const bytes = this.#store.bytes(open.isTrusted(peer)) + bytesOf(metric) - (before ? bytesOf(before.metric) : 0)
+      return (
+        peer === self ||
+        (name.length <= OPEN_NAME_MAX && bytes <= Math.max(OPEN_BYTES_MAX, this.#store.bytes(open.isTrusted(peer))))
+      )
+    }
+    if (before !== undefined) return true
     const members = new Set(this.#deps.members())
     return members.has(peer) || this.#store.countWithout(members) < NON_MEMBER_METRICS_MAX
   }
@@ -229,7 +281,10 @@ export class PubSubMonitor implements Monitor {
       // If the timer fired late, this process or machine was suspended and could not receive metrics. Extend the
       // lifetime of the metrics that expired during that time.
       const now = clock.monotonic()
-      if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
+      if (now - from > 2 * checkIntervalMs) {
+        this.#store.resume(from, now)
+        for (const present of this.#present.values()) present.until = 0
+      }
       this.#check()
       this.#schedule()
     })
@@ -237,15 +292,18 @@ export class PubSubMonitor implements Monitor {
 
   /** Raises one alert per outage, however long it lasts. Forgets peers that have left. */
   #check(): void {
-    const { clock, members, isExcused } = this.#deps
+    const { clock, members, isExcused, open } = this.#deps
     const now = clock.monotonic()
     const current = new Set(members())
     for (const peer of this.#store.peers()) {
       const expired = [...this.#store.of(peer)].filter(({ expiresAt }) => expiresAt <= now)
-      if (current.has(peer)) {
+      // Without a membership, a peer drops out of `members` by the very expiry that needs an alert.
+      if (current.has(peer) || open !== undefined) {
         const unreported = expired.filter(({ alerted }) => !alerted)
         if (unreported.length > 0 && isExcused?.(peer) !== true) this.#alert(peer, unreported)
-      } else if (expired.length === [...this.#store.of(peer)].length) {
+      }
+      const keptMs = open?.isTrusted(peer) ? ABSENT_FOR_MS : 0
+      if (!current.has(peer) && [...this.#store.of(peer)].every(({ expiresAt }) => expiresAt + keptMs <= now)) {
         this.#store.forget(peer)
         this.#expiredSince.delete(peer)
       }

@@ -1,5 +1,6 @@
 import type { Clock, Logger, Metric, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop, pause, within } from '@cluster/runtime'
+import { isLeaderless, type Mode } from '../common/consensus.ts'
 import { decodePing } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { PubSubMonitor } from './monitor.ts'
@@ -21,6 +22,7 @@ const BUNDLE_MS = 20
 export interface RelayDeps {
   readonly self: PeerId
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly consensus: Mode
   /** The peer that relays the metrics of all members, if there is one. */
   readonly hub: () => PeerId | undefined
   readonly monitor: PubSubMonitor
@@ -59,7 +61,7 @@ export class MetricRelay implements Startable {
     this.#watch = new Loop({ ...common, name: 'reading metrics', run: (signal) => this.#readTable(signal) })
     this.#report = new Loop({ ...common, name: 'reporting metrics', run: (signal) => this.#sendOwn(signal) })
     monitor.onMetric(({ name, peer, value }) => {
-      if (name !== 'ping' || peer === self || !deps.peerSet.storagePeers().includes(peer)) return
+      if (name !== 'ping' || peer === self || isLeaderless(deps) || !deps.peerSet.storagePeers().includes(peer)) return
       if (decodePing(value).isRelayed) this.#gossipers.delete(peer)
       else this.#gossipers.add(peer)
       this.#noteMode()
@@ -89,7 +91,7 @@ export class MetricRelay implements Startable {
   }
 
   get #isLarge(): boolean {
-    return this.#deps.peerSet.storagePeers().length > GOSSIP_PEERS_MAX
+    return !isLeaderless(this.#deps) && this.#deps.peerSet.storagePeers().length > GOSSIP_PEERS_MAX
   }
 
   get #mustGossip(): boolean {

@@ -1,12 +1,14 @@
 import type { Alert, Metric, MetricHistory, PeerStatus } from '@cluster/interface'
 import { AlertLog } from '../common/alert-log.ts'
+import { type Mode, onlyFollows } from '../common/consensus.ts'
+import { Announcer, type AnnouncerDeps } from './announcer.ts'
 import { MetricHistories } from './history.ts'
 import { MetricHub } from './hub.ts'
 import { MetricsPush, type MetricsPushDeps } from './metrics-push.ts'
 import { MetricRelay, type RelayDeps } from './relay.ts'
 
-export interface MonitorServiceDeps extends Omit<MetricsPushDeps & RelayDeps, 'relay' | 'hub'> {
-  readonly consensus: { status(): Pick<PeerStatus, 'leader'> }
+export interface MonitorServiceDeps extends Omit<MetricsPushDeps & RelayDeps & AnnouncerDeps, 'relay' | 'hub'> {
+  readonly consensus: Mode & { status(): Pick<PeerStatus, 'leader'> }
 }
 
 /** Publishes this peer's metrics, and answers questions about the metrics of all peers. */
@@ -14,6 +16,7 @@ export class MonitorService {
   readonly push: MetricsPush
   readonly relay: MetricRelay
   readonly hub: MetricHub
+  readonly announcer: Announcer
   readonly #deps: MonitorServiceDeps
   readonly #histories = new MetricHistories()
   readonly #alerts = new AlertLog()
@@ -25,8 +28,11 @@ export class MonitorService {
     this.hub = new MetricHub({ ...deps, hub })
     this.relay = new MetricRelay({ ...deps, hub }, () => this.push.again())
     this.push = new MetricsPush({ ...deps, relay: this.relay })
+    this.announcer = new Announcer(deps, () => this.push.again())
     deps.monitor.onMetric((metric) => this.#histories.take(metric))
-    deps.monitor.onAlert((alert) => this.#alerts.add(alert))
+    deps.monitor.onAlert((alert) => {
+      if (!onlyFollows(deps)) this.#alerts.add(alert)
+    })
   }
 
   names(): readonly string[] {

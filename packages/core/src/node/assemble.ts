@@ -24,6 +24,8 @@ import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
 import { type Services, servicesOf } from './services.ts'
 import { Tasks } from './tasks.ts'
 
+const NO_PEERS = [] as const
+
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
   readonly session: Session
@@ -49,8 +51,15 @@ export async function assemblePeer<Session extends ConsensusSession>(
 ): Promise<AssembledPeer<Session>> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}
+  let presentPeers: NonNullable<SessionHooks['presentPeers']> = () => NO_PEERS
   const { session, history, isRestart } = await openStores(adapters, settings, (journal) =>
-    open({ journal, stopWork: () => stopWork(), onTrace: traced?.record, tags: () => ownTags }),
+    open({
+      journal,
+      stopWork: () => stopWork(),
+      onTrace: traced?.record,
+      tags: () => ownTags,
+      presentPeers: (name) => presentPeers(name),
+    }),
   )
   const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)
   const components = new Components(adapters, settings, { session, history, traced, isRestart, collect })
@@ -65,6 +74,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     monitor,
     informers,
   } = components
+  presentPeers = (name) => monitor.present(name)
   await adminStates.load()
   await steadyClock.load()
   const services = servicesOf(components)
@@ -72,7 +82,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const local = localPeerOf(components, services)
   const { pinset: state } = session
   const adoption = adoptionTasks(
-    { ...adapters, clusterId: () => session.status().cluster },
+    { ...adapters, clusterId: () => session.status().cluster, sync: session.sync },
     { state, tracker, members: () => session.peers.storagePeers() },
   )
   const unsubscribe = state.onChange((changes: readonly StateChange[]) => {

@@ -15,6 +15,7 @@ import type {
 } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
 import { Capacity } from '../capacity/capacity.ts'
+import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
 import { AddHolds } from '../content/adder/add-holds.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import type { History } from '../history/history.ts'
@@ -133,7 +134,13 @@ export class Components {
       catchUp: (options) => session.readBarrier?.(options) ?? session.readiness.whenCaughtUp(options),
     })
     this.history = opened.history
-    const adminStates = new AdminStates({ store: adapters.upkeep ?? adapters.adminStates, members, clock, logger })
+    const adminStates = new AdminStates({
+      store: adapters.upkeep ?? adapters.adminStates,
+      members,
+      isOpen: isLeaderless(this),
+      clock,
+      logger,
+    })
     this.adminStates = adminStates
 
     this.capacity = this.#capacity(adapters, settings, opened)
@@ -157,16 +164,23 @@ export class Components {
     this.links = this.#links(adapters, settings)
     this.replicas = new ReplicaObserver({
       ...adapters,
-      members,
+      members: () => (onlyFollows(this) ? [self] : members()),
+      sync: session.sync,
+      isUntrusted: (peer) => isUntrusted(this, peer),
       state: this.state,
       log: session.pinset,
       tracker,
       adminStates,
       ipfsId: () => this.identity.current.ipfsId,
-      role: () => roleOf(this.settings),
+      role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
+  }
+
+  /** Without a leader, a peer must not reallocate pins if it has never been synced, or if nobody accepts its writes. */
+  #mayCoordinate(): boolean {
+    return !isLeaderless(this) || (this.consensus.status().ready && !this.replicas.isDistrusted)
   }
 
   #capacity(adapters: PeerPorts, settings: PeerSettings, { collect }: Opened): Capacity {
@@ -174,6 +188,11 @@ export class Components {
       ...adapters,
       state: this.consensus.pinset,
       config: settings.disk,
+      // A false size would make this peer refuse a pin for lack of space.
+      remote: {
+        pinSizes: (peer, ...rest) =>
+          isUntrusted(this, peer) ? Promise.resolve([]) : adapters.remote.pinSizes(peer, ...rest),
+      },
       isHeld: (cid) => this.history.isHeld(cid),
       metrics: (name) => this.monitor.latest(name),
       isLive: (peer) => this.monitor.isValid('ping', peer) && this.#members().includes(peer),
@@ -196,7 +215,13 @@ export class Components {
       config: settings.tracker,
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
-      handover: (pin, options) => this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
+      sync: this.consensus.sync,
+      catchUp: (options) => catchUp(this, options),
+      // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.
+      handover: (pin, options) =>
+        onlyFollows(this)
+          ? Promise.resolve({ held: 0, needed: 0 })
+          : this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
       sources: { ...sourcesOf(others), connect: (peer, options) => this.links.connectTo(peer, options) },
       copiesOf: replicaSourceOf(others),
       onHold: (...hold) => this.holds.begin(...hold),
@@ -216,6 +241,7 @@ export class Components {
       checkIntervalMs: settings.monitorCheckIntervalMs,
       ttlMs: ttlsOf(this.informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),
       isExcused: (peer) => this.adminStates.isExcused(peer),
+      open: isLeaderless(this) ? this.peerSet : undefined,
       logger: adapters.logger.child('monitor'),
     })
   }

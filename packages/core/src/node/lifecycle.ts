@@ -126,9 +126,13 @@ export class Lifecycle {
    */
   async #leave(): Promise<boolean> {
     const { self, peer, leaveOnShutdown, clock, logger } = this.#deps
-    const { readiness, peers } = peer.session
+    const { readiness, peers, sync } = peer.session
     // Unlike `status().ready`, `isCaughtUp` stays true if the leader is lost just after the peer has reported readiness.
     if (!leaveOnShutdown || !readiness.isCaughtUp || !peers.storagePeers().includes(self)) return false
+    if (sync !== undefined) {
+      logger.info('this peer keeps its data: without a membership, it leaves the cluster just by stopping')
+      return false
+    }
     logger.info('attempting to leave the cluster. This may take some seconds')
     using deadline = new Deadline(clock, LEAVE_TIMEOUT_MS, {})
     try {

@@ -1,5 +1,6 @@
 import {
   assertNotDiverged,
+  ClusterError,
   type ConsensusSession,
   type IpfsConnector,
   isClusterError,
@@ -7,11 +8,13 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
+import { onlyFollows } from '../common/consensus.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
 import { encodeHoldings } from '../peers/sources.ts'
 import type { SwarmLinks } from '../peers/swarms.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { HOLDINGS } from '../tracker/holders.ts'
 import { hasAllBlocks } from '../tracker/root-checks.ts'
@@ -20,7 +23,8 @@ import type { Services } from './services.ts'
 export interface LocalPeerDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync'>
+  readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly tracker: ControlledTracker
   readonly replicas: Pick<ReplicaObserver, 'reporter'>
   readonly capacity: Pick<Capacity, 'sizes'>
@@ -84,7 +88,11 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       return holdings
     },
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
-    repoGcLocal: (options) => content.collectHere(options),
+    repoGcLocal: (options) =>
+      // The IPFS node of a follower belongs to its owner, who may keep unpinned content there.
+      onlyFollows(deps)
+        ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
+        : content.collectHere(options),
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),

@@ -2,12 +2,14 @@ import { join } from 'node:path'
 import { ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
+import type { PubSub } from '../monitor/pubsub.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { defaultSettings } from './default-settings.ts'
 import { DirectPubSub } from './direct-pubsub.ts'
+import { gossipOf } from './gossip.ts'
 import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
@@ -115,7 +117,7 @@ async function open<Session extends ConsensusSession>(
     return serving
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
-  const pubsub = new DirectPubSub({
+  const direct = new DirectPubSub({
     ...context,
     client: network.client,
     recipients: () => serving?.session.peers.storagePeers().filter((id) => id !== self && isConnected(id)) ?? [],
@@ -123,7 +125,7 @@ async function open<Session extends ConsensusSession>(
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
-      deliver: pubsub.deliver,
+      deliver: direct.deliver,
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
   })
@@ -135,6 +137,11 @@ async function open<Session extends ConsensusSession>(
     await component.start()
   }
   await provider.prepare({ signal })
+  let transport: PubSub = direct
+  const pubsub: PubSub = {
+    publish: (topic, data) => transport.publish(topic, data),
+    subscribe: (topic, handler) => transport.subscribe(topic, handler),
+  }
   const ports = {
     version: 'library',
     pubsub,
@@ -148,6 +155,8 @@ async function open<Session extends ConsensusSession>(
   }
   const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks))
   stops.add(() => opened.stop())
+  // Without a membership, peers find each other by their metrics, so there is nobody to send the first ones to.
+  if (opened.session.sync !== undefined) transport = gossipOf(options.libp2p) ?? direct
   signal.throwIfAborted()
   await opened.start()
   serving = opened

@@ -1,6 +1,7 @@
 import type { Clock, Logger, Monitor, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
+import { isLeaderless, type Mode } from '../common/consensus.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { AdminStates } from '../peers/admin-states.ts'
 import { decodePing } from '../peers/identity.ts'
@@ -15,6 +16,7 @@ export interface TasksDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
   readonly peerSet: Pick<PeerSet, 'isTrusted'>
+  readonly consensus: Mode
   readonly adminStates: AdminStates
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
   readonly capacity: Capacity
@@ -59,6 +61,7 @@ export class Tasks implements Startable {
       replicas.reporter,
       this.#push,
       monitoring.relay,
+      ...(isLeaderless(deps) ? [monitoring.announcer] : []),
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       content.auditor,

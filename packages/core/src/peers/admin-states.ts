@@ -55,6 +55,8 @@ export interface AdminStateStore {
 export interface AdminStatesDeps {
   readonly store: AdminStateStore | undefined
   readonly members: () => readonly PeerId[]
+  /** Set if the cluster has no membership. A peer that is offline is then not in `members`, but keeps its state. */
+  readonly isOpen?: boolean
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -123,8 +125,8 @@ export class AdminStates {
   list(): readonly PeerAdminState[] {
     const drained = new Set(this.peers('drain'))
     const maintained = new Set(this.peers('maintenance'))
-    return this.#deps
-      .members()
+    const { members, isOpen } = this.#deps
+    return (isOpen ? [...new Set([...drained, ...maintained])].sort() : members())
       .filter((peer) => drained.has(peer) || maintained.has(peer))
       .map((peer) => ({
         peer,
@@ -184,13 +186,15 @@ export class AdminStates {
   }
 
   #isShared(record: AdminRecord, members: ReadonlySet<PeerId>): boolean {
-    return (
-      members.has(record.peer) || ((record.what === 'evict' || record.what === 'rebalance') && !this.#isStale(record))
-    )
+    const outlastsMembership = this.#deps.isOpen || record.what === 'evict' || record.what === 'rebalance'
+    return members.has(record.peer) || (outlastsMembership && !this.#isStale(record))
   }
 
-  #isStale({ saidAt }: AdminRecord): boolean {
-    return saidAt + FORMER_MEMBER_MS < this.#deps.clock.now()
+  #isStale({ what, until, saidAt }: AdminRecord): boolean {
+    const { isOpen, clock } = this.#deps
+    // A peer that has just started has heard from nobody, which must not end a drain.
+    if (isOpen && what !== 'evict' && until > clock.now()) return false
+    return saidAt + FORMER_MEMBER_MS < clock.now()
   }
 
   #applyAll(records: readonly AdminRecord[]): void {

@@ -38,9 +38,9 @@ export interface PeersDeps {
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly identity: OwnIdentity
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
-  readonly consensus: Pick<ConsensusSession, 'divergence'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync'>
   readonly adminStates: AdminStates
-  readonly monitor: Pick<Monitor, 'latest'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>
   readonly host: HostInfo
   readonly ipfs: Pick<IpfsConnector, 'swarmPeers'>

@@ -11,13 +11,14 @@ import {
   type PeerSet,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import { assertWritable, type WritableDeps } from '../common/consensus.ts'
+import { assertWritable, isLeaderless, type Mode, type WritableDeps } from '../common/consensus.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { HostInfo } from './deps.ts'
 
 export interface InvitationDeps extends WritableDeps {
   readonly self: PeerId
+  readonly consensus: WritableDeps['consensus'] & Mode
   readonly clock: Clock
   readonly host: Pick<HostInfo, 'invitations'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
@@ -38,6 +39,8 @@ export class InvitationService {
   async create(options: InviteOptions & ChangeOptions = {}): Promise<NewInvitation> {
     const { invitations } = this.#deps.host
     assertWritable(this.#deps)
+    if (isLeaderless(this.#deps))
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'invite a peer', capability: 'membership' })
     if (invitations === undefined) throw new ClusterError('BAD_REQUEST', { why: 'only the daemon can invite peers' })
     return invitations.create(options)
   }
@@ -80,6 +83,7 @@ export class InvitationService {
   }
 
   #others(): readonly PeerId[] {
+    if (isLeaderless(this.#deps)) return []
     return this.#deps.peerSet.storagePeers().filter((peer) => peer !== this.#deps.self)
   }
 }

@@ -35,7 +35,7 @@ export interface WriteDeps {
 
 /** For removing pins that have expired or were replaced. */
 export interface ExpiryDeps extends WriteDeps {
-  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly status: Pick<StatusService, 'isHeld'>
   /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */

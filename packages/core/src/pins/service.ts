@@ -12,6 +12,7 @@ import {
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
+import { catchUp, isLeaderless } from '../common/consensus.ts'
 import type { StatusService } from '../status/index.ts'
 import { applyChanges } from './bulk/changes.ts'
 import { backupOf, restorePins } from './bulk/restore.ts'
@@ -62,6 +63,8 @@ export class PinService {
 
   async readBarrier(options?: AbortOptions): Promise<void> {
     const { consensus } = this.#deps
+    // Clients fall back on an ordinary read, which would mislead them while this peer is not synced.
+    if (isLeaderless(this.#deps)) await catchUp(this.#deps, options ?? {})
     if (consensus.readBarrier === undefined)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'read consistently', capability: 'read barriers' })
     await consensus.readBarrier(options)

@@ -73,11 +73,13 @@ export function allocateNow(
   // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
   const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
   const trusted = settings.pinOnlyOnUntrustedPeers ? members.filter((peer) => peerSet.isTrusted(peer)) : []
+  const untrusted = settings.pinOnlyOnTrustedPeers ? members.filter((peer) => !peerSet.isTrusted(peer)) : []
   const rejected = new Map([
     ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
     ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
     ...excluded,
     ...trusted.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set'] as const),
+    ...untrusted.map((peer) => [peer, 'it is not trusted, and pin_only_on_trusted_peers is set'] as const),
   ])
   return allocate(
     {

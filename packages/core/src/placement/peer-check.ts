@@ -1,5 +1,5 @@
 import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
+import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { assertMember } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assessDeparture } from './reconciler/departure.ts'
@@ -13,8 +13,10 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertMember(deps, peer)
-  if (deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join()) return checkPeer(deps, peer, options)
-  const quorum = quorumObstacle(deps.peerSet.voters(), survey, peer)
+  const hasQuorum = !isLeaderless(deps)
+  if (hasQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
+    return checkPeer(deps, peer, options)
+  const quorum = hasQuorum ? quorumObstacle(deps.peerSet.voters(), survey, peer) : undefined
   const verdict = (pins: BlockedPins, what: string): Verdict => {
     const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`
     const reasons = [quorum, counted].filter((reason) => reason !== undefined)

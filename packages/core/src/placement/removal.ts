@@ -1,5 +1,5 @@
 import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
+import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
@@ -46,7 +46,7 @@ export async function removePeer(
 /**
  * Marks a peer as leaving, and yields progress updates until the reconciler has removed the peer. The removal continues
  * even if this call is interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member
- * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
+ * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED, NO_MEMBERSHIP.
  */
 export async function* removalOf(
   deps: PlacementDeps,
@@ -55,6 +55,7 @@ export async function* removalOf(
   { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { peerSet, adminStates, logger } = deps
+  if (isLeaderless(deps)) throw new ClusterError('NO_MEMBERSHIP', {})
   if (peerSet.storagePeers().length === 1 && peerSet.storagePeers()[0] === peer) throw new ClusterError('LAST_PEER', {})
   const how = { ...options, isLenient }
   await catchUp(deps, options)

@@ -1,4 +1,5 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { AdminStates } from '../peers/index.ts'
@@ -37,7 +38,10 @@ export interface CollectOptions extends AbortOptions {
 }
 
 /** Requests a member's replica report and stores the result in `report`. A failure is stored in `report.error`. */
-export async function collect(deps: CollectDeps, report: Report, options: CollectOptions): Promise<void> {
+export async function collect(deps: CollectDeps, report: Report, asked: CollectOptions): Promise<void> {
+  // An untrusted peer could keep sending for ever, and so hold up every survey.
+  using limit = report.isUntrusted ? timeout(deps.clock, IDLE_TIMEOUT_MS, asked) : undefined
+  const options = limit === undefined ? asked : { ...asked, signal: limit.signal }
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
       if (report.isReachable || !isRefusal(err)) throw err
@@ -46,8 +50,9 @@ export async function collect(deps: CollectDeps, report: Report, options: Collec
       return readStatuses(deps, report, options)
     })
   } catch (err) {
-    options.signal?.throwIfAborted()
+    asked.signal?.throwIfAborted()
     report.isReachable ||= isOneOf(err, ['STARTING', 'CATCHING_UP'])
+    report.isRefused = options.request.version !== undefined && isOneOf(err, ['RPC_NOT_AUTHORIZED'])
     report.error = errorText(err)
   }
 }
@@ -63,9 +68,12 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
     idle.restart()
     report.isReachable = true
     if (chunk.type === 'head') {
+      if (report.isUntrusted) continue
       report.role = chunk.role
       adminStates.merge(chunk.notes)
     } else if (chunk.type === 'deviations') {
+      // This throws for a malformed CID, which would otherwise fail the whole survey.
+      if (report.isUntrusted) for (const [cid] of chunk.pins) cidToBytes(cid)
       for (const [cid, deviation] of chunk.pins) report.add(cid, deviation)
     } else {
       report.error = chunk.error

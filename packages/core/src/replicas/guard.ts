@@ -7,6 +7,7 @@ export interface GuardDeps {
   readonly members: () => readonly PeerId[]
   /** Members that are draining or leaving. */
   readonly departing: () => readonly PeerId[]
+  readonly isUntrusted: (peer: PeerId) => boolean
   /** The IPFS node of a member, as last seen. */
   readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
@@ -29,14 +30,13 @@ export interface CoverOptions {
    * replica.
    */
   readonly without?: PeerId
+  /** Peers that have already lost their allocation and are about to unpin. */
+  readonly dropping?: readonly PeerId[]
   /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */
   readonly isLenient?: boolean
 }
 
-export interface ConfirmOptions extends CoverOptions, AbortOptions {
-  /** Peers that have already lost their allocation and are about to unpin. */
-  readonly dropping?: readonly PeerId[]
-}
+export type ConfirmOptions = CoverOptions & AbortOptions
 
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
@@ -46,7 +46,7 @@ export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
  *
  * A replica counts only if its peer is in the pin's allocations and is not departing. Otherwise two peers could each
  * drop a replica while relying on the other's. Replicas on the same IPFS node count once, and not at all if one of them
- * is being dropped.
+ * is being dropped. The replica of an untrusted peer never makes up for that of a trusted one.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -55,10 +55,18 @@ export class ReplicaGuard {
     this.#deps = deps
   }
 
-  /** Returns the members that are not departing, excluding `without`. */
+  /** Returns the members that are not departing, and that can stand in for `without`. */
   staying(without?: PeerId): readonly PeerId[] {
     const departing = this.#deps.departing()
-    return this.#deps.members().filter((peer) => peer !== without && !departing.includes(peer))
+    return this.#deps
+      .members()
+      .filter((peer) => peer !== without && !departing.includes(peer) && this.standsIn(peer, without))
+  }
+
+  /** Whether a replica on `peer` can make up for one on `other`. */
+  standsIn(peer: PeerId, other: PeerId | undefined): boolean {
+    const { isUntrusted } = this.#deps
+    return other === undefined || !isUntrusted(peer) || isUntrusted(other)
   }
 
   /** Returns the members whose replicas count towards a pin's minimum: those that are allocated and not departing. */
@@ -76,7 +84,7 @@ export class ReplicaGuard {
   /** Counts a pin's replicas without querying any peer, using what the members have already reported. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
     const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
-    const held = this.guarantors(pin, options.without).filter(holds).length
+    const held = this.#witnesses(pin, options).filter(holds).length
     return { held, needed: this.#needed(pin, options) }
   }
 
@@ -90,7 +98,7 @@ export class ReplicaGuard {
       [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
     )
     let held = 0
-    for await (const reply of callAll(this.guarantors(pin, without), call, { clock, ...(signal && { signal }) })) {
+    for await (const reply of callAll(this.#witnesses(pin, options), call, { clock, ...(signal && { signal }) })) {
       if (!('value' in reply) || reply.value.status !== TrackerStatus.pinned) continue
       const node = reply.value.ipfsPeerId ?? ipfsIdOf(reply.peer) ?? reply.peer
       if (!nodes.has(node)) held++
@@ -99,6 +107,10 @@ export class ReplicaGuard {
       if (held >= needed) break
     }
     return { held, needed }
+  }
+
+  #witnesses(pin: Pin, { without, dropping = [] }: CoverOptions): readonly PeerId[] {
+    return this.guarantors(pin, without).filter((peer) => dropping.every((other) => this.standsIn(peer, other)))
   }
 
   #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false }: CoverOptions): number {

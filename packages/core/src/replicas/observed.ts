@@ -21,6 +21,20 @@ const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled
 
 export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
 
+/**
+ * Adjusts a pin's replicas for a cluster without a membership. An allocated peer that is offline has no report, but may
+ * still have its replica. And a pin for all peers does not require a replica on those that the cluster does not rely on.
+ */
+export function withoutMembership(
+  pin: Pin,
+  replicas: Map<PeerId, ReplicaState>,
+  reports: ReadonlyMap<PeerId, { readonly isReliedOn: boolean }>,
+): void {
+  for (const peer of pin.allocations) if (!replicas.has(peer)) replicas.set(peer, 'unknown')
+  if (!isEverywhere(pin)) return
+  for (const [peer, state] of replicas) if (!isConfirmed(state) && !reports.get(peer)?.isReliedOn) replicas.delete(peer)
+}
+
 export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number {
   let confirmed = 0
   for (const state of replicas.values()) if (isConfirmed(state)) confirmed++

@@ -3,6 +3,7 @@ import {
   type Clock,
   isEverywhere,
   type PeerId,
+  type PinsetSync,
   type PinTracker,
   type StateChange,
   type StateReader,
@@ -22,6 +23,9 @@ import { listedMaxOf, Suspects } from './suspects.ts'
 export interface ObserverDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
+  /** Set if there is no leader. `members` are then only the peers that are online. */
+  readonly sync?: PinsetSync | undefined
+  readonly isUntrusted: (peer: PeerId) => boolean
   readonly state: StateReader
   readonly log: {
     appliedIndex(): number
@@ -74,17 +78,25 @@ export class ReplicaObserver {
    * monotonic milliseconds.
    */
   readonly #awaitedSince = new Map<PeerId, number>()
+  #firstSurveyAt: number | undefined
 
   constructor(deps: ObserverDeps) {
-    const { self, members, state, log, tracker, remote, adminStates, clock } = deps
+    const { self, members, state, log, tracker, remote, adminStates, isUntrusted, clock } = deps
     const status: Status = (peer, cid, to) => (peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to))
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
     const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
-    this.guard = new ReplicaGuard({ members, departing: () => adminStates.peers('drain'), ipfsIdOf, status, clock })
-    this.#surveyDeps = { state, suspects: new Suspects(state), status, clock }
+    this.guard = new ReplicaGuard({
+      members,
+      departing: () => adminStates.peers('drain'),
+      isUntrusted,
+      ipfsIdOf,
+      status,
+      clock,
+    })
+    this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }
     this.#collectDeps = { remote, replicaReport, adminStates, clock }
     log.onChange((changes) => this.#apply(changes))
   }
@@ -106,7 +118,7 @@ export class ReplicaObserver {
   /**
    * Returns for how many milliseconds this peer has waited for `peer` to join. After a restore, pins can be allocated
    * to peers that have not rejoined yet. The first call starts the wait. Returns undefined if `peer` has been seen as a
-   * member.
+   * member. Without a membership, this is the time for which a peer has been offline.
    */
   absenceOf(peer: PeerId): number | undefined {
     if (this.#everMembers.has(peer)) return undefined
@@ -114,6 +126,20 @@ export class ReplicaObserver {
     const since = this.#awaitedSince.get(peer) ?? now
     this.#awaitedSince.set(peer, since)
     return now - since
+  }
+
+  /** For how many milliseconds this peer has been watching the others. */
+  get observedMs(): number {
+    const now = this.#deps.clock.monotonic()
+    return now - (this.#firstSurveyAt ?? now)
+  }
+
+  /** Whether all other trusted peers refuse this peer's calls, and so ignore its writes too. */
+  get isDistrusted(): boolean {
+    const others = [...this.#latest.values()].filter(
+      ({ peer, isReachable, isUntrusted }) => peer !== this.#deps.self && isReachable && !isUntrusted,
+    )
+    return others.length > 0 && others.every(({ isRefused }) => isRefused)
   }
 
   /** Calls the listener when the pinset has changed. */
@@ -137,12 +163,12 @@ export class ReplicaObserver {
       const revision = this.#revision
       const all = await this.#reportsOf(members(), options)
       const departing = adminStates.peers('drain')
-      const rank = ({ peer }: Report) => `${departing.includes(peer)} ${peer}`
+      const rank = ({ peer, isUntrusted }: Report) => `${isUntrusted} ${departing.includes(peer)} ${peer}`
       discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
-      const healthy = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
+      const healthy = { peers, doAllConfirm: all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn) }
       return new Survey(this.#surveyDeps, { reports, healthy, revision, written, release }, options)
     } catch (err) {
       release()
@@ -158,7 +184,8 @@ export class ReplicaObserver {
     const written = new Set<PeerId>()
     for (const peer of members) {
       const last = this.#latest.get(peer)
-      if (last === undefined) continue
+      // Without a leader, a peer can stop being a possible coordinator without any change in its ping.
+      if (last === undefined || (this.#deps.sync !== undefined && last.role !== 'none')) continue
       if (last.revision < Math.max(this.#writtenAt.get(peer) ?? 0, this.#allWrittenAt)) written.add(peer)
       else if (last.isInSync && inSync?.has(peer) && this.#deps.isConnected(peer)) reports.set(peer, last)
     }
@@ -178,13 +205,15 @@ export class ReplicaObserver {
   }
 
   async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
-    const { state, log, adminStates } = this.#deps
+    const { state, log, sync, adminStates, isUntrusted } = this.#deps
     const last = this.#latest.get(peer)
     const report = new Report(peer, listedMaxOf(state))
     report.revision = this.#revision
     report.ipfsId = last?.ipfsId
+    report.isUntrusted = isUntrusted(peer)
+    const position = sync === undefined ? { index: log.appliedIndex() } : { index: 0, version: sync.version() }
     await collect(this.#collectDeps, report, {
-      request: { index: log.appliedIndex(), isVerified, notes: adminStates.records },
+      request: { ...position, isVerified: isVerified && !report.isUntrusted, notes: adminStates.records },
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
@@ -193,8 +222,12 @@ export class ReplicaObserver {
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
     this.#latest = reports
-    for (const peer of reports.keys()) this.#everMembers.add(peer)
+    for (const peer of reports.keys()) {
+      if (this.#deps.sync === undefined) this.#everMembers.add(peer)
+      else this.#awaitedSince.delete(peer)
+    }
     const now = this.#deps.clock.monotonic()
+    this.#firstSurveyAt ??= now
     for (const peer of this.#downSince.keys()) if (reports.get(peer)?.confirms !== false) this.#downSince.delete(peer)
     for (const [peer, { confirms }] of reports)
       if (!confirms && !this.#downSince.has(peer)) this.#downSince.set(peer, now)

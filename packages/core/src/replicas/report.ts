@@ -10,6 +10,10 @@ export class Report {
   /** The number of pinset changes that had been applied when the report was requested. */
   revision = 0
   isReachable = false
+  /** Without a leader: whether the peer is not trusted by this one. */
+  isUntrusted = false
+  /** Without a leader: whether the peer refuses to report, because it does not trust this one. */
+  isRefused = false
   /** Why the member's replicas could not be confirmed. Empty if they were confirmed. */
   error = 'it has not replied'
   /** Whether the member's pinset was still behind the log index that the request asked for. */
@@ -44,6 +48,11 @@ export class Report {
 
   get confirms(): boolean {
     return this.error === ''
+  }
+
+  /** Whether a pin with replication factor -1 is under-replicated without this peer. Strangers come and go. */
+  get isReliedOn(): boolean {
+    return !this.isUntrusted && !this.isRefused
   }
 
   get isInSync(): boolean {

@@ -5,6 +5,7 @@ import {
   type IpfsConnector,
   type IpfsId,
   type PeerId,
+  type PinsetSync,
   type Startable,
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
@@ -32,6 +33,7 @@ export interface ReporterDeps {
   readonly ipfs: Pick<IpfsConnector, 'id'>
   readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
+  readonly sync?: Pick<PinsetSync, 'includes'> | undefined
   readonly role: () => ReconcilerRole
   readonly clock: Clock
 }
@@ -86,7 +88,7 @@ export class Reporter implements Startable {
     yield { type: 'head', role: role(), notes: adminStates.records }
     const error = await this.#prepare(request, options).then(() => '', errorText)
     options.signal?.throwIfAborted()
-    const isBehind = appliedIndex() < request.index
+    const isBehind = this.#deps.sync === undefined && appliedIndex() < request.index
     let isEmpty = error === ''
     for await (const pins of error === '' ? tracker.deviations() : []) {
       isEmpty = false
@@ -99,19 +101,24 @@ export class Reporter implements Startable {
   }
 
   /** Waits until this peer can confirm its replicas. If it cannot, throws an error that says why. */
-  async #prepare({ index, isVerified }: ReportRequest, options: AbortOptions): Promise<void> {
-    const { tracker, appliedIndex, clock } = this.#deps
+  async #prepare({ index, version = '', isVerified }: ReportRequest, options: AbortOptions): Promise<void> {
+    const { tracker, appliedIndex, sync, clock } = this.#deps
     if (this.#control === undefined) throw new Error('it is starting')
     await this.#checkIpfs(options)
     const now = clock.monotonic()
     if (tracker.hasCompared) this.#comparedAt = now
     if (this.#isInDoubt || now - this.#comparedAt >= COMPARE_AGAIN_MS) this.#verifyOnce(this.#control.signal)
     const hasCompared = () => tracker.hasCompared && !this.#isInDoubt
+    let hasVersion = false
+    const hasApplied = () => (sync === undefined ? appliedIndex() >= index : hasVersion)
     for (let waited = 0; waited < CATCH_UP_TIMEOUT_MS; waited += POLL_MS) {
-      if (appliedIndex() >= index && (isVerified || hasCompared())) break
+      if (sync !== undefined) hasVersion ||= await sync.includes(version)
+      if (hasApplied() && (isVerified || hasCompared())) break
       await pause(clock, POLL_MS, options.signal)
     }
-    if (isVerified && appliedIndex() < index) throw new Error('it has not applied the latest changes of the pinset')
+    // A pin that a report does not list counts as confirmed. Without a leader, a peer can lack pins for any length of time.
+    if ((isVerified || sync !== undefined) && !hasApplied())
+      throw new Error('it has not applied the latest changes of the pinset')
     if (isVerified) await tracker.verify(options)
     else if (!hasCompared()) throw new Error('it is still comparing the pinset with its IPFS')
   }

@@ -12,7 +12,7 @@ import { cidToBytes } from '@cluster/interface/forms'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ObservedPin, ReplicaState } from './observed.ts'
+import { type ObservedPin, type ReplicaState, withoutMembership } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
 
@@ -28,6 +28,8 @@ export interface SurveyDeps {
   readonly suspects: Suspects
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
+  /** Set if the cluster has no membership. */
+  readonly isOpen: boolean
   readonly clock: Clock
 }
 
@@ -104,6 +106,7 @@ export class Survey implements Disposable {
     const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin) }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
+    if (this.#deps.isOpen) for (const { pin, replicas } of observed) withoutMembership(pin, replicas, this.reports)
     return observed
   }
 

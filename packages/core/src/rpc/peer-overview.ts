@@ -1,4 +1,4 @@
-import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
+import { PEER_ROLES, type PeerOverview, SYNC_STATES } from '@cluster/interface'
 import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
@@ -32,14 +32,23 @@ const status = z
     leaderContactMs: orNone(z.number()),
     cluster: orNone(z.string()),
     quorum: quorum.optional(),
+    sync: z
+      .object({
+        state: z.enum(SYNC_STATES),
+        heads: count,
+        height: z.number().nonnegative(),
+        missingNodes: count,
+      })
+      .optional(),
     differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
     diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).optional(),
     scarcePins: count.optional(),
     replicas: z.object({ underReplicated: count, unavailable: count }).optional(),
   })
-  .transform(({ quorum, differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
+  .transform(({ quorum, sync, differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
     ...rest,
     ...(quorum !== undefined && { quorum }),
+    ...(sync !== undefined && { sync }),
     ...(replicas !== undefined && { replicas }),
     ...(differsFrom !== undefined && { differsFrom }),
     ...(diverged !== undefined && { diverged }),

@@ -7,6 +7,8 @@ const notes = z.array(z.unknown()).readonly()
 const request = z.object({
   /** The report should cover the pinset up to this log entry. */
   index: z.int().nonnegative(),
+  /** Replaces `index` if there is no leader: the report must cover the writes of this `PinsetSync.version`. */
+  version: z.string().max(16_384).optional(),
   /** Whether the peer must compare the whole pinset with the pins in its IPFS node before it replies. */
   isVerified: z.boolean(),
   notes,

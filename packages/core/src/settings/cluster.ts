@@ -10,7 +10,6 @@ export interface ClusterSettings {
   replicationFactorMax: number
   monitorPingIntervalMs: number
   peerWatchIntervalMs: number
-  /** @deprecated Has no effect: with raft every member is trusted. */
   pinOnlyOnTrustedPeers?: boolean
   pinOnlyOnUntrustedPeers: boolean
   disableRepinning: boolean

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
-import { about, durationAtLeast, orDefault, refuseKey, withoutEffect } from '@cluster/interface/settings'
+import { about, durationAtLeast, orDefault, refuseKey } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { type ClusterSettings, defaultClusterSettings as defaults, replicationFault } from './cluster.ts'
 import { defaultHistorySettings as history } from './history.ts'
@@ -59,10 +59,13 @@ export const clusterKeys = z.object({
     'How often this peer asks the other peers whether its removal from the cluster is final. Only needed with a Go leader, which does not tell a removed peer.',
     'With a longer interval, a removed peer shuts down later. With a shorter one, it sends more requests.',
   ),
-  pin_only_on_trusted_peers: withoutEffect(z.boolean().prefault(false), 'with raft every member is trusted'),
+  pin_only_on_trusted_peers: about(
+    z.boolean().prefault(false),
+    'Allocates pins only to the `trusted_peers` of crdt. With raft every member is trusted.',
+  ),
   pin_only_on_untrusted_peers: about(
     z.boolean().prefault(defaults.pinOnlyOnUntrustedPeers),
-    'With raft every member is trusted, so `true` rejects all new pins except those with replication factor -1.',
+    'Allocates pins only to peers that are not among the `trusted_peers` of crdt. With raft every member is trusted, so `true` rejects all new pins except those with replication factor -1.',
   ),
   disable_repinning: about(
     z.boolean().prefault(defaults.disableRepinning),

@@ -18,6 +18,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
+import { isLeaderless } from '../common/consensus.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -44,6 +45,10 @@ const PINSETS_DIFFER: Cause = {
   cause: 'the pinset on this peer differs from that on the peer you queried: one of the two peers is behind',
   fix: 'wait a moment; with --consistent, the queried peer catches up first',
 }
+const NOT_MERGED: Cause = {
+  cause: PINSETS_DIFFER.cause,
+  fix: 'wait until both peers are synced; if the difference stays, check `trusted_peers` on both',
+}
 const PEER_LEFT: Cause = {
   cause: 'this peer is no longer a member, and its pins were not reallocated',
   fix: '`ipfs-cluster-ctl recover CID` reallocates the pin; this is automatic if cluster.disable_repinning is false',
@@ -60,8 +65,12 @@ export async function explainPin(deps: ExplainDeps, cid: CidText, options: Abort
   const peers = [...peerMap].map(([peer, status]) => {
     const local = explanations.get(peer)
     const differs = local !== undefined && local.cause === '' && local.inPinset !== (pin !== undefined)
-    const known = differs ? PINSETS_DIFFER : (local ?? causeOf(deps, status, undefined))
-    const { cause, fix } = members.has(peer) ? known : PEER_LEFT
+    const known = differs
+      ? isLeaderless(deps)
+        ? NOT_MERGED
+        : PINSETS_DIFFER
+      : (local ?? causeOf(deps, status, undefined))
+    const { cause, fix } = members.has(peer) || isLeaderless(deps) ? known : PEER_LEFT
     return {
       peer,
       peername: status.peername,
@@ -132,11 +141,14 @@ async function explanationsOf(
   return explanations
 }
 
-function allocationOf({ allocator, monitor, peerSet }: ExplainDeps, pin: Pin, peer: PeerId): string {
+function allocationOf(deps: ExplainDeps, pin: Pin, peer: PeerId): string {
+  const { allocator, monitor, peerSet } = deps
   if (pin.type === PinType.meta) return 'a meta pin exists only in the pinset: its shards are pinned instead'
   if (isEverywhere(pin)) return 'its replication factor is -1: every peer pins it'
   if (pin.allocations.includes(peer))
-    return peerSet.storagePeers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no longer a member'
+    return peerSet.storagePeers().includes(peer)
+      ? 'it was chosen'
+      : `it was chosen, but is ${isLeaderless(deps) ? 'offline' : 'no longer a member'}`
   const missing = allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
   const chosen = `${pin.allocations.length === 1 ? 'another peer was' : 'other peers were'} chosen (min ${pin.replicationFactorMin}, max ${pin.replicationFactorMax})`
   return missing.length === 0

@@ -18,6 +18,7 @@ import {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
+import { isLeaderless, type Mode, onlyFollows } from '../common/consensus.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../peers/index.ts'
 import { countOf } from '../replicas/observed.ts'
 import type { ReplicaObserver, SurveyOptions } from '../replicas/observer.ts'
@@ -27,7 +28,8 @@ import { type Tally, tallyOf } from './tally.ts'
 
 export interface HealthDeps {
   readonly self: PeerId
-  readonly settings: Pick<ClusterSettings, 'monitorPingIntervalMs'>
+  readonly settings: Pick<ClusterSettings, 'monitorPingIntervalMs' | 'followerMode'>
+  readonly consensus: Mode
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly replicas: ReplicaObserver
@@ -176,7 +178,9 @@ export class HealthMonitor implements Startable {
     // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
-    if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)
+    // Without a membership, this peer cannot tell whether it has heard from all others. A follower asks none of them.
+    const hasHeardAll = !isLeaderless(this.#deps) && reports.every(({ confirms }) => confirms)
+    if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, reports)
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasAdminWork) this.#onExceptions()

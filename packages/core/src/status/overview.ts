@@ -27,11 +27,11 @@ export interface OverviewDeps {
   readonly identity: OwnIdentity
   readonly state: Pick<StateReader, 'count'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly adminStates: Pick<AdminStates, 'has'>
+  readonly adminStates: Pick<AdminStates, 'has' | 'list'>
   readonly tracker: Pick<ControlledTracker, 'work'>
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
   readonly ipfs: IpfsConnector
-  readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly monitor: Pick<Monitor, 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly clock: Clock
@@ -100,7 +100,11 @@ export class Overview {
     const members = [...peerSet.storagePeers()].sort()
     for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
       found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
-    const peers = members.map((peer) => ({
+    // Without a membership, a peer that goes offline would just disappear.
+    const { monitor, adminStates } = this.#deps
+    const inMaintenance = adminStates.list().flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? [peer] : []))
+    const absent = [...monitor.absent().filter((peer) => !adminStates.has('drain', peer)), ...inMaintenance]
+    const peers = [...new Set([...members, ...absent])].map((peer) => ({
       ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
       state: peerStateOf(this.#deps, peer),
     }))

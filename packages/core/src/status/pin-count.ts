@@ -13,8 +13,9 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../common/cluster-dag.ts'
+import { isLeaderless, type Mode } from '../common/consensus.ts'
 import type { AdminStates } from '../peers/index.ts'
-import { countOf, type ReplicaState } from '../replicas/observed.ts'
+import { countOf, type ReplicaState, withoutMembership } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import { stateOfStatus } from '../replicas/report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -22,6 +23,7 @@ import type { HealthMonitor } from './health.ts'
 
 export interface PinCountDeps {
   readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly consensus: Mode
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
@@ -65,11 +67,8 @@ export async function* withReplicasIfUnder(
  * Counts a pin's replicas from its status. The status omits replicas on formerly allocated peers, and peers that a
  * status filter has excluded. For those, this uses what the members last reported.
  */
-function countByStatus(
-  { peerSet, replicas, adminStates }: PinCountDeps,
-  pin: Pin,
-  { peerMap }: GlobalPinInfo,
-): ReplicaCount {
+function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo): ReplicaCount {
+  const { peerSet, replicas, adminStates } = deps
   const stateOf = (peer: string): ReplicaState => {
     if (replicas.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
@@ -80,6 +79,7 @@ function countByStatus(
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
+  if (isLeaderless(deps)) withoutMembership(pin, states, replicas.reports)
   return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 

@@ -5,7 +5,10 @@ import {
   type ClusterOverview,
   type ConsensusSession,
   type GlobalPinInfo,
+  isAllocatedTo,
+  isEverywhere,
   type PeerOverview,
+  type PeerSet,
   type PeerStatus,
   type Pin,
   type PinExplanation,
@@ -14,6 +17,7 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
+import { isUntrusted } from '../common/consensus.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
@@ -29,6 +33,7 @@ export type StatusDeps = ExplainDeps &
   HealthDeps &
   PinCountDeps & {
     readonly consensus: Pick<ConsensusSession, 'status' | 'stateAge' | 'alerts'>
+    readonly peerSet: Pick<PeerSet, 'isTrusted'>
     readonly capacity: Pick<Capacity, 'sizes' | 'members'>
     readonly monitoring: Pick<MonitorService, 'alerts'>
     readonly placement: Pick<Placement, 'repair' | 'repairAll' | 'reconciler'>
@@ -67,9 +72,15 @@ export class StatusService {
     return options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
   }
 
-  /** Whether enough peers have pinned the content. */
+  /** Whether enough peers have pinned the content. Untrusted ones count only if it is allocated to no others. */
   async isHeld(pin: Pin, options: AbortOptions): Promise<boolean> {
-    return replicationStatusOf(pin, await statusOfCid(this.#deps, pin.cid, options)).isHeld
+    const info = await statusOfCid(this.#deps, pin.cid, options)
+    const trusted = [...info.peerMap].filter(([peer]) => isAllocatedTo(pin, peer) && !isUntrusted(this.#deps, peer))
+    const hasUntrusted = [...info.peerMap.keys()].some((peer) => isUntrusted(this.#deps, peer))
+    if (!hasUntrusted || trusted.length === 0) return replicationStatusOf(pin, info).isHeld
+    const trustedOnly = { ...pin, replicationFactorMin: Math.min(pin.replicationFactorMin, trusted.length) }
+    const isHeldByTrusted = replicationStatusOf(trustedOnly, { ...info, peerMap: new Map(trusted) }).isHeld
+    return isHeldByTrusted && (isEverywhere(pin) || replicationStatusOf(pin, info).isHeld)
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {

@@ -7,6 +7,7 @@ import {
   type GlobalPinInfo,
   type IpfsConnector,
   isAllocatedTo,
+  isClusterError,
   isEverywhere,
   type Monitor,
   type PeerId,
@@ -22,6 +23,7 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
+import { isLeaderless, type Mode } from '../common/consensus.ts'
 import { now } from '../common/time.ts'
 import { decodePing } from '../peers/index.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
@@ -35,6 +37,7 @@ import { mergeStatuses, type StatusStream } from './status-merge.ts'
 export interface StatusQueryDeps {
   readonly self: PeerId
   readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly consensus: Mode
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
@@ -138,6 +141,8 @@ async function gather(
     .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
   const startedAt = clock.monotonic()
   for await (const reply of callAll(peers, call, { clock, ...options })) {
+    // As in Go, a peer that does not trust this one is left out.
+    if ('error' in reply && isLeaderless(deps) && isClusterError(reply.error, 'RPC_NOT_AUTHORIZED')) continue
     if ('error' in reply && !options.signal?.aborted) deps.slowPeers.failed(reply.peer, reply.error, startedAt)
     infos.push('value' in reply ? reply.value : unreachable(deps, reply.peer, cid, pin, reply.error))
   }

@@ -7,6 +7,7 @@ import {
   type PinProgress,
   PinType,
 } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
 import { isDamagedMark, isHeldMark } from './ledger.ts'
 import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
@@ -36,7 +37,10 @@ export async function attempt(
 ): Promise<Outcome> {
   const { state, self, own } = deps
   try {
-    const pin = await state.get(operation.cid)
+    const mayUnpin = operation.kind !== 'pin'
+    const pin = await (mayUnpin && deps.sync
+      ? syncedPin(deps.sync, state, operation.cid, signal)
+      : state.get(operation.cid))
     const isWanted = pin !== undefined && pinnedHere(pin, self)
     const moved = !isWanted && operation.shape === MOVED_SHAPE ? (pin ?? deps.heldPin?.(operation.cid)) : undefined
     if (moved !== undefined) await unlessNotHere(makePin(deps, moved, { ...run, isOffline: true }, signal))
@@ -61,6 +65,25 @@ export async function attempt(
       return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
     }
     return outcomeOfError(run, err, isForGc)
+  }
+}
+
+/**
+ * Reads a pin at a moment when the pinset is synced. At other times, a write that is still being fetched may restore
+ * the pin. Only unpins wait here, and they have their own workers.
+ */
+async function syncedPin(
+  sync: NonNullable<TrackerDeps['sync']>,
+  state: TrackerDeps['state'],
+  cid: CidText,
+  signal: AbortSignal,
+): Promise<Pin | undefined> {
+  for (;;) {
+    // The provider stops before the tracker does, which is no failure of this attempt.
+    await sync.whenSynced({ signal }).catch(() => unlessAborted(new Promise<never>(() => {}), signal))
+    const wasSynced = sync.isSynced
+    const pin = await state.get(cid)
+    if (wasSynced && sync.isSynced) return pin
   }
 }
 
@@ -143,6 +166,8 @@ async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSigna
   const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
   if (status !== IpfsPinStatus.recursive) return
   if (!(await own.has(cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
+  // A write that makes the pin recursive again aborts this attempt.
+  if (deps.sync?.isSynced === false) await deps.catchUp?.({ signal }).then(() => signal.throwIfAborted())
   await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
 }
 

@@ -8,6 +8,7 @@ import type {
   MultiaddrText,
   PeerId,
   Pin,
+  PinsetSync,
   ReplicaSource,
   StateReader,
 } from '@cluster/interface'
@@ -30,6 +31,10 @@ export interface TrackerDeps {
    * This peer unpins its own replica only once enough other peers hold the pin.
    */
   handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
+  /** Set if the consensus provider has no leader. Nothing is unpinned on the basis of a pinset that is not synced. */
+  sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'> | undefined
+  /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
+  catchUp?: (options: AbortOptions) => Promise<void>
   /** Whether a CID was removed from the pinset, but has to stay pinned in IPFS until its grace period ends. */
   isHeld?: (cid: CidText) => boolean
   /** For a CID that was removed from the pinset and is still in its grace period: the pin that it had, if known. */

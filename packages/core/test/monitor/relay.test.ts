@@ -91,7 +91,8 @@ class Group {
       leavesToOthers: () => [],
       isInSync: () => this.member(self).isInSync,
       capacity: { own: { onNews: () => {}, report: () => undefined } },
-      peerSet: { storagePeers: () => (onlyGossips || !knowsMembers ? [self] : this.ids) },
+      settings: { followerMode: false },
+      peerSet: { isTrusted: () => true, storagePeers: () => (onlyGossips || !knowsMembers ? [self] : this.ids) },
       consensus: { status: () => ({ leader: onlyGossips ? undefined : this.leader }) },
       isConnected: () => true,
       remote: {

@@ -11,11 +11,14 @@ import {
 } from '@cluster/interface'
 import { encodePinRecord, pinWrite } from '@cluster/pinset'
 import { quorumRefusal } from '@cluster/raft'
+import { unlessAborted } from '@cluster/runtime'
 import { MemoryState } from './memory-state.ts'
 
 export interface ProviderOptions {
   /** The optional capabilities to leave out. */
   readonly without?: readonly ('conditionalWrites' | 'readBarrier')[]
+  /** Like crdt: no leader, no membership and no optional capabilities. A peer is not synced while it lags. */
+  readonly isLeaderless?: boolean
   /** Whether the peer starts as if it had run before. */
   readonly isRestart?: boolean
   /** The peer becomes ready when this resolves. */
@@ -25,6 +28,7 @@ export interface ProviderOptions {
 export type MemorySession = ConsensusSession & { readonly pinset: MemoryState }
 type Write = (peer: PeerId) => void
 
+const PEERS_MAX = 100
 const nothing = async () => {}
 
 /** A consensus provider for peers in one process. It commits each write immediately on every member. */
@@ -44,6 +48,7 @@ export class MemoryConsensus {
   /** If set, the next write fails as if the leader had changed, and this callback runs before the write is retried. */
   beforeRetry: (() => Promise<unknown>) | undefined
   #sorted: Record<'of' | 'peers', readonly PeerId[]> = { of: [], peers: [] }
+  readonly #awaitingSync = new Map<PeerId, (() => void)[]>()
   readonly #replicas = new Map<PeerId, SessionHooks & { pinset: MemoryState }>()
 
   /** The provider of one peer. */
@@ -52,8 +57,62 @@ export class MemoryConsensus {
       folder: undefined,
       start: nothing,
       prepare: nothing,
-      open: async (hooks) => this.#open(self, hooks, options),
+      open: async (hooks) => {
+        const session = this.#open(self, hooks, options)
+        return options.isLeaderless ? this.#withoutLeader(self, hooks, session) : session
+      },
       stop: nothing,
+    }
+  }
+
+  /** Applies the writes that a lagging peer has missed. */
+  sync(peer: PeerId): void {
+    for (const write of this.lagging.get(peer) ?? []) write(peer)
+    this.lagging.delete(peer)
+    for (const resolve of this.#awaitingSync.get(peer)?.splice(0) ?? []) resolve()
+  }
+
+  #withoutLeader(self: PeerId, hooks: SessionHooks, session: MemorySession): MemorySession {
+    const { conditionalWrites: _, readBarrier: __, ...rest } = session
+    const isSynced = () => !this.lagging.has(self)
+    const applied = () => this.log.length - (this.lagging.get(self)?.length ?? 0)
+    const waiting: (() => void)[] = []
+    this.#awaitingSync.set(self, waiting)
+    // Indexes are local.
+    session.pinset.skipTo(1_000 * (PEERS_MAX - this.#awaitingSync.size))
+    const refusal = () => new ClusterError('NO_MEMBERSHIP', {})
+    return {
+      ...rest,
+      sync: {
+        get isSynced() {
+          return isSynced()
+        },
+        whenSynced: async (options) => {
+          if (!isSynced()) await unlessAborted(new Promise<void>((resolve) => waiting.push(resolve)), options?.signal)
+        },
+        version: () => `${applied()}`,
+        includes: async (version) => Number(version) <= applied(),
+      },
+      peers: {
+        storagePeers: () => [self, ...(hooks.presentPeers?.('ping') ?? [])].sort(),
+        voters: () => [],
+        isTrusted: (peer) => peer === self || !this.untrusted.has(peer),
+        add: nothing,
+        remove: () => Promise.reject(refusal()),
+        removalRefusal: refusal,
+      },
+      status: () => ({
+        ...session.status(),
+        role: 'peer',
+        leader: undefined,
+        cluster: undefined,
+        sync: {
+          state: isSynced() ? 'synced' : 'syncing',
+          heads: 1,
+          height: applied(),
+          missingNodes: this.log.length - applied(),
+        },
+      }),
     }
   }
 

@@ -12,6 +12,7 @@ import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { Services } from '../../src/node/services.ts'
+import { type PeerMethods, peerMethods } from '../../src/rpc/methods.ts'
 import type { LocalPeer } from '../../src/rpc/remote-peers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import type { ClusterSettings } from '../../src/settings/cluster.ts'
@@ -242,11 +243,15 @@ export class World extends MemoryConsensus {
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       return local
     }
-    const handlerOf = (peer: PeerId, name: string) =>
-      Reflect.get(
+    const handlerOf = (peer: PeerId, name: keyof PeerMethods) => {
+      const callee = this.peers.get(peer)?.deps
+      const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
+      if (isRefused) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
+      return Reflect.get(
         rpcHandlers(() => reach(peer)),
-        name,
+        name as string,
       )
+    }
     const contextOf = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from: self, signal })
     const isFrozen = (peer: PeerId) => this.frozen.has(peer) || this.frozen.has(self)
     const hang = (options?: AbortOptions) => unlessAborted(new Promise<never>(() => {}), options?.signal)

@@ -1,5 +1,6 @@
 import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
 import { Empty, Panel } from './components.tsx'
+import { unreachableFix } from './findings.ts'
 import { ago, peerName } from './format.ts'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
@@ -20,7 +21,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   if (name === 'shared_ipfs') return { what: t.sharedIpfs(displayName), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.unreachable(displayName) : t.metric(displayName, name), fix: t.inMaintenance }
-  const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerUnreachableFix
+  const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : unreachableFix({ peers })
   if (name === 'ping') return { what: t.unreachable(displayName), fix }
   return { what: t.metric(displayName, name), fix: now?.ipfsError ? texts.finding.ipfsFix : fix }
 }

@@ -1,4 +1,10 @@
-import { type ClusterOverview, millisOf, type PeerOverview, type QuorumStatus } from '@cluster/interface'
+import {
+  type ClusterOverview,
+  millisOf,
+  type PeerOverview,
+  type PeerStatus,
+  type QuorumStatus,
+} from '@cluster/interface'
 import { bytes, peerName, span } from './format.ts'
 import { texts } from './texts.ts'
 
@@ -52,11 +58,17 @@ export function quorumText(overview: Pick<ClusterOverview, 'peers'>): string | u
   return `${votersUp(voters.length - down.length, voters.length)} ${writes}`
 }
 
+/** Whether the cluster uses crdt consensus, which has no leader. */
+export const isCrdt = ({ peers }: Pick<ClusterOverview, 'peers'>): boolean => peers.some(({ status }) => status?.sync)
+
+export const unreachableFix = (overview: Pick<ClusterOverview, 'peers'>): string =>
+  isCrdt(overview) ? t.crdtPeerUnreachableFix : t.peerUnreachableFix
+
 /** The cluster's problems, most severe first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, replicas } = overview
   const found: Finding[] = []
-  const isLeaderless = hasNoLeader(overview)
+  const isLeaderless = !isCrdt(overview) && hasNoLeader(overview)
   const voters = quorumOf(overview)?.voters.length ?? peers.length
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })
@@ -93,8 +105,8 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   const name = peerName(peer.peer, peer.peername)
   const path = ['peers', peer.peer]
   const mayBeDown = peer.state === 'maintenance'
-  if (error !== '')
-    return mayBeDown ? [] : [{ level: 'bad', title: t.peerUnreachable(name), fix: t.peerUnreachableFix, path }]
+  const fix = unreachableFix({ peers: all })
+  if (error !== '') return mayBeDown ? [] : [{ level: 'bad', title: t.peerUnreachable(name), fix, path }]
   const found: Finding[] = []
   // In a split brain, each peer reports that the other has diverged. Use only the first peer's report, to avoid
   // duplicates.
@@ -104,13 +116,18 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   }
   // Do not report unready peers while there is no leader: no peer is ready then, and that problem is already reported.
   if (status !== undefined && !status.ready && !isLeaderless && !mayBeDown)
-    found.push({ level: 'warn', title: t.notReady(name), fix: t.notReadyFix, path })
+    found.push({ level: 'warn', ...whyNotReady(name, status), path })
   if (ipfsError !== '' && !mayBeDown) found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })
   if (peer.state === 'full') found.push({ level: 'warn', title: t.full(name), fix: t.spaceFix, path })
   else if (usedBytes !== undefined && freeBytes !== undefined && isNearlyFull(usedBytes, freeBytes))
     found.push({ level: 'warn', title: t.space(name, bytes(freeBytes)), fix: t.spaceFix, path })
   return found
 }
+
+const whyNotReady = (name: string, { sync }: PeerStatus) =>
+  sync === undefined
+    ? { title: t.notReady(name), fix: t.notReadyFix }
+    : { title: t.notSynced(name), fix: sync.state === 'waiting' ? t.waitingFix : t.syncingFix }
 
 export const isNearlyFull = (used: bigint, free: bigint): boolean =>
   Number(free) < NEARLY_FULL * (Number(used) + Number(free))

@@ -1,6 +1,6 @@
 import type { ClusterOverview, ConnectGraph } from '@cluster/interface'
 import { Badge } from './components.tsx'
-import { isOfflineForMaintenance } from './findings.ts'
+import { isCrdt, isOfflineForMaintenance } from './findings.ts'
 import { peerName } from './format.ts'
 import { type Link, linksOf } from './links.ts'
 import { go, to } from './route.ts'
@@ -20,9 +20,9 @@ const DRAWN_MAX = 24
 const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>
   isSeen && isSeenBack ? 'good' : isSeen || isSeenBack ? 'half' : 'broken'
 
-const Legend = () => (
+const Legend = ({ hasLeader }: { hasLeader: boolean }) => (
   <ul class="map-legend" aria-label={t.legend.label}>
-    {(['leader', 'online', 'bad', 'offline'] as const).map((kind) => (
+    {(['leader', 'online', 'bad', 'offline'] as const).slice(hasLeader ? 0 : 1).map((kind) => (
       <li key={kind}>
         <svg class={`node ${kind}`} viewBox="0 0 24 24" aria-hidden="true">
           <circle cx="12" cy="12" r="10" />
@@ -106,7 +106,7 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
             ))}
           </ul>
         )}
-        {peers.length <= DRAWN_MAX && <Legend />}
+        {peers.length <= DRAWN_MAX && <Legend hasLeader={!isCrdt(overview)} />}
         <small>{t.source}</small>
       </div>
     </div>

@@ -1,6 +1,6 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { Badge } from './components.tsx'
-import { isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from './findings.ts'
+import { isCrdt, isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from './findings.ts'
 import { bytes, peerName } from './format.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
@@ -30,7 +30,9 @@ export const RoleBadge = (peer: PeerOverview) => {
   if (isOfflineForMaintenance(peer)) return <Badge level="none">{t.offline}</Badge>
   if (error !== '') return <Badge level="bad">{t.unreachable}</Badge>
   if (status === undefined) return <Badge level="none">{t.roleUnknown}</Badge>
-  const { role, ready } = status
+  const { role, ready, sync } = status
+  if (sync)
+    return <Badge level={!ready ? 'warn' : sync.state === 'synced' ? 'ok' : 'busy'}>{t.syncStates[sync.state]}</Badge>
   return (
     <Badge level={!ready || role === 'candidate' ? 'warn' : role === 'leader' ? 'ok' : 'none'}>{t.roles[role]}</Badge>
   )
@@ -45,7 +47,12 @@ const workText = ({ work }: PeerOverview): string | undefined => {
 /** The table of all peers, with their key metrics. */
 export const PeerTable = ({ peers }: ClusterOverview) => {
   const newest = Math.max(0, ...peers.map(({ status }) => status?.commitIndex ?? 0))
-  const lagOf = ({ status }: PeerOverview) => (status === undefined ? undefined : newest - status.appliedIndex)
+  const lagOf = ({ status }: PeerOverview): string | undefined => {
+    // With crdt, the indexes of two peers cannot be compared.
+    if (status?.sync) return status.sync.missingNodes > 0 ? t.missing(status.sync.missingNodes) : undefined
+    return status && newest > status.appliedIndex ? t.behind(newest - status.appliedIndex) : undefined
+  }
+  const roleLabel = isCrdt({ peers }) ? t.sync : t.role
   const quorum = quorumOf({ peers })
   return (
     <>
@@ -53,7 +60,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
         <thead>
           <tr>
             <th scope="col">{t.name}</th>
-            <th scope="col">{t.role}</th>
+            <th scope="col">{roleLabel}</th>
             <th scope="col">{t.ipfs}</th>
             <th scope="col">{t.space}</th>
             <th scope="col">{t.queue}</th>
@@ -68,12 +75,12 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
                 <th scope="row">
                   <a href={to(['peers', peer.peer])}>{peerName(peer.peer, peer.peername)}</a>
                 </th>
-                <td data-label={t.role}>
+                <td data-label={roleLabel}>
                   <RoleBadge {...peer} /> <StateBadge {...peer} />
                   {peer.status === undefined && quorum && (
                     <small>{quorum.voters.includes(peer.peer) ? t.voter : t.roles['non-voter']}</small>
                   )}
-                  {lag !== undefined && lag > 0 && <small>{t.behind(lag)}</small>}
+                  {lag && <small>{lag}</small>}
                 </td>
                 <td data-label={t.ipfs}>
                   {peer.error === '' &&

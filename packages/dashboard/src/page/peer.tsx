@@ -4,6 +4,7 @@ import { Chart } from './chart.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { Drain, Removal } from './drain.tsx'
+import { isCrdt } from './findings.ts'
 import { ago, dateTime, number, peerName } from './format.ts'
 import { PeerCheckPanel } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
@@ -73,7 +74,13 @@ const State = (peer: PeerOverview) => (
           <dd>{peer.work.failed === 0 ? '0' : <Badge level="warn">{number(peer.work.failed)}</Badge>}</dd>
         </>
       )}
-      {peer.status && (
+      {peer.status?.sync && (
+        <>
+          <dt>{t.dag}</dt>
+          <dd>{t.dagSize(peer.status.sync.heads, number(peer.status.sync.height))}</dd>
+        </>
+      )}
+      {peer.status && !peer.status.sync && (
         <>
           <dt>{t.log}</dt>
           <dd>{t.entries(number(peer.status.appliedIndex), number(peer.status.commitIndex))}</dd>
@@ -164,9 +171,11 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
                 {t.drain}
               </button>
             )}
-            <button type="button" class="button danger" onClick={() => setOpen('removal')}>
-              {t.remove}
-            </button>
+            {!isCrdt(overview) && (
+              <button type="button" class="button danger" onClick={() => setOpen('removal')}>
+                {t.remove}
+              </button>
+            )}
           </div>
         )}
       </div>

@@ -264,6 +264,8 @@ export const texts = {
     pinning: 'Pinning',
     failed: 'Pin errors',
     log: 'Raft log',
+    dag: 'CRDT DAG',
+    dagSize: (heads: number, height: string) => `${count(heads, 'head', 'heads')}, height ${height}`,
     entries: (applied: string, committed: string) => `${applied} of ${committed} entries applied`,
     addresses: 'Addresses',
     logTail: 'Logs',
@@ -334,6 +336,11 @@ export const texts = {
     peerUnreachable: (name: string) => `${name} is unreachable`,
     peerUnreachableFix:
       'Check that the peer is running and reachable. If it is permanently lost, remove it so that other peers take over its pins.',
+    crdtPeerUnreachableFix:
+      'Check that the peer is running and reachable. If it is permanently lost, `ipfs-cluster-ctl recover` moves its pins to other peers.',
+    notSynced: (name: string) => `${name} is not synced`,
+    waitingFix: 'The peer has heard from no trusted peer yet. Start one, and check `trusted_peers` and `cluster_name`.',
+    syncingFix: 'The peer is fetching the pinset. Until it has finished, it unpins nothing.',
     noLeader: 'No leader: the cluster cannot accept writes',
     noLeaderFix: (needed: number, all: number) =>
       `A quorum of ${needed} of ${all} voters must be running and able to reach each other.`,
@@ -375,6 +382,9 @@ export const texts = {
   peer: {
     name: 'Peer',
     role: 'Role',
+    sync: 'Sync',
+    syncStates: { synced: 'Synced', syncing: 'Syncing', waiting: 'Waiting' },
+    missing: (n: number) => count(n, 'node missing', 'nodes missing'),
     ipfs: 'IPFS',
     space: 'Storage',
     queue: 'Queue',
@@ -398,6 +408,7 @@ export const texts = {
       candidate: 'Candidate',
       'non-voter': 'Non-voter',
       outsider: 'Not a member',
+      peer: 'Peer',
     },
   },
 } as const

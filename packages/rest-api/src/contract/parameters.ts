@@ -44,7 +44,10 @@ export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, 
  * A route that accepts `consistent` reads the peer's local copy of the pinset. Its response headers say how stale that
  * copy may be.
  */
-export const CONSISTENT = boolean('consistent', 'wait until this peer has applied every previously acknowledged write')
+export const CONSISTENT = boolean(
+  'consistent',
+  'wait until this peer has applied every previously acknowledged write; raft only',
+)
 export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')
 export const STATUS_FILTER = list(
   'filter',
@@ -58,7 +61,7 @@ export const SCARCE = boolean('scarce', 'deprecated: use under-replicated')
 
 export const SINCE = integer(
   'since',
-  'resume after this log index; by default only new changes are sent. `Last-Event-ID` takes precedence',
+  'resume after this log index; by default only new changes are sent. `Last-Event-ID` takes precedence. With crdt, an index is valid only on the peer that sent it',
 )
 
 /** Filter and pagination parameters for lists of pins. Metadata has the form `meta-KEY=value`. */

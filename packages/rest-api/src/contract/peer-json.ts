@@ -18,6 +18,8 @@ import {
   type PinsetDivergence,
   type QuorumStatus,
   type RepoGc,
+  SYNC_STATES,
+  type SyncStatus,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import {
@@ -183,7 +185,19 @@ const decodeQuorum = (json: unknown): QuorumStatus => {
   }
 }
 
-/** A peer's readiness, raft role and replication progress. */
+const encodeSync = ({ state, heads, height, missingNodes }: SyncStatus): string =>
+  `{"state":"${state}","heads":${heads},"height":${height},"missing_nodes":${missingNodes}}`
+const decodeSync = (json: unknown): SyncStatus => {
+  const o = asObject(json)
+  return {
+    state: SYNC_STATES.find((state) => state === o.state) ?? 'syncing',
+    heads: asNumber(o.heads),
+    height: asNumber(o.height),
+    missingNodes: asNumber(o.missing_nodes),
+  }
+}
+
+/** A peer's readiness, role and replication progress. */
 export const peerStatus: Codec<PeerStatus> = {
   name: 'PeerStatus',
   encode: (s) =>
@@ -193,6 +207,7 @@ export const peerStatus: Codec<PeerStatus> = {
     `,"cluster":${s.cluster === undefined ? 'null' : jsonString(s.cluster)}` +
     `${s.differsFrom === undefined ? '' : `,"differs_from":${jsonList(s.differsFrom, encodeDifference)}`}` +
     optionalField('quorum', s.quorum, encodeQuorum) +
+    optionalField('sync', s.sync, encodeSync) +
     optionalField('diverged', s.diverged, encodeDivergence) +
     `${optionalField('replicas', s.replicas, replicaHealth.encode)}${optionalField('scarce_pins', s.scarcePins, String)}}`,
   decode: (json) => {
@@ -207,6 +222,7 @@ export const peerStatus: Codec<PeerStatus> = {
       cluster: asOptionalString(o.cluster),
       ...(o.differs_from !== undefined && { differsFrom: asList(o.differs_from).map(decodeDifference) }),
       ...(o.quorum !== undefined && { quorum: decodeQuorum(o.quorum) }),
+      ...(o.sync !== undefined && { sync: decodeSync(o.sync) }),
       ...(o.diverged !== undefined && { diverged: decodeDivergence(o.diverged) }),
       ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
       ...(o.scarce_pins !== undefined && { scarcePins: asNumber(o.scarce_pins) }),

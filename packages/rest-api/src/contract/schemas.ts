@@ -1,4 +1,4 @@
-import { PEER_ROLES, PEER_STATES, STATUS_NAMES } from '@cluster/interface'
+import { PEER_ROLES, PEER_STATES, STATUS_NAMES, SYNC_STATES } from '@cluster/interface'
 import * as z from 'zod'
 import { cid, count, enumOf, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time } from './common-schemas.ts'
 import { HISTORY_SCHEMAS } from './history-schemas.ts'
@@ -199,6 +199,13 @@ const PeerStatus = z.strictObject({
     .optional()
     .meta({
       description: 'the voters, those of them that are unreachable, and how many more may fail before writes stop',
+    }),
+  sync: z
+    .strictObject({ state: z.enum(SYNC_STATES), heads: count, height: count, missing_nodes: count })
+    .optional()
+    .meta({
+      description:
+        'crdt only: whether the peer has merged all writes that it has heard of. `waiting`: it has heard from no trusted peer yet',
     }),
   differs_from: z
     .array(z.strictObject({ peer: peerId, index: count }))

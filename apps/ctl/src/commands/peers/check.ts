@@ -10,7 +10,7 @@ export class PeersCheck extends BaseCommand {
   static override summary = 'check whether a peer is safe to stop, and whether its disk is safe to wipe'
   static override description = `
 This command checks which pins each peer holds in IPFS, and changes nothing. A peer is
-safe to stop if, without it, the cluster keeps its quorum and every pin keeps a replica.
+safe to stop if, without it, every pin keeps a replica and a raft cluster keeps its quorum.
 Its disk is safe to wipe if the other peers also hold the minimum number of replicas of
 its pins. Both verdicts are printed, with reasons and examples of the blocking pins.
 

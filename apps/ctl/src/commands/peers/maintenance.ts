@@ -9,7 +9,7 @@ export class PeersMaintenance extends BaseCommand {
   static override description = `
 During the window, the peer can be offline without its pins being reallocated and
 without raising alerts. A peer that is still offline afterwards counts as failed.
-Writes still need a quorum of the voters.`
+With raft, writes still need a quorum of the voters.`
   static override argsUsage = '<peer ID>'
   static override args = { peer: Args.string() }
   static override flags = {

@@ -23,6 +23,9 @@ A removal that would leave the cluster without a quorum of reachable peers is re
 even with --force: remove the unreachable peers first. If the peer is not a member, the
 command prints a warning and succeeds.
 
+A crdt cluster has no membership, so this command fails. Use "peers drain", and then stop
+the peer.
+
 ${WATCH_HELP}`
   static override argsUsage = '<peer ID> [peer ID 2]...'
   static override args = { peer: Args.string() }

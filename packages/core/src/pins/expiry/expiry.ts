@@ -9,7 +9,7 @@ import {
   type UnixNanos,
 } from '@cluster/interface'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
-import { catchUp } from '../../common/consensus.ts'
+import { catchUp, isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import { logUnpinned } from '../../common/log-lines.ts'
 import { isPast } from '../../common/time.ts'
 import { participantsOf, pingLifetimeMs } from '../../peers/index.ts'
@@ -21,8 +21,15 @@ import { automaticUnpin, endKilledAdds, unpinRoot } from '../unpin.ts'
 import { Closest } from './closest.ts'
 
 /**
+ * Without a leader, the closest peer may never act: it may be a Go follower, not be synced, or trust other peers. After
+ * this many runs, every peer unpins an expired pin.
+ */
+const OVERDUE_INTERVALS = 2
+
+/**
  * Unpins expired pins. A pin counts as expired only if a majority of the voters' clocks agree, so that one wrong clock
- * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
+ * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin. Without a
+ * leader, the trusted peers that are online take the place of the voters.
  *
  * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
  * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
@@ -39,11 +46,13 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
     const root = type === PinType.data || type === PinType.meta
     if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
-    const voters = peerSet.voters()
+    const voters = isLeaderless(deps) ? trustedPeers(deps) : peerSet.voters()
     if (2 * voters.filter((peer) => agreeing.includes(peer)).length <= voters.length) {
       disputed++
       return false
     }
+    if (isLeaderless(deps) && isPast(expireAt + nanosOf(OVERDUE_INTERVALS * settings.stateSyncIntervalMs), steadyClock))
+      return true
     return closest.isClosest(self, cid, participantsOf('expiry', agreeing, deps))
   }
   /**
@@ -96,10 +105,14 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
 }
 
 /** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */
-function peersPast(time: UnixNanos, { peerSet, monitor, self, settings }: ExpiryDeps): readonly PeerId[] {
+function peersPast(time: UnixNanos, deps: ExpiryDeps): readonly PeerId[] {
+  const { monitor, self, settings } = deps
   // A ping carries its expiry time. Subtracting the ping's TTL gives the time on the sender's clock when the ping was
   // sent.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))
-  return peerSet.storagePeers().filter((peer) => peer === self || past.has(peer))
+  return trustedPeers(deps).filter((peer) => peer === self || past.has(peer))
 }
+
+const trustedPeers = (deps: ExpiryDeps): readonly PeerId[] =>
+  deps.peerSet.storagePeers().filter((peer) => !isUntrusted(deps, peer))

@@ -124,7 +124,10 @@ export async function assessDeparture(
 
 /** If the departing peer's replica may be the last one, returns the reason. */
 function whyLastReplica(deps: MoveDeps, observed: ObservedPin, peer: PeerId): string | undefined {
-  const holders = otherHolders(observed, peer).filter((other) => !deps.replicas.guard.sharesNode(other, peer))
+  const { guard } = deps.replicas
+  const holders = otherHolders(observed, peer).filter(
+    (other) => !guard.sharesNode(other, peer) && guard.standsIn(other, peer),
+  )
   // Also count non-members as leaving: a peer may have left since it reported its replicas.
   const isLeaving = (other: PeerId) =>
     deps.adminStates.has('leave', other) || !deps.peerSet.storagePeers().includes(other)
@@ -141,8 +144,12 @@ function obstaclesOf(
 ): readonly string[] {
   const guarantors = guard.guarantors(observed.pin, peer)
   const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
+  const stranger = observed.pin.allocations.find((other) => !guard.standsIn(other, peer))
   return [
     sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
+    stranger && guarantors.length < needed && !move?.added.length
+      ? `${stranger} is not trusted, so its replica does not count`
+      : undefined,
     move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, needed),
     shortage ?? (guarantors.length === 0 && isEverywhere(observed.pin) ? 'all other peers are draining' : undefined),
   ].filter((why) => why !== undefined)

@@ -1,11 +1,16 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
-import { peerStateOf } from '../../peers/index.ts'
+import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
+import { peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
-import type { ObservedPin } from '../../replicas/observed.ts'
+import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
 import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
+
+/** Whether this peer has run for long enough to have a ping of every peer that is online. */
+export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
+  replicas.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
 
 /**
  * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
@@ -36,7 +41,15 @@ export class Planner {
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
     const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
-    return [this.#survey.fingerprint, dispositions, adminStates.peers('evict'), settings.disableRepinning].join(' ')
+    // Without a membership, a peer that is offline has no report.
+    const excused = isLeaderless(this.#deps) ? JSON.stringify(adminStates.list()) : ''
+    return [
+      this.#survey.fingerprint,
+      dispositions,
+      adminStates.peers('evict'),
+      settings.disableRepinning,
+      excused,
+    ].join(' ')
   }
 
   /**
@@ -80,16 +93,48 @@ export class Planner {
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
     const { guard } = this.#deps.replicas
-    return plan(observed, {
+    const desired: Desired = {
       dispositionOf: (peer) => this.#dispositionOf(peer),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
+    }
+    return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
+  }
+
+  /** Plans so that no trusted peer gives up its replica for one on an untrusted peer. */
+  #planWithUntrusted(observed: ObservedPin, desired: Desired): Plan {
+    const deps = this.#deps
+    const { pin, replicas } = observed
+    const isTrustedHolder = (peer: PeerId) => !isUntrusted(deps, peer) && mayHold(replicas.get(peer))
+    const needsTrusted = pin.allocations.some(
+      (peer) => isTrustedHolder(peer) && desired.dispositionOf(peer) === 'draining',
+    )
+    const untrusted = needsTrusted ? [...replicas.keys()].filter((peer) => isUntrusted(deps, peer)) : []
+    const planned = plan(observed, {
+      ...desired,
+      dispositionOf: (peer) => (untrusted.includes(peer) ? 'failed' : desired.dispositionOf(peer)),
+      choose: (_, count, taken) => desired.choose(pin, count, [...new Set([...taken, ...untrusted])]),
     })
+    const { move, shortage } = planned
+    const dropping = move?.removed.filter(isTrustedHolder) ?? []
+    if (move === undefined || dropping.length === 0) return planned
+    const next = { replicas, pin: { ...pin, allocations: move.allocations } }
+    if (isCovered(deps.replicas.guard.observed(next, { dropping }))) return planned
+    const removed = move.removed.filter((peer) => !dropping.includes(peer))
+    const rest = { ...move, removed, allocations: [...move.allocations, ...dropping] }
+    return { move: move.added.length + removed.length === 0 ? undefined : rest, shortage }
   }
 
   #choose(size: number | undefined): Desired['choose'] {
     return (pin, count, taken) => {
-      const excluded = new Map(taken.map((peer) => [peer, 'the pin is allocated to it already']))
+      const excluded = new Map(
+        taken.map((peer) => [
+          peer,
+          isUntrusted(this.#deps, peer) && !pin.allocations.includes(peer)
+            ? 'it is not trusted'
+            : 'the pin is allocated to it already',
+        ]),
+      )
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
         return candidatesFor(this.#deps, pin, { count, excluded, size })
@@ -113,6 +158,7 @@ export class Planner {
     if (report === undefined) {
       // A member that has no replica report must have joined after the reports were collected.
       if (peerSet.storagePeers().includes(peer)) return 'active'
+      if (isLeaderless(this.#deps)) return this.#decideOffline(peer)
       if (isEvicted || this.#evictsAll) return 'removed'
       if (settings.disableRepinning) return 'active'
       if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
@@ -120,8 +166,21 @@ export class Planner {
       return 'active'
     }
     const state = peerStateOf(this.#deps, peer)
-    if (report.confirms || (state !== 'active' && state !== 'full')) return state
+    if (report.confirms || report.isRefused || (state !== 'active' && state !== 'full')) return state
     if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
     return !settings.disableRepinning && (replicas.downtimeOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
+  }
+
+  /** Without a membership, a peer without a ping has failed at worst: it is never known to be gone for good. */
+  #decideOffline(peer: PeerId): Disposition {
+    const { settings, adminStates, replicas } = this.#deps
+    const state = peerStateOf(this.#deps, peer)
+    if (state !== 'active' && state !== 'full') return state
+    const isEvicted = this.#evictsAll || adminStates.has('evict', peer)
+    if (!isEvicted && settings.disableRepinning) return 'active'
+    const isOverdue = (replicas.absenceOf(peer) ?? 0) >= settings.repinGraceMs
+    if ((isEvicted || isOverdue) && hasHeardAll(this.#deps)) return 'failed'
+    this.#awaited.add(peer)
+    return 'active'
   }
 }

@@ -8,6 +8,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
+import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor, freshMetrics } from '../allocation.ts'
 import { Balance, type BalanceFacts, withPeerReplaced } from '../allocator/balance.ts'
@@ -52,8 +53,8 @@ export async function planRebalance(
   for await (const chunk of survey.all()) {
     for (const { pin, replicas } of chunk) {
       const { allocations } = pin
-      if (allocations.length > factorsOf(pin).max || allocations.some((peer) => replicas.get(peer) !== 'pinned'))
-        continue
+      const isSettled = (peer: PeerId) => replicas.get(peer) === 'pinned' && takesPart(deps, peer)
+      if (allocations.length > factorsOf(pin).max || !allocations.every(isSettled)) continue
       const move = balance.best(allocations)
       if (move === undefined || unfit.size === EXAMINED_MAX) continue
       const isExamined = checksRoom && count < EXAMINED_MAX
@@ -104,8 +105,10 @@ export async function transfer(
   const swapped = withPeerReplaced(pin.allocations, from, to)
   // If the source peer runs the current release, remove it from the allocations now: it keeps its replica until enough
   // others exist. Any other source peer stays allocated until `plan` removes it, because a Go peer would unpin
-  // immediately.
-  const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
+  // immediately, and so would a follower without a leader.
+  const source = replicas.reports.get(from)
+  const retains = source?.kind === 'current' && (!isLeaderless(deps) || source.role !== 'none')
+  const allocations = retains ? swapped : [...swapped, from]
   return writeAllocations(deps, pin, { allocations }, options)
 }
 
@@ -141,6 +144,10 @@ export async function pinsPerPeer(
   return pins
 }
 
+/** Pins move either among trusted or among untrusted peers, since an untrusted replica cannot replace a trusted one. */
+const takesPart = (deps: MoveDeps, peer: PeerId): boolean =>
+  !isLeaderless(deps) || isUntrusted(deps, peer) === deps.settings.pinOnlyOnUntrustedPeers
+
 /** Returns the eligible peers with their pin counts and capacities. If any capacity is unknown, all count as equal. */
 async function factsOf(deps: MoveDeps, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
   const { self, monitor, allocator, replicas, adminStates, remote, ipfs, clock } = deps
@@ -151,6 +158,7 @@ async function factsOf(deps: MoveDeps, survey: Survey, options: AbortOptions): P
   const peers = replicas.guard
     .staying()
     .filter((peer) => survey.reports.get(peer)?.confirms && !adminStates.has('maintenance', peer))
+    .filter((peer) => takesPart(deps, peer))
     .filter((peer) => levels.every((level) => level.has(peer)))
   const pins = await pinsPerPeer(deps, peers, options)
   const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))

@@ -1,5 +1,6 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
+import { isLeaderless } from '../../common/consensus.ts'
 import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
@@ -10,7 +11,7 @@ import type { PlacementDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
-import { Planner } from './planner.ts'
+import { hasHeardAll, Planner } from './planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
@@ -167,9 +168,12 @@ export class Reconciler implements Startable {
 
   #logAwaited(peers: readonly PeerId[]): void {
     const { logger, settings } = this.#deps
+    const who = isLeaderless(this.#deps) ? 'offline. Unless those peers return' : 'not members. Unless those peers join'
+    // Right after a start without a membership, the peers have merely not been heard yet.
+    if (isLeaderless(this.#deps) && !hasHeardAll(this.#deps)) return
     if (peers.length > 0 && peers.join() !== this.#awaited)
       logger.warn(
-        'pins are allocated to peers that are not members. Unless those peers join within repin_grace_period, the pins move ' +
+        `pins are allocated to peers that are ${who} within repin_grace_period, the pins move ` +
           'to other peers; `ipfs-cluster-ctl recover` moves them now',
         { peers, graceMs: settings.repinGraceMs },
       )
@@ -188,6 +192,7 @@ export class Reconciler implements Startable {
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
     const { self, adminStates, replicas, peerSet, clock } = this.#deps
+    if (isLeaderless(this.#deps)) return undefined
     adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
     const startedAt = clock.monotonic()
     const leaving = adminStates.peers('leave')
