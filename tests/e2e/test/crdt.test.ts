@@ -44,7 +44,7 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
 
   await start(late)
   await holds(late, cids)
-  await pinnedEverywhere(late, again, [first, late])
+  await pinnedEverywhere(first, again, [first, late])
   await within(SLOW_MS, [late], async () => expect(lateKubo.repo.pins.size).toBe(cids.length))
   expect((await late.service(['status'])).stdout).toMatch(/^READY; crdt; 2 of 2 peers up; synced at height/)
   const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()

@@ -9,9 +9,13 @@ import {
   MdnsDiscovery,
   startHost,
 } from '@cluster/host'
-import { type Clock, errorText, type Logger, type MultiaddrText, type Random } from '@cluster/interface'
-import { AddressBook } from '@cluster/peerstore'
+import { type Clock, errorText, type Logger, type MultiaddrText, type PeerId, type Random } from '@cluster/interface'
+import { AddressBook, parsePeerAddress } from '@cluster/peerstore'
+import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
 import type { Identity } from '../identity.ts'
+
+/** Any machine on the network can send mDNS responses. Peers beyond this limit are dialed after a later response. */
+const DISCOVERED_DIALS_MAX = 8
 
 export interface NetworkOptions {
   identity: Identity
@@ -22,6 +26,8 @@ export interface NetworkOptions {
   permanent: readonly MultiaddrText[]
   agentVersion: string
   joins?: JoinListener
+  /** Whether to connect to the peers that mDNS finds. Without a membership, nothing else would dial them. */
+  dialsDiscovered?: boolean
   /** Called once the host listens. */
   onListening?: (addresses: readonly MultiaddrText[]) => void
   clock: Clock
@@ -45,11 +51,26 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
     { privateKey: identity.privateKey, book, logger, agentVersion, bandwidth, joins },
     config,
   )
+  const dialing = new Set<PeerId>()
+  const dial = async ([address = '']: readonly MultiaddrText[]) => {
+    const { peer } = parsePeerAddress(address)
+    if (dialing.has(peer) || dialing.size >= DISCOVERED_DIALS_MAX || network.connections.isConnected(peer)) return
+    dialing.add(peer)
+    await network.connections.probe(peer, CLUSTER_RPC_PROTOCOL, {}).finally(() => dialing.delete(peer))
+  }
+  const onDiscovered = async (addresses: readonly MultiaddrText[]) => {
+    await book.learn(addresses)
+    if (!options.dialsDiscovered) return
+    // The peer may belong to another cluster, with another secret.
+    await dial(addresses).catch((err: unknown) =>
+      logger.child('mdns').debug('cannot connect to a discovered peer', { err }),
+    )
+  }
   const mdns = config.mdns
     ? new MdnsDiscovery({
         self: identity.id,
         addresses: () => network.addresses(),
-        onPeer: (addresses) => void book.learn(addresses).catch((err: unknown) => logger.error(errorText(err))),
+        onPeer: (addresses) => void onDiscovered(addresses).catch((err: unknown) => logger.error(errorText(err))),
         logger: logger.child('mdns'),
       })
     : undefined

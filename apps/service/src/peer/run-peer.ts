@@ -158,6 +158,7 @@ function networkOf(
 ): Promise<Network> {
   return createNetwork({
     joins,
+    dialsDiscovered: config.consensus.crdt !== undefined,
     identity,
     config: hostConfigOf(config.cluster),
     peerstore: peerstorePath(configFolder, config),
