@@ -338,9 +338,15 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@cluster/host':
+        specifier: workspace:*
+        version: link:../host
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@libp2p/crypto':
+        specifier: 5.1.23
+        version: 5.1.23
 
   packages/consensus-raft:
     dependencies:

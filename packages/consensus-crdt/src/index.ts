@@ -6,15 +6,17 @@
  * import { crdtConsensus } from '@cluster/consensus-crdt'
  * import { createPeer } from '@cluster/core'
  * import { createHost, HostPubSub } from '@cluster/host'
- * import { KuboConnector } from '@cluster/kubo-connector'
+ * import { pinOf } from '@cluster/interface'
+ * import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
  * import { generateKeyPair } from '@libp2p/crypto/keys'
  *
  * const libp2p = await createHost({ privateKey: await generateKeyPair('Ed25519') }, { listen: ['/ip4/127.0.0.1/tcp/0'] })
  * await libp2p.start()
  * const consensus = crdtConsensus({ libp2p, folder: process.env.FOLDER, settings: { trustedPeers: [] } })
- * const ipfs = new KuboConnector({ node: process.env.KUBO })
+ * const config = embeddedConfig.parse({ folder: 'ipfs', listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
+ * const ipfs = new EmbeddedConnector({ config })
  * const peer = await createPeer({ libp2p, consensus, ipfs, pubsub: new HostPubSub(libp2p) })
- * await peer.cluster.pin('bafkqabtimvwgy3yk')
+ * await peer.cluster.pin(pinOf('bafkqabtimvwgy3yk'))
  * console.log(peer.session.info().height) // 1
  * await peer.stop()
  * await libp2p.stop()

@@ -1,0 +1,107 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { decodeNode } from '@cluster/crdt'
+import { type Pin, pinOf } from '@cluster/interface'
+import { MemoryLogger, systemClock } from '@cluster/testkit'
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import golden from '../../crdt/test/golden/crdt.json' with { type: 'json' }
+import { CrdtFolder, CrdtState, importState } from '../src/index.ts'
+import { writeOf } from '../src/records.ts'
+
+const [A, B] = ['bafkqabtimvwgy3yk', 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq']
+const platform = () => ({ clock: systemClock, logger: new MemoryLogger() })
+const pinning = (cid: string, name = '') => writeOf({ type: 'pin', pin: pinOf(cid, { name }) })
+const namesIn = async ({ pinset }: CrdtState) =>
+  Object.fromEntries((await Array.fromAsync(pinset.list())).flat().map(({ cid, name }) => [cid, name]))
+
+function newFolder(): CrdtFolder {
+  const parent = mkdtempSync(join(tmpdir(), 'crdt-'))
+  onTestFinished(() => rmSync(parent, { recursive: true }))
+  return new CrdtFolder(join(parent, 'crdt'))
+}
+
+async function using<T>(folder: CrdtFolder | undefined, use: (state: CrdtState) => Promise<T>): Promise<T> {
+  const state = await CrdtState.open({ folder, ...platform() })
+  return use(state).finally(() => state.close())
+}
+
+const recorded = golden.vectors.flatMap(({ kind, hex = '', pinsetAfter }) =>
+  kind === 'node' ? { node: decodeNode(Buffer.from(hex, 'hex')), pinsetAfter } : [],
+)
+
+test("after each of Go's recorded nodes, the pinset is the one that Go listed", () =>
+  using(undefined, async (state) => {
+    for (const { node, pinsetAfter } of recorded) {
+      await state.apply((await state.store.merge([node])).changes)
+      if (pinsetAfter) expect(await namesIn(state)).toEqual(pinsetAfter)
+    }
+    expect(state.info()).toMatchObject({ heads: [golden.vectors.at(-1)?.cid], isDirty: false })
+  }))
+
+test("Go's recorded nodes give the same pinset in any order", () =>
+  fc.assert(
+    fc.asyncProperty(fc.shuffledSubarray(recorded, { minLength: recorded.length }), (order) =>
+      using(undefined, async (state) => {
+        for (const { node } of order) await state.apply((await state.store.merge([node])).changes)
+        expect(await namesIn(state)).toEqual(recorded.at(-1)?.pinsetAfter)
+      }),
+    ),
+  ))
+
+test('the pinset catches up with writes that it lost in a crash, and is rebuilt if it is gone', async () => {
+  const folder = newFolder()
+  await using(folder, async (state) => {
+    await state.apply((await state.store.write([pinning(A, 'old')])).changes)
+    await state.store.write([pinning(A, 'new'), pinning(B, 'b')])
+  })
+  expect(await using(folder, namesIn)).toEqual({ [A]: 'new', [B]: 'b' })
+  rmSync(folder.statePath, { recursive: true })
+  expect(await using(folder, namesIn)).toEqual({ [A]: 'new', [B]: 'b' })
+})
+
+test.each([
+  ['gone', (folder: CrdtFolder) => rmSync(folder.dagPath, { recursive: true })],
+  [
+    'corrupt',
+    (folder: CrdtFolder) => {
+      const log = join(folder.dagPath, readdirSync(folder.dagPath).find((name) => name.endsWith('.log')) ?? '')
+      writeFileSync(log, readFileSync(log).fill(7, 20, 30))
+    },
+  ],
+])('a peer whose DAG is %s does not start with fewer pins', async (_, damage) => {
+  const folder = newFolder()
+  await using(folder, async (state) => {
+    for (const cid of [A, B]) await state.apply((await state.store.write([pinning(cid)])).changes)
+  })
+  damage(folder)
+  await expect(using(folder, namesIn)).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
+})
+
+test('entries that are not pins are skipped, and the key decides which CID is pinned', () =>
+  using(undefined, async (state) => {
+    const junk = [
+      { key: '/not a CID', value: pinning(A).value },
+      { key: pinning(A).key, value: Uint8Array.of(0x32, 0x7f) },
+    ]
+    await state.apply(
+      (await state.store.write([...junk, { key: pinning(B).key, value: pinning(A, 'b').value }])).changes,
+    )
+    expect(await namesIn(state)).toEqual({ [B]: 'b' })
+  }))
+
+test('an import replaces the state and keeps a backup, unless its input fails', async () => {
+  const folder = newFolder()
+  async function* pins(cid: string, failure?: Error): AsyncGenerator<readonly Pin[]> {
+    yield [pinOf(cid)]
+    if (failure) throw failure
+  }
+  const options = { folder, backups: 2, ...platform() }
+  expect(await importState(options, pins(A))).toBeUndefined()
+  await expect(importState(options, pins(B, new Error('truncated')))).rejects.toThrow('truncated')
+  expect(await using(folder, namesIn)).toEqual({ [A]: '' })
+  expect(await importState(options, pins(B))).toBe(`${folder.path}.old.0`)
+  expect(await using(folder, namesIn)).toEqual({ [B]: '' })
+  expect(await using(folder.backups()[0], namesIn)).toEqual({ [A]: '' })
+})
