@@ -13,6 +13,7 @@ COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
 ENV IPFS_CLUSTER_PATH=/data/ipfs-cluster
 VOLUME /data/ipfs-cluster
 EXPOSE 9094 9095 9096 9097
+# A container that runs ipfs-cluster-follow needs --no-healthcheck.
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["ipfs-cluster-service", "status"]
 # The script starts as root, to take over the volume, and runs the command as ipfs.
 ENTRYPOINT ["entrypoint.sh"]

@@ -10,7 +10,7 @@ const { join } = require('node:path')
 const { Script } = require('node:vm')
 
 const file = join(__dirname, 'program.cjs')
-const isDaemon = process.argv.includes('daemon')
+const isDaemon = process.argv.includes(process.argv[1]?.endsWith('ipfs-cluster-follow.cjs') ? 'run' : 'daemon')
 // The daemon runs ten times as much code as other commands, so it has its own code cache to keep their cache small.
 // Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
 const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : 'program'}.${process.arch}.cache`)

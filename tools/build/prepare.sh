@@ -5,7 +5,7 @@ case $npm_execpath in
 esac
 
 # npm runs this part when installing from a git URL. It does not understand the workspace, so pnpm does the install.
-# npm then packs the `programs` directory, which holds both programs and their dependencies.
+# npm then packs the `programs` directory, which holds all programs and their dependencies.
 set -e
 if [ ! -e programs ]; then
   # `npm install --global` sets this variable, but the install below must be local.

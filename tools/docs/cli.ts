@@ -7,6 +7,7 @@ const ROOT = join(import.meta.dirname, '../..')
 export const PROGRAMS: Readonly<Record<string, string>> = {
   'ipfs-cluster-service': 'apps/service/bin/ipfs-cluster-service.cjs',
   'ipfs-cluster-ctl': 'apps/ctl/bin/ipfs-cluster-ctl.cjs',
+  'ipfs-cluster-follow': 'apps/service/bin/ipfs-cluster-follow.cjs',
 }
 
 export interface ProgramTexts {

@@ -53,9 +53,9 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
     await chmod(root, 0o755)
   })
 
-  it('contains both programs, which print the release version', async () => {
+  it('contains all programs, which print the release version', async () => {
     const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
-    for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl'])
+    for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow'])
       expect(await run(`/usr/local/bin/${name}`, '--version')).toBe(`${name} version ${version}\n`)
   })
 

@@ -50,7 +50,7 @@ export async function layOut(root: string, target: string, platform: Platform): 
   await addDocuments(root, target)
 }
 
-/** Copies both programs and their dependencies for one platform. */
+/** Copies all programs and their dependencies for one platform. */
 async function installPrograms(root: string, to: string, platform: Platform): Promise<void> {
   await copyPrograms(root, to)
   const [os = '', arch = ''] = platform.split('-')

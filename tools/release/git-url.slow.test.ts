@@ -3,7 +3,7 @@ import { ROOT, sandbox } from './sandbox.ts'
 
 const { at, run, smokeTest } = await sandbox()
 
-it('npm installs both programs from a git URL, and they can run a peer and add a file', async () => {
+it('npm installs all programs from a git URL, and they can run a peer and add a file', async () => {
   await run('npm', 'install', '--global', `git+file://${ROOT}`)
   await smokeTest(at('global/bin'))
 })

@@ -48,4 +48,29 @@ export const MAN_FACTS: Readonly<Record<string, { environment: Table; files: Tab
       62: 'The time for --wait ran out.',
     },
   },
+  'ipfs-cluster-follow': {
+    environment: {
+      'CLUSTER_*':
+        'Override the template and service.json, such as CLUSTER_PEERNAME or CLUSTER_IPFSHTTP_NODEMULTIADDRESS.',
+      CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: 'The address of the REST API, instead of the socket.',
+      IPFS_GATEWAY: 'The gateway that resolves a DNSLink name, instead of 127.0.0.1:8080.',
+    },
+    files: {
+      '~/.ipfs-cluster-follow/NAME/':
+        "A follower's directory, unless --config or IPFS_CLUSTER_PATH names another parent.",
+      '~/.ipfs-cluster-follow/NAME/service.json': "The template's URL, and your own settings.",
+      '~/.ipfs-cluster-follow/NAME/template.json': 'The template of the last start.',
+      '~/.ipfs-cluster-follow/NAME/api-socket': 'The REST API of the running follower.',
+    },
+    exitStatus: {
+      0: 'Success, or the follower was stopped by SIGINT or SIGTERM.',
+      1: 'The follower is not initialized, or already is, or a setting or the template is invalid.',
+      2: 'A flag or an argument is invalid.',
+      3: "Another process is using the follower's directory or identity.",
+      6: 'A disk is full, read-only or failing.',
+      7: "The follower's data is corrupt.",
+      8: 'A port is in use, or IPFS or the template is unreachable at the first start.',
+      70: 'An internal error. Please report it, with the log.',
+    },
+  },
 }

@@ -65,10 +65,11 @@ const section = (title: string, body: string): string =>
 function commandPart(program: string, { words, text }: ProgramTexts['commands'][number]): string {
   const textOf = sectionsOf(text)
   const summary = textOf('NAME').replace(/^.*? - (.?)(.*?)\.?$/, (_, first, rest) => `${first.toUpperCase()}${rest}.`)
+  const name = [program, ...words].join(' ')
   const options = rowsOf(textOf('OPTIONS')).filter(([tag]) => !tag.startsWith('--help'))
   return [
     `.SS ${escapeRoff(words.join(' '))}\n`,
-    synopsis(textOf('USAGE'), [program, ...words].join(' ')),
+    synopsis(textOf('USAGE'), textOf('USAGE').includes(name) ? name : program),
     paragraphs([summary, textOf('DESCRIPTION'), textOf('EXAMPLES')].join('\n\n')),
     tagged(options, flagTag),
   ].join('')

@@ -3,6 +3,7 @@ import { copyFile, cp, mkdtemp, readdir, readFile, realpath, rm, writeFile } fro
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { PROGRAMS } from '../docs/cli.ts'
 
 const run = promisify(execFile)
 
@@ -16,7 +17,7 @@ interface Manifest {
 const manifestOf = async (folder: string): Promise<Manifest> =>
   JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
 
-/** Returns the directories of all published packages, except the root package that contains both programs. */
+/** Returns the directories of all published packages, except the root package that contains all programs. */
 export async function publishedPackages(root: string): Promise<string[]> {
   const folders = ['packages', 'apps'].map(async (kind) =>
     (await readdir(join(root, kind))).map((name) => join(root, kind, name)),
@@ -43,19 +44,19 @@ export async function packPackages(root: string, to: string): Promise<void> {
 }
 
 /**
- * Builds the package.json of the npm package that contains both programs. Its dependencies are those of
+ * Builds the package.json of the npm package that contains all programs. Its dependencies are those of
  * ipfs-cluster-service.
  */
 async function programsManifest(root: string): Promise<Manifest> {
   const { name, version, description, license } = await manifestOf(root)
   const { engines, dependencies = {}, optionalDependencies } = await manifestOf(join(root, 'apps/service'))
   const bin = Object.fromEntries(
-    ['service', 'ctl'].map((program) => [`ipfs-cluster-${program}`, `apps/${program}/bin/ipfs-cluster-${program}`]),
+    Object.entries(PROGRAMS).map(([program, file]) => [program, file.replace(/\.cjs$/, '')]),
   )
   return { name, version, description, license, engines, bin, dependencies, optionalDependencies }
 }
 
-/** Copies both programs, keeping their package layout. */
+/** Copies all programs, keeping their package layout. */
 export async function copyPrograms(root: string, to: string): Promise<void> {
   const filter = (file: string) => !file.endsWith('.map')
   for (const path of ['ctl', 'service'].flatMap((name) =>

@@ -45,6 +45,7 @@ export async function sandbox(variables: Readonly<Record<string, string>> = {}) 
     const ctl = (...args: readonly string[]) => run(join(bin, 'ipfs-cluster-ctl'), ...args)
     expect(await ctl('--version')).toBe(`ipfs-cluster-ctl version ${version}\n`)
     expect(await run(service, '--version')).toBe(`ipfs-cluster-service version ${version}\n`)
+    expect(await run(join(bin, 'ipfs-cluster-follow'), '--version')).toBe(`ipfs-cluster-follow version ${version}\n`)
 
     await run(service, 'init', '--ipfs', 'embedded')
     const daemon = spawn(service, ['daemon'], { env, stdio: ['ignore', 'ignore', 'pipe'] })

@@ -15,12 +15,13 @@ it('runs the program matching its invoked name with the bundled Node, even throu
   await mkdir(join(place, 'elsewhere'))
   await writeScripts(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
-  for (const [file, program, flags = ''] of [
+  for (const [file, program, flags = '', app = program] of [
     ['bin/ipfs-cluster-service', 'service', `${(await nodeFlags()).join(' ')} `],
+    ['bin/ipfs-cluster-follow', 'follow', `${(await nodeFlags()).join(' ')} `, 'service'],
     ['bin/ipfs-cluster-ctl', 'ctl'],
     ['elsewhere/ipfs-cluster-ctl', 'ctl'],
   ] as const)
     expect(execFileSync(join(place, file), ['a b'], { encoding: 'utf8' })).toBe(
-      `${flags}${place}/bin/../lib/ipfs-cluster/apps/${program}/bin/ipfs-cluster-${program}.cjs a b\n`,
+      `${flags}${place}/bin/../lib/ipfs-cluster/apps/${app}/bin/ipfs-cluster-${program}.cjs a b\n`,
     )
 })

@@ -1,5 +1,6 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PROGRAMS } from '../docs/cli.ts'
 import { nodeFlags } from './node-flags.ts'
 
 /**
@@ -7,9 +8,10 @@ import { nodeFlags } from './node-flags.ts'
  * script avoids `uname`, which reports the wrong architecture in a shell running under Rosetta.
  */
 const script = async (home: string): Promise<string> => `#!/bin/sh
+app=service program=service flags='${(await nodeFlags()).join(' ')}'
 case \${0##*/} in
-  ipfs-cluster-ctl) program=ctl flags= ;;
-  *) program=service flags='${(await nodeFlags()).join(' ')}' ;;
+  ipfs-cluster-ctl) app=ctl program=ctl flags= ;;
+  ipfs-cluster-follow) program=follow ;;
 esac
 file=$0
 while [ -L "$file" ]; do
@@ -26,16 +28,16 @@ for library in /usr/lib/*-linux-gnu/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /us
   [ -e "$library" ] && libraries=
 done
 [ -d "$libraries" ] && export LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries"
-exec "$home/bin/node" $flags "$home/apps/$program/bin/ipfs-cluster-$program.cjs" "$@"
+exec "$home/bin/node" $flags "$home/apps/$app/bin/ipfs-cluster-$program.cjs" "$@"
 `
 
 /**
- * Copies Node to `home`, and writes the launchers of both programs. They are identical, so copying them over an
+ * Copies Node to `home`, and writes the launchers of all programs. They are identical, so copying them over an
  * installation in which one is a symlink to the other does no harm.
  */
 export async function writeScripts(node: string, target: string, home: string): Promise<void> {
   await mkdir(join(target, home, 'bin'), { recursive: true })
   await copyFile(node, join(target, home, 'bin/node'))
-  for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl'])
+  for (const name of Object.keys(PROGRAMS))
     await writeFile(join(target, 'bin', name), await script(home), { mode: 0o755 })
 }

@@ -8,9 +8,9 @@ import { installNodes } from './platforms.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const OTHER_FILES = [
-  'bin/ipfs-cluster-follow',
+  'bin/ipfs-cluster-other',
   'etc/ipfs-cluster/identity.json',
-  'share/man/man1/ipfs-cluster-follow.1',
+  'share/man/man1/ipfs-cluster-other.1',
   'src/ipfs-cluster-2.0.0-linux-x64/README.md',
   'var/ipfs-cluster/raft/wal/1',
   'var/ipfs-cluster.backup',

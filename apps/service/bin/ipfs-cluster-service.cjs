@@ -1,8 +1,11 @@
 #!/usr/bin/env node
 'use strict'
 
+const isFollower = require.main?.filename.endsWith('ipfs-cluster-follow.cjs')
+
 if (Number(process.versions.node.split('.')[0]) < 24) {
-  process.stderr.write(`error: ipfs-cluster-service needs Node 24 or newer, this is ${process.version}\n`)
+  const name = isFollower ? 'ipfs-cluster-follow' : 'ipfs-cluster-service'
+  process.stderr.write(`error: ${name} needs Node 24 or newer, this is ${process.version}\n`)
   process.exit(70)
 }
 // oclif reads the home directory when it loads. A user without a passwd entry, as is common in containers, may have
@@ -25,7 +28,7 @@ process.on('uncaughtException', (err) => {
     process.exit(70)
   }
 })
-const { main } = require('../dist/index.cjs')
+const main = require('../dist/index.cjs')[isFollower ? 'follow' : 'main']
 main(process.argv.slice(2)).then((code) => {
   process.exitCode = code
   // Exit even if leftover handles keep the event loop alive.

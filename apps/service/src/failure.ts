@@ -1,5 +1,5 @@
 import { UsageError } from '@cluster/cli'
-import { errorText, escapeControls, isClusterError } from '@cluster/interface'
+import { type ErrorCode, errorText, escapeControls, isClusterError } from '@cluster/interface'
 
 /** Wraps an error (`cause`) with the step in which it occurred. */
 export class Failure extends Error {
@@ -21,11 +21,14 @@ export async function during<T>(doing: string, step: () => T | Promise<T>): Prom
 
 export const rootCauseOf = (err: unknown): unknown => (err instanceof Failure ? rootCauseOf(err.cause) : err)
 
+/** Replacements for the fixes of errors, for a program in which they do not apply. */
+export type Fixes = Readonly<Partial<Record<ErrorCode, string>>>
+
 /** Formats an error as one line for the user: what failed, why, and how to fix it. */
-export function failureLine(err: unknown): string {
+export function failureLine(err: unknown, fixes: Fixes = {}): string {
   const cause = rootCauseOf(err)
   const doing = err instanceof Failure ? `error ${err.message}: ` : cause instanceof UsageError ? '' : 'error: '
-  const fix = isClusterError(cause) ? `. Fix: ${cause.fix}` : ''
+  const fix = isClusterError(cause) ? `. Fix: ${fixes[cause.code] ?? cause.fix}` : ''
   return `${doing}${oneLine(errorText(cause))}${fix}`
 }
 

@@ -18,7 +18,7 @@ import pjson from '../package.json' with { type: 'json' }
 import { BaseCommand } from './commands/base-command.ts'
 import { COMMANDS } from './commands/index.ts'
 import { EXIT, exitCodeOf } from './exit-codes.ts'
-import { failureLine, rootCauseOf } from './failure.ts'
+import { type Fixes, failureLine, rootCauseOf } from './failure.ts'
 import { pluginHost } from './plugin-host.ts'
 
 const ABOUT = `ipfs-cluster-service runs a peer of an IPFS Cluster: a group of peers that
@@ -104,14 +104,14 @@ async function run(program: Program, id: string, argv: readonly string[]): Promi
 }
 
 /** Prints an error as one line, and returns its exit code. */
-export function report(err: unknown): number {
+export function report(err: unknown, fixes?: Fixes): number {
   if (err instanceof PluginExit) {
     if (err.message !== '') process.stderr.write(`error: ${err.message}\n`)
     return err.exitCode
   }
   const failure =
     err instanceof FlagError ? new UsageError(`Incorrect Usage: ${err.message}. Fix: see --help`, { cause: err }) : err
-  process.stderr.write(`${failureLine(failure)}\n`)
+  process.stderr.write(`${failureLine(failure, fixes)}\n`)
   if (process.env.DEBUG !== undefined && err instanceof Error) process.stderr.write(`${err.stack}\n`)
   return exitCodeOf(rootCauseOf(failure))
 }
