@@ -252,6 +252,7 @@ export class Components {
       ipfs: this.ipfs,
       monitor: this.monitor,
       members: this.#members,
+      isTrusted: (peer) => this.peerSet.isTrusted(peer),
       intervalMs: settings.connectSwarmsIntervalMs,
       hasStalledPins: () => this.ungatedTracker.hasStalledPins,
       onConnected: () => this.ungatedTracker.restartSearches(),

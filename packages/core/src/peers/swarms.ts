@@ -18,6 +18,8 @@ export interface SwarmLinksDeps {
   ipfs: Pick<IpfsConnector, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
   monitor: Pick<Monitor, 'latest' | 'onMetric'>
   members: () => readonly PeerId[]
+  /** By default all members are trusted. */
+  isTrusted?: (peer: PeerId) => boolean
   /** The addresses of the cluster peers. */
   addresses: Pick<PeerAddresses, 'addressesOf'>
   /** Interval between connection checks. 0 disables them. */
@@ -114,9 +116,12 @@ export class SwarmLinks implements Startable {
   }
 
   #permanent(): readonly PeerId[] {
-    const { members, self } = this.#deps
+    const { members, self, isTrusted = () => true } = this.#deps
     const others = members().filter((peer) => peer !== self)
-    return others.length <= LINKS_MAX ? others : nearestFirst(others, self).slice(0, NEIGHBOURS)
+    if (others.length <= LINKS_MAX) return others
+    // In a collaborative cluster, new content starts on the trusted peers, and followers may not ask who holds it.
+    const byTrust = (a: PeerId, b: PeerId) => Number(isTrusted(b)) - Number(isTrusted(a))
+    return nearestFirst(others, self).toSorted(byTrust).slice(0, NEIGHBOURS)
   }
 
   #onPing({ name, peer, value }: Metric): void {

@@ -2,7 +2,7 @@ import type { Metric, MultiaddrText } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { encodePing } from '../../src/peers/identity.ts'
-import { SwarmLinks } from '../../src/peers/swarms.ts'
+import { SwarmLinks, type SwarmLinksDeps } from '../../src/peers/swarms.ts'
 
 const INTERVAL_MS = 30_000
 const address = '/ip4/10.0.0.2/tcp/4001'
@@ -32,7 +32,7 @@ const pingOf = (peer: string, addresses: readonly MultiaddrText[]): Metric => ({
   receivedAt: 0n,
 })
 
-const start = async (intervalMs: number): Promise<SwarmLinks> => {
+const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}): Promise<SwarmLinks> => {
   const pings = new Map<string, Metric>()
   const links = new SwarmLinks({
     self: 'self',
@@ -65,6 +65,7 @@ const start = async (intervalMs: number): Promise<SwarmLinks> => {
     },
     clock,
     logger: new MemoryLogger(),
+    ...changes,
   })
   await links.start()
   return links
@@ -93,6 +94,16 @@ it('connects to the IPFS node of a member as soon as it is known, and again when
   receive(pingOf('other', ['/ip4/10.0.0.3/tcp/4001']))
   await settle()
   expect(dialled).toHaveLength(2)
+})
+
+it('always connects to the IPFS nodes of the trusted peers among many followers', async () => {
+  const members = Array.from({ length: 200 }, (_, index) => `peer${index}`)
+  const trusted = ['peer7', 'peer70', 'peer170']
+  await start(INTERVAL_MS, { members: () => members, isTrusted: (peer) => trusted.includes(peer) })
+  for (const peer of members) receive(pingOf(peer, [address]))
+  await settle()
+  expect(dialled.at(-1)).toHaveLength(8)
+  expect(dialled.at(-1)).toEqual(expect.arrayContaining(trusted.map((peer) => `${address}/p2p/ipfs of ${peer}`)))
 })
 
 it('also dials the host of the cluster peer, if the IPFS node does not announce that address', async () => {
