@@ -11,7 +11,6 @@ import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { raftOf } from '../config/consensus.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
 import { applyEnvironment, plainValue } from '../config/environment.ts'
 import { GO_DATASTORES, isGoDatastore } from '../config/go-datastore.ts'
@@ -38,7 +37,7 @@ import {
 } from '../identity.ts'
 import type { Offer } from '../invitations/messages.ts'
 import { parseToken, TOKEN_PREFIX, tokensIn } from '../invitations/token.ts'
-import { peerstorePath, raftFolderPath } from '../peer/settings.ts'
+import { peerstorePath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
 import {
@@ -97,7 +96,7 @@ export async function initialise(options: InitOptions): Promise<void> {
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
     const config = await configOf(options, { ...kinds, peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
-    const raft = new RaftFolder(raftFolderPath(session.folder, config))
+    const raft = raftFolderOf(session.folder, config)
     const abandonsJoin = await checkUnfinishedJoin(session, raft)
     if (lock === undefined) {
       // Take the lock only now that all input has been validated, because taking it creates the configuration
@@ -137,7 +136,7 @@ async function initialiseByToken(
   const peers = parsePeers(checked.addresses.join(), "the inviting peer's")
   const draft = await configOf(options, { ...kinds, peers: [], seeded: undefined, offer: checked.offer })
   checkJoiningConfig(draft, checked.offer, env)
-  const raft = new RaftFolder(resolve(folder, raftOf(draft).section.data_folder || 'raft'))
+  const raft = raftFolderOf(folder, draft)
   await rejectUsedFolder(session, raft)
   await redeemInto(session, created, checked, async (secret) => {
     if (created !== undefined) say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
@@ -197,6 +196,9 @@ async function promptForToken({ input, output }: InitOptions): Promise<string> {
     await prompt.close()
   }
 }
+
+const raftFolderOf = (folder: string, { consensus }: ServiceConfig): RaftFolder =>
+  new RaftFolder(resolve(folder, consensus.raft?.data_folder || 'raft'))
 
 function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): Kinds {
   if (consensus !== 'raft' && consensus !== 'crdt')
