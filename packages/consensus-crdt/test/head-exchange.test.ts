@@ -1,6 +1,6 @@
 import { encodeBroadcast } from '@cluster/crdt'
 import { ClusterError } from '@cluster/interface'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
 import { HeadExchange } from '../src/head-exchange.ts'
 
@@ -10,7 +10,7 @@ const PEERS = {
   blank: replyOf({ isWaiting: true }),
   full: replyOf({ heads: Buffer.from(encodeBroadcast(['a'.repeat(64)])).toString('base64') }),
   foreign: replyOf({ topic: 'other' }),
-  go: () => Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { peer: 'go', method: 'Consensus.Standing' })),
+  go: () => Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })),
 }
 type Name = keyof typeof PEERS
 
@@ -39,7 +39,10 @@ async function secondsOfWaiting(connected: readonly Name[], absent: readonly str
     logger: new MemoryLogger(),
   })
   loop.trigger()
-  await clock.advance(400_000)
+  for (let second = 0; second < 400; second++) {
+    await settle()
+    await clock.advance(1_000)
+  }
   await loop.stop()
   return seconds
 }

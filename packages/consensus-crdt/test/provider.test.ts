@@ -30,7 +30,7 @@ async function start(libp2p: Host, settings: Partial<CrdtSettings>, present: rea
       probe: vi.fn(),
     },
   }
-  const remote = { id: async () => fakePeer, peerAdd: nothing }
+  const remote = { id: async (peer: string) => fakePeer(peer, 'other'), peerAdd: nothing }
   const handshake = () => Promise.reject(new Error('unreachable'))
   const provider = crdtConsensus({ libp2p, settings })({
     self,

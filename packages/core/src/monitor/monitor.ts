@@ -218,7 +218,7 @@ export class PubSubMonitor implements Monitor {
   /** Whether a peer has a valid metric of this name that has not expired. */
   isValid(name: string, peer: PeerId): boolean {
     const stored = this.#store.get(name, peer)
-    return stored !== undefined && stored.metric.valid && stored.expiresAt > this.#deps.clock.monotonic()
+    return stored?.metric.valid === true && stored.expiresAt > this.#deps.clock.monotonic()
   }
 
   latestOf(name: string, peer: PeerId): Metric | undefined {
