@@ -12,6 +12,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   health: ['tests/e2e/bench/health.ts'],
   history: ['tests/e2e/bench/history.ts'],
   scale: ['tests/e2e/bench/scale.ts'],
+  crdt: ['tests/e2e/bench/crdt.ts'],
   large: ['tests/e2e/bench/large-state.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [

@@ -17,7 +17,7 @@ import { writeState } from './state-file.ts'
 /**
  * Benchmarks one peer with a large, fully pinned pinset: import, start, memory, lookups and disk usage. Optionally
  * also export, listing, and traffic with a second peer. Needs a build.
- * `pnpm bench large [--pins N,N] [--only export,lists,join] [--keep FOLDER]`. `--keep` keeps each peer's directory for
+ * `pnpm bench large [--pins N,N] [--only export,lists,join] [--crdt] [--keep FOLDER]`. `--keep` keeps each peer's directory for
  * later runs, which then skip the import and the first start. It rules out `join`, which would change the peerset.
  */
 
@@ -25,12 +25,14 @@ const { values } = parseArgs({
   options: {
     pins: { type: 'string', default: '1000000' },
     only: { type: 'string', default: 'export,lists,join' },
+    crdt: { type: 'boolean' },
     keep: { type: 'string' },
   },
   strict: false,
 })
 const wanted = new Set(String(values.only).split(','))
 const KEEP = typeof values.keep === 'string' ? values.keep : undefined
+const MODE = values.crdt ? ({ consensus: 'crdt' } as const) : {}
 /** Limit for each step. With ten million pins, the first start is followed by half an hour of work. */
 const STEP_SECONDS = 3_600
 /** A peer is idle once it uses less than `QUIET_CPU_MS` per second for this long. */
@@ -165,6 +167,7 @@ async function joinTo(peer: Peer, joiner: Peer): Promise<void> {
   const ready = await start(joiner, ['--bootstrap', peer.address])
   console.log(`join: ${ready}, ${((await traffic(joiner)) / 1e6).toFixed(1)} MB of traffic`)
   await untilIdle({ peers: [peer, joiner] }, STEP_SECONDS)
+  console.log(`the new peer, idle: ${memoryOf(joiner)}`)
   const beforeRest = await traffic(joiner)
   await sleep(REST_SECONDS * 1_000)
   const atRestBytes = (await traffic(joiner)) - beforeRest
@@ -181,7 +184,7 @@ async function measure(pins: number): Promise<void> {
   await using cluster = await TestCluster.create()
   const [metricsPort] = await freePorts(1)
   const folder = resolve(KEEP ?? cluster.folder, String(pins))
-  const [peer] = await cluster.newPeers(1, { folder, ipfs: { kubo: fakes.apis[0] ?? '' } })
+  const [peer] = await cluster.newPeers(1, { ...MODE, folder, ipfs: { kubo: fakes.apis[0] ?? '' } })
   if (peer === undefined) throw new Error('no peer was created')
   const file = join(cluster.folder, 'state.jsonl')
   if (!existsSync(folder)) await fill(peer, fakes, file, pins)
@@ -199,7 +202,7 @@ async function measure(pins: number): Promise<void> {
   console.log(`GET /allocations/CID: ${await lookUp(peer, pins)}; afterwards ${memoryOf(peer)}`)
   if (wanted.has('lists')) await lists(peer, metricsPort)
   console.log(`data directory: ${await diskMb(folder)} MB`)
-  if (joins) await joinTo(peer, await cluster.addPeer({ ipfs: { kubo: fakes.apis[1] ?? '' } }))
+  if (joins) await joinTo(peer, await cluster.addPeer({ ...MODE, ipfs: { kubo: fakes.apis[1] ?? '' } }))
   await stop(peer)
 }
 
