@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { MemoryLogger } from '@cluster/testkit'
@@ -40,7 +40,7 @@ function peer(env: Record<string, string> = {}) {
     file: () => JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')),
     init: (changes: Partial<InitOptions> = {}) =>
       initialise({ session, seed, consensus: 'crdt', ipfs: 'embedded', ...flags, ...io(), ...changes }),
-    exported: async () => (await Array.fromAsync((await stored()).lines())).join(''),
+    exported: async (withoutLog = false) => (await Array.fromAsync((await stored()).lines({ withoutLog }))).join(''),
     async import(text: string) {
       const file = join(temporaryFolder(), 'pins')
       writeFileSync(file, text)
@@ -175,6 +175,18 @@ describe('the state of a stopped crdt peer', () => {
     await (await made.stored()).clean()
     expect(await made.exported()).toBe('')
     expect(existsSync(join(made.folder, 'crdt.old.0'))).toBe(true)
+  })
+
+  it.each([
+    ['has never been synced', 'synced', 'never been synced'],
+    ['has a corrupt DAG', 'dag/CURRENT', 'is corrupt'],
+  ])('is exported only with --damaged if the peer %s', async (_, file, why) => {
+    const made = peer()
+    await made.init()
+    await made.import(`{"cid":"${CID}"}`)
+    rmSync(join(made.folder, 'crdt', file))
+    await expect(made.exported()).rejects.toThrow(why)
+    expect(JSON.parse(await made.exported(true))).toMatchObject({ cid: CID })
   })
 
   it('keeps the dirty mark between commands', async () => {

@@ -47,6 +47,10 @@ export class CrdtFolder implements DataFolder {
     return onDisk(this.path, async () => this.#swap.hasContent())
   }
 
+  get hasDag(): boolean {
+    return existsSync(join(this.dagPath, 'CURRENT'))
+  }
+
   get hasBeenSynced(): boolean {
     return existsSync(join(this.path, 'synced'))
   }

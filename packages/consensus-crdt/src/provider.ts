@@ -20,7 +20,7 @@ import { type GossipHost, Libp2pTransport } from './libp2p-transport.ts'
 import { Neighbours } from './neighbours.ts'
 import { writeOf } from './records.ts'
 import { type CrdtSettings, defaultCrdtSettings } from './section.ts'
-import { type CrdtInfo, CrdtState } from './state.ts'
+import { type CrdtInfo, CrdtState, createDag } from './state.ts'
 import { SyncState } from './sync-state.ts'
 
 export interface CrdtOptions {
@@ -88,6 +88,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
   async prepare(): Promise<void> {
     const { bootstrap = [], peerAddresses = [] } = this.#options
     await this.folder?.create()
+    if (this.folder !== undefined) await createDag(this.folder)
     await this.#context.network.book.learn([...bootstrap, ...peerAddresses])
   }
 

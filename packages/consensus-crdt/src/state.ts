@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { type Change, CrdtStore, cidOfNode, dotOf, type Level } from '@cluster/crdt'
 import {
   type Clock,
@@ -157,12 +158,19 @@ export function importState(
 
 const damaged = (file: string, why: string): ClusterError => new ClusterError('DATA_DAMAGED', { file, offset: 0, why })
 
+/** Call this before the ledger of IPFS pins is created, so that a ledger without a DAG proves that the DAG was lost. */
+export async function createDag(folder: CrdtFolder): Promise<void> {
+  if (!folder.hasDag) await (await openLevel(folder)).close()
+}
+
 async function openLevel(folder: CrdtFolder): Promise<Level> {
   const path = folder.dagPath
   await folder.create()
   // LevelDB would skip what it cannot read, and the peer would take the rest for the whole pinset.
   const damage = await damageIn(path)
   if (damage !== undefined) throw damaged(path, damage)
+  // With a new DAG, the peer would unpin everything that its ledger lists.
+  if (!folder.hasDag && existsSync(folder.ledgerPath)) throw damaged(path, 'it is missing, but this peer has had one')
   const level = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' })
   try {
     await level.open()

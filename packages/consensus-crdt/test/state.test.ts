@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decodeNode } from '@cluster/crdt'
@@ -77,6 +77,15 @@ test.each([
   })
   damage(folder)
   await expect(using(folder, namesIn)).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
+})
+
+test('a peer that has lost both its DAG and its pinset does not start empty, which would unpin everything', async () => {
+  const folder = newFolder()
+  await using(folder, async (state) => state.apply((await state.store.write([pinning(A)])).changes))
+  mkdirSync(folder.ledgerPath)
+  for (const path of [folder.dagPath, folder.statePath]) rmSync(path, { recursive: true })
+  await expect(using(folder, namesIn)).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
+  expect(folder.hasDag).toBe(false)
 })
 
 test('entries that are not pins are skipped, and the key decides which CID is pinned', () =>

@@ -304,7 +304,7 @@ export const ERRORS: ErrorTable = {
   },
   DATA_DAMAGED: {
     text: ({ file, offset, why }) => `${file} is corrupt at byte ${offset}: ${why}`,
-    fix: 'remove this peer from the cluster (`ipfs-cluster-ctl peers rm` on another peer), run `state cleanup` here (the old data is renamed, not deleted), and rejoin with --bootstrap. If this is the only peer, save the pins with `state export --damaged`, and import them after the cleanup',
+    fix: 'with raft, remove this peer from the cluster (`ipfs-cluster-ctl peers rm` on another peer). Run `state cleanup` here (the old data is renamed, not deleted), and rejoin with --bootstrap. If this is the only peer, save the pins with `state export --damaged`, and import them after the cleanup',
   },
   BACKUP_DAMAGED: {
     text: ({ file, why }) => `${file} is not an intact backup: ${why}`,

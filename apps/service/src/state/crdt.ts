@@ -1,6 +1,7 @@
+import { UsageError } from '@cluster/cli'
 import { type CrdtFolder, CrdtState, importState } from '@cluster/consensus-crdt'
-import { decodePinRecord, exportPins } from '@cluster/core'
-import type { Logger, StateReader } from '@cluster/interface'
+import { decodePinRecord, exportPins, levelStores, PinState } from '@cluster/core'
+import { isClusterError, type Logger, type StateReader } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
 import { markData, rejectNewerData } from '../upgrade/format-marker.ts'
@@ -14,17 +15,40 @@ export async function openCrdtState(folder: CrdtFolder, logger: Logger): Promise
   return marker && CrdtState.open({ folder, clock: systemClock, logger })
 }
 
-export async function* crdtLines(folder: CrdtFolder, logger: Logger): AsyncGenerator<string> {
-  const state = await openCrdtState(folder, logger)
+/** Yields the pinset as JSON lines. Unless `isLenient`, refuses a peer that is corrupt or has never been synced. */
+export async function* crdtLines(folder: CrdtFolder, logger: Logger, isLenient = false): AsyncGenerator<string> {
+  let state: CrdtState | undefined
+  try {
+    state = await openCrdtState(folder, logger)
+  } catch (err) {
+    if (!isLenient || !isClusterError(err, 'DATA_DAMAGED')) throw err
+    return yield* linesWithoutDag(folder, err, logger)
+  }
   if (state === undefined) return
   try {
     const { missingNodes } = state.info()
+    if (!folder.hasBeenSynced && !isLenient) throw new UsageError(`${NEVER_SYNCED}. Fix: ${SYNC_FIX}, or add --damaged`)
     if (missingNodes > 0) logger.warn(`${notSynced(missingNodes)}: pins may be missing or outdated`)
     yield* exportPins(state.pinset.records())
   } finally {
     await state.close()
   }
 }
+
+/** Throws `damage` if the stored pinset is lost too. */
+async function* linesWithoutDag(folder: CrdtFolder, damage: Error, logger: Logger): AsyncGenerator<string> {
+  const pinset = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
+  try {
+    if (pinset.appliedIndex() === 0) throw damage
+    logger.warn('the DAG is corrupt: pins added shortly before the peer stopped may be missing', { err: damage })
+    yield* exportPins(pinset.records())
+  } finally {
+    await pinset.close()
+  }
+}
+
+const NEVER_SYNCED = 'this peer has never been synced, so its pinset may lack any number of pins'
+const SYNC_FIX = 'run it together with a trusted peer until `status` shows READY'
 
 const notSynced = (missingNodes: number): string =>
   `this peer stopped before it was synced, and lacks ${missingNodes} or more nodes of the DAG`
@@ -60,6 +84,7 @@ export async function* verifyCrdtState(
     // Drawing the DAG reads and decodes every node.
     for await (const _ of state.dot());
     if (missingNodes > 0) yield warn('DAG', notSynced(missingNodes), 'start it while a peer that has them is running')
+    else if (!folder.hasBeenSynced) yield warn('DAG', NEVER_SYNCED, SYNC_FIX)
     else if (isDirty) yield warn('DAG', 'it is marked dirty', 'none needed, the next start repairs it')
     else yield pass('DAG', `${heads.length} heads, height ${height}, no missing nodes`)
     let count = 0

@@ -74,7 +74,7 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
   } catch (err) {
     // Continue if the peer's current state is unreadable, since that may be the reason for the restore. The error may
     // also have come from the backup. In that case, it is thrown again when the backup is read below.
-    if (!isClusterError(err)) throw err
+    if (!isClusterError(err) && !(err instanceof UsageError)) throw err
     const notes = new RestoreNotes(systemClock.now())
     for await (const _ of wanted(notes));
     return [`. The current state cannot be read: ${errorText(err)}`, ...notes.lines()]

@@ -13,7 +13,7 @@ type Records = AsyncIterable<readonly Uint8Array[]>
 
 /** The data of a stopped peer, in either consensus mode. Whatever is replaced or removed is kept as a backup. */
 export interface StoredState {
-  /** Yields the pinset as JSON lines. With `withoutLog`, a corrupt raft log or snapshot is skipped. */
+  /** Yields the pinset as JSON lines. With `withoutLog`, a corrupt log, snapshot or DAG is skipped. */
   lines(options?: { withoutLog?: boolean }): AsyncGenerator<string>
   /** Replaces the pinset. With raft, all peers in `init_peerset` must import the same pins before they start. */
   import(pins: Records): Promise<void>
@@ -52,7 +52,7 @@ const MERGES =
   'Peers that keep their data merge it with these pins, so removed pins can return. To prevent that, stop all other peers and run `state cleanup` on them before you start this one'
 
 const crdtState = ({ folder }: CrdtMode, logger: Logger): StoredState => ({
-  lines: () => crdtLines(folder, logger),
+  lines: (options) => crdtLines(folder, logger, options?.withoutLog),
   async import(pins) {
     await replaceCrdtState(folder, pins, logger)
     logger.info(MERGES)

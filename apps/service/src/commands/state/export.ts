@@ -7,13 +7,14 @@ export class StateExport extends BaseCommand {
 Writes the pinset of this stopped peer to a file or to standard output, one
 JSON object per line.
 
-If a raft peer cannot start because its log or a snapshot is corrupt, and no other
+If the peer cannot start because its log, snapshot or DAG is corrupt, and no other
 peer has the pins, --damaged exports the pins that are still in its pinset.
-Then run "state cleanup" and "state import" to create a new cluster from them.`
+Then run "state cleanup" and "state import" to create a new cluster from them.
+A crdt peer that has never been synced also needs --damaged.`
 
   static override flags = {
     file: Flags.string({ char: 'f', default: '', description: 'writes to an output file' }),
-    damaged: Flags.boolean({ description: 'skip a corrupt log or snapshot' }),
+    damaged: Flags.boolean({ description: 'skip a corrupt log, snapshot or DAG' }),
   }
 
   /** In this command, `-f` is short for `--file`, so redefine `--force` without a short name. */
