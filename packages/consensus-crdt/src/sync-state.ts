@@ -1,6 +1,7 @@
-import type { CrdtStore, MerkleCrdt } from '@cluster/crdt'
+import { bytesOfKey, type CrdtStore, type MerkleCrdt } from '@cluster/crdt'
 import {
   type AbortOptions,
+  type CidText,
   type Clock,
   ClusterError,
   type Logger,
@@ -9,16 +10,17 @@ import {
   type SyncStatus,
   type Timer,
 } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 
 /** A starting peer that is not synced begins to serve after this long without progress, as it would in a partition. */
 const STALL_MS = 10_000
 const VERSION_HEADS_MAX = 200
 /** The version of a pinset that cannot be described by its heads. No peer includes it. */
-const UNPUBLISHED = '+'
+const TOO_MANY_HEADS = '+'
 
 export interface SyncStateDeps {
-  readonly store: Pick<CrdtStore, 'dag' | 'hasOpenBatch' | 'sequence'>
+  readonly store: Pick<CrdtStore, 'dag' | 'batchedKeys' | 'sequence'>
   readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard'> | undefined
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
@@ -114,9 +116,12 @@ export class SyncState implements PinsetSync, Readiness {
   }
 
   version(): string {
-    const { dag, hasOpenBatch } = this.#deps.store
-    const { heads } = dag.state
-    return hasOpenBatch || heads.length > VERSION_HEADS_MAX ? UNPUBLISHED : heads.join()
+    const { heads } = this.#deps.store.dag.state
+    return heads.length > VERSION_HEADS_MAX ? TOO_MANY_HEADS : heads.join()
+  }
+
+  unpublished(): readonly CidText[] {
+    return this.#deps.store.batchedKeys.map((key) => cidFromBytes(bytesOfKey(key) ?? new Uint8Array()))
   }
 
   async includes(version: string): Promise<boolean> {

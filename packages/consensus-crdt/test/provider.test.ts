@@ -77,6 +77,12 @@ test('a follower gets the writes of a trusted peer, which ignores those of the f
   expect(await a.session.sync.includes('nonsense')).toBe(false)
 })
 
+test('the version of a peer with an open batch can be reached, and omits the batch', async () => {
+  const { session } = await start(await newHost(), { maxBatchSize: 10, maxBatchAgeMs: 60_000 })
+  await session.logPin(pinOf(B))
+  expect([await session.sync.includes(session.sync.version()), session.sync.unpublished()]).toEqual([true, [B]])
+})
+
 test('a raft peer with the same secret is reported, and gets no pins', async () => {
   const [host, raftHost] = [await newHost(), await newHost()]
   await raftHost.handle('/raft/1.0.0/rpc', () => {})

@@ -78,6 +78,11 @@ export class CrdtStore {
     return this.#pending.size > 0
   }
 
+  /** The keys that the open batch sets. */
+  get batchedKeys(): readonly string[] {
+    return [...this.#pending].flatMap(([key, { value }]) => (value === undefined ? [] : [key]))
+  }
+
   /** Whether a repair has been requested. */
   get isMarkedDirty(): boolean {
     return this.#level.getSync(DIRTY) !== undefined

@@ -96,8 +96,10 @@ export interface PinsetSync {
   readonly isSynced: boolean
   /** Resolves as soon as `isSynced` is true. Throws STOPPED. */
   whenSynced(options?: AbortOptions): Promise<void>
-  /** Identifies all writes in the local pinset, for `includes` on another peer. At most 16 kB of ASCII. */
+  /** Identifies the published writes in the local pinset, for `includes` on another peer. At most 16 kB of ASCII. */
   version(): string
+  /** The pins whose latest write is held back in a batch, so that no other peer knows it yet. */
+  unpublished(): readonly CidText[]
   /** Whether the local pinset holds all writes of another peer's `version`. False if `version` is malformed. */
   includes(version: string): Promise<boolean>
 }

@@ -152,8 +152,10 @@ export class ReplicaObserver {
    * must dispose of the result.
    */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
-    const { members, adminStates } = this.#deps
+    const { members, adminStates, sync } = this.#deps
     const written = new CidSet()
+    const unpublished = new Set(sync?.unpublished())
+    for (const cid of unpublished) written.add(cid)
     this.#written.add(written)
     const release = () => {
       this.#written.delete(written)
@@ -169,7 +171,7 @@ export class ReplicaObserver {
       this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const healthy = { peers, doAllConfirm: all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn) }
-      return new Survey(this.#surveyDeps, { reports, healthy, revision, written, release }, options)
+      return new Survey(this.#surveyDeps, { reports, healthy, revision, written, unpublished, release }, options)
     } catch (err) {
       release()
       throw err

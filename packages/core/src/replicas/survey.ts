@@ -40,6 +40,8 @@ export interface SurveyResult {
   readonly revision: number
   /** The pins that were written since the reports were requested. The set keeps growing until `release` is called. */
   readonly written: Pick<CidSet, 'has'>
+  /** The pins that the other peers have not been told about, and so cannot report. They are in `written` too. */
+  readonly unpublished: ReadonlySet<CidText>
   readonly release: () => void
 }
 
@@ -66,8 +68,9 @@ export class Survey implements Disposable {
    * need not be evaluated again.
    */
   get fingerprint(): string {
-    const { revision, healthy } = this.#result
-    return [revision, ...healthy.peers, ...[...this.reports.values()].map(({ fingerprint }) => fingerprint)].join()
+    const { revision, healthy, unpublished } = this.#result
+    const reports = [...this.reports.values()].map(({ fingerprint }) => fingerprint)
+    return [revision, unpublished.size, ...healthy.peers, ...reports].join()
   }
 
   /** Every pin that needs replicas, in key order. */
@@ -136,7 +139,7 @@ export class Survey implements Disposable {
     if (suspects === undefined) return undefined
     const cids = new Set<CidText>()
     let seen = 0
-    for (const list of [suspects, ...lists]) {
+    for (const list of [suspects, this.#result.unpublished, ...lists]) {
       for (const cid of list ?? []) {
         cids.add(cid)
         if (++seen % (16 * CHUNK) === 0) await yieldToEventLoop()
@@ -151,7 +154,7 @@ export class Survey implements Disposable {
   }
 
   #isException(pin: Pin): boolean {
-    if (isSuspect(pin, this.#result.healthy)) return true
+    if (isSuspect(pin, this.#result.healthy) || this.#result.unpublished.has(pin.cid)) return true
     for (const report of this.reports.values()) if (report.deviationOf(pin.cid) !== undefined) return true
     return false
   }

@@ -299,3 +299,17 @@ it('a write without an operation has the same ID in every history, and can be un
   await world.run(Array.fromAsync(world.peer(1).cluster.undo(own?.operation ?? '')))
   expect([other?.operation, world.first.state.count]).toEqual([own?.operation, 1])
 })
+
+it('a pin in an open batch counts on no other peer, while all other pins still do', async () => {
+  await start(2)
+  await pin(a)
+  const { state, deps, cluster } = world.first
+  state.pin({ ...pinOf(b, on(second)), allocations: [second] })
+  const unpublished = vi.fn(() => [b])
+  Object.assign(deps.consensus.sync ?? {}, { unpublished })
+  expect(await world.run(cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 1 })
+  world.peer(1).state.pin({ ...pinOf(b, on(second)), allocations: [second] })
+  unpublished.mockReturnValue([])
+  await world.clock.advance(2_000)
+  expect(await world.run(cluster.replicaHealth())).toEqual({ underReplicated: 0, unavailable: 0 })
+})
