@@ -21,6 +21,7 @@ import {
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
+import { catchUp, isLeaderless, type Reads } from '../common/consensus.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { decodePing, type OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -31,6 +32,7 @@ export interface VerifyDeps {
   readonly self: PeerId
   readonly identity: OwnIdentity
   readonly state: StateReader
+  readonly consensus: Reads
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
@@ -60,9 +62,12 @@ export async function* verifyAll(
   const { cid } = wanted
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
-    const isGo = isClusterError(err, 'RPC_NOT_AUTHORIZED')
+    const isRefused = isClusterError(err, 'RPC_NOT_AUTHORIZED')
+    const why = isLeaderless(deps)
+      ? 'it does not trust this peer, or is a Go peer, which does not support verification'
+      : 'Go peers do not support verification'
     const { peerName } = decodePing(monitor.latestOf('ping', peer)?.value)
-    return { ...emptyCheck(peer, peerName), error: isGo ? 'Go peers do not support verification' : errorText(err) }
+    return { ...emptyCheck(peer, peerName), error: isRefused ? why : errorText(err) }
   }
   const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {
@@ -99,6 +104,8 @@ export async function verifyHere(
   options: AbortOptions = {},
 ): Promise<PinsetCheck> {
   const { self, identity, state, tracker, random } = deps
+  // A peer that lacks the pins would find nothing wrong.
+  if (isLeaderless(deps)) await catchUp(deps, options)
   const check = emptyCheck(self, identity.current.peername)
   const faults: PinFault[] = []
   const notChecked = { count: 0, examples: [] as PinFault[] }

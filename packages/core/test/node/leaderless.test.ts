@@ -161,13 +161,15 @@ describe('a peer that is not synced', () => {
     expect(world.first.ipfs.journal).not.toContain(`unpin ${a}`)
   })
 
-  it('refuses to collect, back up, purge and expire', async () => {
+  it('refuses to collect, verify, back up, purge and expire', async () => {
     await start(1)
     await pin(a, { expireAt: nanosOf(world.clock.now() + 60_000) })
     const { cluster, ipfs, services } = world.first
     const collect = vi.spyOn(ipfs, 'repoGc')
     world.lagging.set(first, [])
     expect(await world.run(cluster.repoGc())).toMatchObject([{ error: expect.stringContaining('not synced') }])
+    const [checks] = await world.run(Array.fromAsync(cluster.verify()))
+    expect(checks).toMatchObject([{ error: expect.stringContaining('not synced') }])
     for (const work of [() => Array.fromAsync(cluster.backup()), () => services.undo.purgeHere(undefined, {})])
       await expect(world.run<unknown>(work())).rejects.toMatchObject({ code: 'NOT_SYNCED' })
     await world.clock.advance(1_000_000)
