@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { type Change, CrdtStore, cidOfNode, dotOf, type Level } from '@cluster/crdt'
 import {
@@ -143,7 +144,9 @@ export function importState(
     const state = await CrdtState.open({ ...options, folder: draft })
     const batch: Pin[] = []
     const flush = async () => {
-      const { changes } = await state.store.write(batch.splice(0).map((pin) => writeOf({ type: 'pin', pin })))
+      // The note makes the DAG unique. That of an earlier import of the same pins may have tombstones on other peers.
+      const writes = batch.splice(0).map((pin, i) => writeOf({ type: 'pin', pin }, i === 0 ? randomUUID() : undefined))
+      const { changes } = await state.store.write(writes)
       await state.apply(changes)
     }
     try {

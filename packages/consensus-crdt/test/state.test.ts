@@ -114,3 +114,20 @@ test('an import replaces the state and keeps a backup, unless its input fails', 
   expect(await using(folder, namesIn)).toEqual({ [B]: '' })
   expect(await using(folder.backups()[0], namesIn)).toEqual({ [A]: '' })
 })
+
+test('a second import of the same pins is not undone by the unpins that followed the first', async () => {
+  const folder = newFolder()
+  const nodesOf = async ({ store }: CrdtState) =>
+    (await Array.fromAsync(store.dag.nodes())).flat().map(([, bytes]) => decodeNode(bytes))
+  async function* pins(): AsyncGenerator<readonly Pin[]> {
+    yield [pinOf(A)]
+  }
+  await importState({ folder, backups: 1, ...platform() }, pins())
+  const ofOthers = await using(folder, async (state) => {
+    await state.store.write([writeOf({ type: 'unpin', pin: pinOf(A) })])
+    return nodesOf(state)
+  })
+  await importState({ folder, backups: 1, ...platform() }, pins())
+  await using(folder, async (state) => state.apply((await state.store.merge(ofOthers)).changes))
+  expect(await using(folder, namesIn)).toEqual({ [A]: '' })
+})
