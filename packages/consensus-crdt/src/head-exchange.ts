@@ -20,7 +20,7 @@ const reply = z.object({ topic: z.string(), heads: z.base64(), isWaiting: z.bool
 export interface HeadExchangeDeps extends Pick<CrdtContext, 'handshake' | 'clock' | 'logger'> {
   readonly topic: string
   readonly replica: Pick<MerkleCrdt, 'announcement' | 'receive'>
-  readonly sync: Pick<SyncState, 'isWaiting' | 'expectNoHeads'>
+  readonly sync: Pick<SyncState, 'isWaiting' | 'isSynced' | 'expectNoHeads'>
   /** The trusted peers that this peer was configured with, or has met in an earlier run. */
   readonly expected: readonly PeerId[]
   readonly connectedTrusted: () => readonly PeerId[]
@@ -56,6 +56,8 @@ export class HeadExchange {
     if (message !== HEADS_REQUEST)
       throw new ClusterError('BAD_REQUEST', { why: 'this peer uses the crdt consensus, not raft' })
     const heads = Buffer.from(replica.announcement).toString('base64')
+    // During its first sync, a peer has no heads to offer, which must not be taken for an empty cluster.
+    if (heads === '' && !sync.isWaiting && !sync.isSynced) throw new ClusterError('STARTING', {})
     return JSON.stringify({ topic, heads, isWaiting: sync.isWaiting } satisfies z.input<typeof reply>)
   }
 

@@ -5,10 +5,25 @@ import { expect, test } from 'vitest'
 import { HeadExchange } from '../src/head-exchange.ts'
 
 const replyOf = (changes: object) => async () => JSON.stringify({ topic: 't', heads: '', isWaiting: false, ...changes })
+const LONE = {
+  topic: 't',
+  replica: { announcement: new Uint8Array(), receive: () => {} },
+  expected: [],
+  connectedTrusted: () => [],
+  handshake: replyOf({}),
+  wasSyncedBefore: false,
+  rebroadcastIntervalMs: 1_000,
+  clock: new VirtualClock(),
+  logger: new MemoryLogger(),
+}
 const PEERS = {
   empty: replyOf({}),
   blank: replyOf({ isWaiting: true }),
   full: replyOf({ heads: Buffer.from(encodeBroadcast(['a'.repeat(64)])).toString('base64') }),
+  syncing: async () =>
+    new HeadExchange({ ...LONE, sync: { isWaiting: false, isSynced: false, expectNoHeads() {} } }).answer(
+      '{"crdt":"heads"}',
+    ),
   foreign: replyOf({ topic: 'other' }),
   go: () => Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })),
 }
@@ -21,22 +36,20 @@ async function secondsOfWaiting(connected: readonly Name[], absent: readonly str
   const started = clock.monotonic()
   const sync = {
     isWaiting: true,
+    isSynced: false,
     expectNoHeads() {
       if (sync.isWaiting) seconds = (clock.monotonic() - started) / 1_000
       sync.isWaiting = false
     },
   }
   const { loop } = new HeadExchange({
-    topic: 't',
-    replica: { announcement: new Uint8Array(), receive: () => {} },
+    ...LONE,
     sync,
     expected: [...connected, ...absent],
     connectedTrusted: () => connected,
     handshake: (peer) => PEERS[peer as Name](),
     wasSyncedBefore,
-    rebroadcastIntervalMs: 1_000,
     clock,
-    logger: new MemoryLogger(),
   })
   loop.trigger()
   for (let second = 0; second < 400; second++) {
@@ -54,6 +67,7 @@ test.each<[string, readonly Name[], readonly string[], boolean, number]>([
   ['a synced peer has an empty DAG', ['empty'], ['x'], false, 0],
   ['all its peers are new too', ['blank'], [], false, 0],
   ['one peer is new, and another is down', ['blank'], ['x'], false, NEVER],
+  ['its only peer is in the middle of its first sync', ['syncing'], [], false, NEVER],
   ['it is new, and its peers are down', [], ['x'], false, NEVER],
   ['it was synced before, and its peers are down', [], ['x'], true, 30],
   ['a Go peer is silent', ['go'], [], true, 180],
