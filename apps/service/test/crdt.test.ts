@@ -110,6 +110,14 @@ it('a crdt peer never leaves on shutdown, and says so', async () => {
   expect(peerSettings((await loadConfig(session)).config, true).cluster.leaveOnShutdown).toBe(false)
 })
 
+it('a follower takes over unnamed IPFS pins only in the folder of a Go peer', async () => {
+  const { init, session, folder } = peer({ CLUSTER_FOLLOWERMODE: 'true' })
+  await init()
+  const { config } = await loadConfig(session)
+  expect(peerSettings(config, false).tracker.keepsUnnamedPins).toBe(true)
+  expect(peerSettings(config, false, { folder, kind: 'go' }).tracker.keepsUnnamedPins).toBeUndefined()
+})
+
 describe.each([
   ['crdt', 'pebble', 'go'],
   ['crdt', 'leveldb', 'go'],

@@ -121,7 +121,7 @@ async function startDaemonPeer(
   })
   peer = await consensus.start({
     version: pjson.version,
-    settings: peerSettings(config, options.leaveOnShutdown),
+    settings: peerSettings(config, options.leaveOnShutdown, options.formerData),
     clock,
     logger,
     network,

@@ -7,9 +7,10 @@ import {
   trackerConfigOf,
 } from '@cluster/core'
 import type { ServiceConfig } from '../config/schema.ts'
+import type { FormerData } from '../upgrade/former-data.ts'
 
 /** Converts the sections of service.json to the settings of a peer's components. */
-export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): PeerSettings {
+export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean, former?: FormerData): PeerSettings {
   const { cluster, consensus, pin_tracker, monitor, allocator, informer } = config
   const { ipfshttp, embedded } = config.ipfs_connector
   return {
@@ -17,7 +18,11 @@ export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): P
     // A crdt cluster has no membership to leave.
     cluster: { ...clusterSettingsOf(cluster), leaveOnShutdown: leaveOnShutdown && consensus.raft !== undefined },
     ...(consensus.raft && consensusSettingsOf(consensus.raft)),
-    tracker: trackerConfigOf(pin_tracker.stateless),
+    tracker: {
+      ...trackerConfigOf(pin_tracker.stateless),
+      // The strangers whom a follower trusts must not be able to remove what its owner has pinned.
+      ...(cluster.follower_mode && consensus.crdt && former?.kind !== 'go' && { keepsUnnamedPins: true }),
+    },
     allocateBy: allocator.balanced.allocate_by,
     disk: informer.disk,
     tags: informer.tags,

@@ -1,11 +1,11 @@
-import type { AbortOptions, CidText, Logger, PeerId, Startable, StateChange } from '@cluster/interface'
+import type { AbortOptions, CidText, Logger, PeerId, Startable, StateChange, StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { hasEntries } from '../tracker/ledger.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
-import { withdrawClaims } from './claims.ts'
+import { claimLate, withdrawClaims } from './claims.ts'
 import { doubtAbout, type HistoryDeps } from './history.ts'
 import type { AdoptionStage, AdoptionStore } from './store.ts'
 
@@ -16,13 +16,15 @@ const PASS_INTERVAL_MS = 10_000
 export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
   readonly store: AdoptionStore
   readonly state: AdoptDeps['state'] &
-    HistoryDeps['state'] & {
+    HistoryDeps['state'] &
+    Pick<StateReader, 'list'> & {
       readonly count: number
       onChange(listener: (changes: readonly StateChange[]) => void): () => void
     }
   readonly ipfs: AdoptDeps['ipfs'] & { id(options?: AbortOptions): Promise<{ id: PeerId | undefined }> }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
   readonly tracker: { readonly hasCompared: boolean; verify(options: AbortOptions): Promise<void> }
+  readonly keepsUnnamedPins?: boolean | undefined
   readonly logger: Logger
 }
 
@@ -110,8 +112,9 @@ export class Adoption implements Startable {
    * interrupted scan can safely be repeated.
    */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
-    const { store, state, ledger } = this.#deps
+    const { store, state, ledger, sync, keepsUnnamedPins } = this.#deps
     this.#orphans.clear()
+    if (sync !== undefined && stage === 'former' && !keepsUnnamedPins) await claimLate(this.#deps, { signal })
     await withdrawClaims(this.#deps, { signal })
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {

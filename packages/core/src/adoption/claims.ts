@@ -1,8 +1,29 @@
-import type { AbortOptions, IpfsConnector } from '@cluster/interface'
+import type { AbortOptions, IpfsConnector, PeerId, StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import type { PinLedger } from '../tracker/ledger.ts'
+import { pinnedHere } from '../tracker/pinned-here.ts'
 
 const WITH_NAME = { claimed: 'started', adopted: 'held' } as const
+const WITHOUT_NAME = { started: 'claimed', held: 'adopted' } as const
+
+/**
+ * Without a leader, the tracker can start before the pinset has arrived, and then has nothing to claim. This function
+ * makes up for that once the peer is synced. Call `withdrawClaims` afterwards.
+ */
+export async function claimLate(
+  { self, state, ledger }: { self: PeerId; state: Pick<StateReader, 'list'>; ledger: PinLedger },
+  options: AbortOptions,
+): Promise<void> {
+  for await (const pins of state.list(options)) {
+    const wanted = pins.filter((pin) => pinnedHere(pin, self))
+    await Promise.all(
+      wanted.map(async ({ cid }) => {
+        const mark = (await ledger.get(cid)) ?? 'started'
+        if (mark === 'started' || mark === 'held') await ledger.set(cid, WITHOUT_NAME[mark])
+      }),
+    )
+  }
+}
 
 /**
  * On its first start, the tracker marks every allocated CID as `claimed`. An IPFS pin of such a CID belongs to the

@@ -82,7 +82,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const local = localPeerOf(components, services)
   const { pinset: state } = session
   const adoption = adoptionTasks(
-    { ...adapters, clusterId: () => session.status().cluster, sync: session.sync },
+    { ...adapters, ...settings.tracker, clusterId: () => session.status().cluster, sync: session.sync },
     { state, tracker, members: () => session.peers.storagePeers() },
   )
   const unsubscribe = state.onChange((changes: readonly StateChange[]) => {

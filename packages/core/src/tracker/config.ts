@@ -6,6 +6,8 @@ export interface TrackerConfig extends QueueConfig {
    * content: stored locally, held by another member, and to be searched for in the IPFS network.
    */
   concurrentPins: number
+  /** Set if no Go peer can have run here, so that all unnamed IPFS pins are the user's, even at the first start. */
+  keepsUnnamedPins?: boolean
 }
 
 export const defaultTrackerConfig: TrackerConfig = {

@@ -1,4 +1,5 @@
 import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
+import type { TrackerConfig } from './config.ts'
 import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
@@ -79,8 +80,8 @@ export class OwnPins {
    * that ran here before may have created the pin. If ledger entries were lost to corruption, the name is still
    * required, because the cluster's unnamed pins can then no longer be told apart from users' pins.
    */
-  claim(cid: CidText): Promise<void> {
-    return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')
+  claim(cid: CidText, { keepsUnnamedPins }: Pick<TrackerConfig, 'keepsUnnamedPins'> = {}): Promise<void> {
+    return this.#ledger.set(cid, this.#ledger.hasLost || keepsUnnamedPins ? 'started' : 'claimed')
   }
 
   async forget(cid: CidText): Promise<void> {

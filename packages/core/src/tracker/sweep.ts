@@ -1,5 +1,6 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import type { TrackerConfig } from './config.ts'
 import { isDamagedMark, isHeldMark, isPinMark, type LedgerMark, type PinLedger } from './ledger.ts'
 import { type Held, heldByIpfs, type ListingDeps } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
@@ -14,6 +15,7 @@ export interface Difference {
 
 export interface CompareDeps extends ListingDeps {
   own: OwnPins
+  config: Pick<TrackerConfig, 'keepsUnnamedPins'>
   isHeld?: (cid: CidText) => boolean
   /** Whether to ask IPFS for its actual pins, instead of trusting the ledger of cluster-made pins. */
   verify: boolean
@@ -45,11 +47,11 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
  * the pinset was imported. Without ledger entries, a pin that leaves the pinset during the following comparison would
  * never be unpinned.
  */
-async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
+async function claimWanted({ state, self, own, config }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false
   for await (const chunk of state.list(options)) {
     const wanted = chunk.filter((pin) => pinnedHere(pin, self))
-    await Promise.all(wanted.map(({ cid }) => own.claim(cid)))
+    await Promise.all(wanted.map(({ cid }) => own.claim(cid, config)))
     wantsAny ||= wanted.length > 0
   }
   return wantsAny

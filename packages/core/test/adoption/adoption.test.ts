@@ -16,7 +16,7 @@ import {
 } from '@cluster/interface'
 import { levelStores } from '@cluster/pinset'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cidOf, PEERS, pinEntry, unpinEntry } from '../../../consensus-raft/test/commands.ts'
 import { Adoption, type AdoptionDeps } from '../../src/adoption/adoption.ts'
 import { adoptionStore } from '../../src/adoption/folder-store.ts'
@@ -67,6 +67,8 @@ interface Start {
   /** If set, the peer catches up from a snapshot, and so has no pinset digests for earlier log entries. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
+  readonly sync?: AdoptionDeps['sync']
+  readonly keepsUnnamedPins?: boolean
   readonly remote?: Partial<AdoptionDeps['remote']>
 }
 
@@ -92,7 +94,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
 
   async function start(log: Log, options: Start = {}): Promise<void> {
     await stop()
-    const { clusterId } = { clusterId: 'ours', ...options }
+    const { clusterId, sync, keepsUnnamedPins = false } = { clusterId: 'ours', ...options }
     await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
     const state = await PinState.open({ stores: levelStores(folder.statePath), ...adapters })
     await state.apply(entriesOf(log))
@@ -100,7 +102,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = new StatePinTracker({
-      ...{ self: SELF, state, ipfs, ledger, config: defaultTrackerConfig, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, config: { ...defaultTrackerConfig, keepsUnnamedPins }, ...adapters },
       identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
       copiesOf: () => async function* () {},
       handover: async () => ({ held: others.confirmed, needed: 1 }),
@@ -109,7 +111,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger, tracker, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, tracker, sync, keepsUnnamedPins, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -359,4 +361,24 @@ it('a peer waits for IPFS', async () => {
   expect(await peer.store.stage()).toBe('former')
   peer.ipfs.heal()
   expect(await peer.settled()).toEqual([b, c])
+})
+
+describe('an unnamed IPFS pin that a peer without a leader finds at its first start', () => {
+  it.each([
+    ["is a Go peer's, even if the pinset arrives after the start", { isLate: true, keepsUnnamedPins: false }, []],
+    ["is the user's if no Go peer has run", { isLate: false, keepsUnnamedPins: true }, [a]],
+  ])('%s', async (_, { isLate, keepsUnnamedPins }, kept) => {
+    const peer = await machine(new NamingIpfs())
+    const synced = Promise.withResolvers<void>()
+    const whenSynced = vi.fn(() => synced.promise)
+    peer.ipfs.put(a, 'unnamed')
+    await peer.start(isLate ? [] : [pinOf(a), pinOf(b)], { sync: { whenSynced }, keepsUnnamedPins })
+    await peer.until(() => expect(whenSynced).toHaveBeenCalled())
+    if (isLate) await peer.commit([pinOf(a), pinOf(b)])
+    await peer.until(() => expect(peer.held()).toEqual([a, b]))
+    synced.resolve()
+    await peer.settled()
+    await peer.commit([a, b])
+    expect(await peer.settled()).toEqual(kept)
+  })
 })
