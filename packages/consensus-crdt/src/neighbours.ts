@@ -48,6 +48,13 @@ export class Neighbours {
     })
   }
 
+  /** Whether more than half of the trusted peers that this one has met, counting itself, are absent. */
+  get isInMinority(): boolean {
+    const { self, present, isTrusted } = this.#deps
+    const online = new Set([self, ...present().filter(isTrusted)])
+    return [...this.#met.keys()].filter((peer) => isTrusted(peer) && !online.has(peer)).length > online.size
+  }
+
   async #run(signal: AbortSignal): Promise<undefined> {
     await this.#keep()
     await Promise.all([...this.#toJoin].map((peer) => this.#join(peer, signal)))

@@ -110,7 +110,8 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
       if (folder?.hasBeenSynced === false)
         marking = folder.markSynced().catch((err: unknown) => logger.error(errorText(err)))
     }
-    const sync = new SyncState({ store, replica: () => running?.replica, onSynced, clock, logger })
+    const isInMinority = () => running?.neighbours.isInMinority ?? true
+    const sync = new SyncState({ store, replica: () => running?.replica, isInMinority, onSynced, clock, logger })
     const write = async (writes: readonly BatchedWrite[], { operation, signal }: WriteOptions = {}) => {
       signal?.throwIfAborted()
       if (running === undefined) throw new ClusterError('STARTING', {})
@@ -213,6 +214,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
     neighbours.loop.trigger()
     return {
       replica,
+      neighbours,
       async stop() {
         unsubscribe()
         await Promise.all([exchange.loop.stop(), neighbours.loop.stop(), replica.stop()])
@@ -223,6 +225,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
 
 interface Running {
   readonly replica: MerkleCrdt
+  readonly neighbours: Neighbours
   stop(): Promise<void>
 }
 

@@ -22,6 +22,7 @@ const TOO_MANY_HEADS = '+'
 export interface SyncStateDeps {
   readonly store: Pick<CrdtStore, 'dag' | 'batchedKeys' | 'sequence'>
   readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard'> | undefined
+  readonly isInMinority: () => boolean
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
   readonly clock: Clock
@@ -88,6 +89,10 @@ export class SyncState implements PinsetSync, Readiness {
 
   get isSynced(): boolean {
     return this.#stopped === undefined && this.#hasHeard && this.#deps.replica()?.isSynced === true
+  }
+
+  get isInMinority(): boolean {
+    return this.#deps.isInMinority()
   }
 
   get hasBeenSynced(): boolean {

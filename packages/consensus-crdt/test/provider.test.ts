@@ -16,11 +16,16 @@ async function newHost(): Promise<Host> {
 }
 
 /** A provider on a real host. It cannot ask for heads, so it depends on broadcasts, as with Go peers. */
-async function start(libp2p: Host, settings: Partial<CrdtSettings>, present: readonly string[] = []) {
+async function start(
+  libp2p: Host,
+  settings: Partial<CrdtSettings>,
+  present: readonly string[] = [],
+  knownPeers: readonly string[] = [],
+) {
   const self = `${libp2p.peerId}`
   const logger = new MemoryLogger()
   const network: PeerNetwork = {
-    knownPeers: [],
+    knownPeers,
     book: { addressesOf: () => [], learn: nothing, forget: nothing, setMembers: nothing },
     connections: {
       keep: vi.fn(),
@@ -81,6 +86,16 @@ test('the version of a peer with an open batch can be reached, and omits the bat
   const { session } = await start(await newHost(), { maxBatchSize: 10, maxBatchAgeMs: 60_000 })
   await session.logPin(pinOf(B))
   expect([await session.sync.includes(session.sync.version()), session.sync.unpublished()]).toEqual([true, [B]])
+})
+
+test.each([
+  [[], ['b', 'c'], true],
+  [['b'], ['b', 'c'], false],
+  [[], ['b', 'stranger'], false],
+  [['stranger'], ['b', 'c'], true],
+])('with %j online of the known peers %j, a peer is in the minority: %s', async (present, known, isInMinority) => {
+  const { session } = await start(await newHost(), { trustedPeers: ['b', 'c'] }, present, known)
+  expect(session.sync.isInMinority).toBe(isInMinority)
 })
 
 test('a raft peer with the same secret is reported, and gets no pins', async () => {

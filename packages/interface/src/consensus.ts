@@ -94,6 +94,11 @@ export interface ConsensusSession {
 export interface PinsetSync {
   /** Whether the pinset holds every write that this peer has heard of. False for a moment whenever writes arrive. */
   readonly isSynced: boolean
+  /**
+   * Whether more than half of the trusted peers that this one knows are offline. It is then probably the one that is cut
+   * off, and its writes could win over those that users make meanwhile.
+   */
+  readonly isInMinority: boolean
   /** Resolves as soon as `isSynced` is true. Throws STOPPED. */
   whenSynced(options?: AbortOptions): Promise<void>
   /** Identifies the published writes in the local pinset, for `includes` on another peer. At most 16 kB of ASCII. */

@@ -110,6 +110,18 @@ describe('the pins of a peer that is offline', () => {
     expect(allocations(a)).toEqual([first, second])
   })
 
+  it('neither move nor expire on the smaller side of a partition, until `recover` is run', async () => {
+    await start(2)
+    await pin(a, { ...on(second), expireAt: nanosOf(world.clock.now() + 60_000) })
+    Object.assign(world.first.deps.consensus.sync ?? {}, { isInMinority: true })
+    world.crash(1)
+    await world.clock.advance(1_000_000)
+    expect(world.log).toEqual([`pin ${a}`])
+    await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
+    await world.clock.advance(60_000)
+    expect(allocations(a)).toContain(first)
+  })
+
   it('stay during its maintenance, also if that begins after it has gone', async () => {
     await start(3)
     await pin(a, on(first, third))

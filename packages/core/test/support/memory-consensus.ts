@@ -91,6 +91,7 @@ export class MemoryConsensus {
           if (!isSynced()) await unlessAborted(new Promise<void>((resolve) => waiting.push(resolve)), options?.signal)
         },
         version: () => `${applied()}`,
+        isInMinority: false,
         unpublished: () => [],
         includes: async (version) => Number(version) <= applied(),
       },

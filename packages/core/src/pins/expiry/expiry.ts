@@ -29,7 +29,7 @@ const OVERDUE_INTERVALS = 2
 /**
  * Unpins expired pins. A pin counts as expired only if a majority of the voters' clocks agree, so that one wrong clock
  * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin. Without a
- * leader, the trusted peers that are online take the place of the voters.
+ * leader, the trusted peers that are online take the place of the voters, unless they are a minority.
  *
  * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
  * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
@@ -47,7 +47,8 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
     if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
     const voters = isLeaderless(deps) ? trustedPeers(deps) : peerSet.voters()
-    if (2 * voters.filter((peer) => agreeing.includes(peer)).length <= voters.length) {
+    const lacksMajority = 2 * voters.filter((peer) => agreeing.includes(peer)).length <= voters.length
+    if (lacksMajority || deps.consensus.sync?.isInMinority) {
       disputed++
       return false
     }

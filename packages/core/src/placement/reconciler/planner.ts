@@ -173,12 +173,13 @@ export class Planner {
 
   /** Without a membership, a peer without a ping has failed at worst: it is never known to be gone for good. */
   #decideOffline(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas } = this.#deps
+    const { settings, adminStates, replicas, consensus } = this.#deps
     const state = peerStateOf(this.#deps, peer)
     if (state !== 'active' && state !== 'full') return state
     const isEvicted = this.#evictsAll || adminStates.has('evict', peer)
     if (!isEvicted && settings.disableRepinning) return 'active'
-    const isOverdue = (replicas.absenceOf(peer) ?? 0) >= settings.repinGraceMs
+    // A move rewrites the whole pin, and so could undo what users change on the other side of a partition.
+    const isOverdue = (replicas.absenceOf(peer) ?? 0) >= settings.repinGraceMs && !consensus.sync?.isInMinority
     if ((isEvicted || isOverdue) && hasHeardAll(this.#deps)) return 'failed'
     this.#awaited.add(peer)
     return 'active'

@@ -167,11 +167,18 @@ export class Reconciler implements Startable {
   }
 
   #logAwaited(peers: readonly PeerId[]): void {
-    const { logger, settings } = this.#deps
+    const { logger, settings, consensus } = this.#deps
     const who = isLeaderless(this.#deps) ? 'offline. Unless those peers return' : 'not members. Unless those peers join'
     // Right after a start without a membership, the peers have merely not been heard yet.
     if (isLeaderless(this.#deps) && !hasHeardAll(this.#deps)) return
-    if (peers.length > 0 && peers.join() !== this.#awaited)
+    const isNew = peers.length > 0 && peers.join() !== this.#awaited
+    if (isNew && consensus.sync?.isInMinority)
+      logger.warn(
+        'pins are allocated to peers that are offline, and stay there while most trusted peers are; ' +
+          '`ipfs-cluster-ctl recover` moves them now',
+        { peers },
+      )
+    else if (isNew)
       logger.warn(
         `pins are allocated to peers that are ${who} within repin_grace_period, the pins move ` +
           'to other peers; `ipfs-cluster-ctl recover` moves them now',
