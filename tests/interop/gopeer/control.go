@@ -17,7 +17,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// control returns the HTTP API for tests: the cluster REST routes that they use, plus /raft and /mdns.
+// control returns the HTTP API for tests: the cluster REST routes that they use, plus /raft, /crdt, /links and /mdns.
 func control(p *Peer) http.Handler {
 	mux := http.NewServeMux()
 	handle := func(pattern string, serve func(r *http.Request) (any, error)) {
@@ -55,6 +55,17 @@ func control(p *Peer) http.Handler {
 	})
 	handle("POST /raft/snapshot", func(*http.Request) (any, error) { return struct{}{}, p.raft.Snapshot().Error() })
 	handle("GET /raft", func(*http.Request) (any, error) { return p.raftStatus() })
+	handle("POST /crdt/start", func(r *http.Request) (_ any, err error) {
+		var s CrdtStart
+		if err := json.NewDecoder(r.Body).Decode(&s); err != nil {
+			return nil, err
+		}
+		p.crdt, err = startCrdt(p, s)
+		return struct{}{}, err
+	})
+	handle("GET /crdt", func(r *http.Request) (any, error) { return p.crdt.status(r.Context()), nil })
+	handle("POST /links", func(r *http.Request) (any, error) { return struct{}{}, p.link(r.URL.Query().Get("to")) })
+	handle("DELETE /links", func(r *http.Request) (any, error) { return struct{}{}, p.cut(r.URL.Query().Get("to")) })
 	return mux
 }
 
@@ -80,8 +91,12 @@ func (p *Peer) raftStatus() (any, error) {
 	}, nil
 }
 
-func (p *Peer) listPins(w http.ResponseWriter, _ *http.Request) {
-	pins, err := p.state.list()
+func (p *Peer) listPins(w http.ResponseWriter, r *http.Request) {
+	var pins []Pin
+	state, err := p.pinset(r.Context())
+	if err == nil {
+		pins, err = state.list()
+	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -110,7 +125,11 @@ func (p *Peer) handleUnpin(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	pin, ok := p.state.get(Cid{c})
+	state, err := p.pinset(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	pin, ok := state.get(Cid{c})
 	if !ok {
 		return nil, fmt.Errorf("%s is not pinned", c)
 	}

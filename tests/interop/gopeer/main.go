@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"github.com/libp2p/go-libp2p/p2p/net/conngater"
 )
 
 func main() {
@@ -20,20 +22,25 @@ func main() {
 	name := flag.String("name", "gopeer", "name of this peer")
 	every := flag.Duration("metrics", 15*time.Second, "how often metrics are published")
 	discovery := flag.String("mdns", "off", "off, look (discover peers without dialing them) or dial")
+	heartbeat := flag.Duration("heartbeat", 10*time.Second, "interval of gossipsub heartbeats")
 	flag.Parse()
 	log.SetFlags(log.Lmicroseconds)
-	if err := run(*secret, *listen, *name, *discovery, *every); err != nil {
+	if err := run(*secret, *listen, *name, *discovery, *every, *heartbeat); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(secret, listen, name, discovery string, every time.Duration) error {
+func run(secret, listen, name, discovery string, every, heartbeat time.Duration) error {
 	ctx := context.Background()
-	host, gossip, err := newHost(ctx, secret, listen)
+	gater, err := conngater.NewBasicConnectionGater(nil)
 	if err != nil {
 		return err
 	}
-	p := &Peer{ctx: ctx, name: name, host: host, gossip: gossip, state: newState()}
+	host, gossip, err := newHost(ctx, secret, listen, heartbeat, gater)
+	if err != nil {
+		return err
+	}
+	p := &Peer{ctx: ctx, name: name, host: host, gossip: gossip, gater: gater, state: newState()}
 	if err := serveRPC(p); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	dual "github.com/libp2p/go-libp2p-kad-dht/dual"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
+	"github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -23,7 +25,7 @@ import (
 const metricsTopic = "monitor.metrics"
 
 // newHost creates a host like a Go cluster peer's: TCP on a private network, noise, yamux, both DHTs, gossipsub.
-func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.PubSub, error) {
+func newHost(ctx context.Context, secret, listen string, heartbeat time.Duration, gater connmgr.ConnectionGater) (host.Host, *pubsub.PubSub, error) {
 	psk, err := hex.DecodeString(secret)
 	if err != nil || len(psk) != 32 {
 		return nil, nil, fmt.Errorf("the secret must be 64 hex digits")
@@ -40,6 +42,7 @@ func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.Pub
 		libp2p.Transport(tcp.NewTCPTransport),
 		libp2p.Security(noise.ID, noise.New),
 		libp2p.DisableRelay(),
+		libp2p.ConnectionGater(gater),
 	)
 	if err != nil {
 		return nil, nil, err
@@ -51,11 +54,11 @@ func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.Pub
 		return nil, nil, err
 	}
 	h := routedhost.Wrap(bare, routing)
-	gossip, err := newGossip(ctx, h)
+	gossip, err := newGossip(ctx, h, heartbeat)
 	return h, gossip, err
 }
 
-func newGossip(ctx context.Context, h host.Host) (*pubsub.PubSub, error) {
+func newGossip(ctx context.Context, h host.Host, heartbeat time.Duration) (*pubsub.PubSub, error) {
 	params := pubsub.DefaultGossipSubParams()
 	const factor = 4
 	params.D *= factor
@@ -64,7 +67,7 @@ func newGossip(ctx context.Context, h host.Host) (*pubsub.PubSub, error) {
 	params.Dscore *= factor
 	params.Dout *= factor
 	params.Dlazy *= factor
-	params.HeartbeatInterval = 10 * time.Second
+	params.HeartbeatInterval = heartbeat
 	params.HistoryLength = 6
 	params.HistoryGossip = 2
 	params.MaxIHaveLength = 10_000
@@ -95,4 +98,25 @@ func connect(ctx context.Context, h host.Host, address string) (peer.ID, error) 
 	}
 	h.Peerstore().AddAddrs(info.ID, info.Addrs, 24*time.Hour)
 	return info.ID, h.Connect(ctx, *info)
+}
+
+// cut closes the connections to the peer at this address, and refuses new ones until link is called.
+func (p *Peer) cut(address string) error {
+	info, err := peer.AddrInfoFromString(address)
+	if err != nil {
+		return err
+	}
+	return errors.Join(p.gater.BlockPeer(info.ID), p.host.Network().ClosePeer(info.ID))
+}
+
+func (p *Peer) link(address string) error {
+	info, err := peer.AddrInfoFromString(address)
+	if err != nil {
+		return err
+	}
+	if err := p.gater.UnblockPeer(info.ID); err != nil {
+		return err
+	}
+	_, err = connect(p.ctx, p.host, address)
+	return err
 }

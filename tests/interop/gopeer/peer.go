@@ -17,6 +17,7 @@ import (
 	raftp2p "github.com/libp2p/go-libp2p-raft"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/p2p/net/conngater"
 )
 
 const (
@@ -41,6 +42,8 @@ type Peer struct {
 	state     *State
 	raft      *raft.Raft
 	store     *raft.InmemStore
+	crdt      *Crdt
+	gater     *conngater.BasicConnectionGater
 
 	rejected    atomic.Int64
 	restored    atomic.Int64
@@ -265,11 +268,24 @@ func (p *Peer) commit(entry Entry) error {
 	return p.raft.Apply(buf.Bytes(), applyTimeout).Error()
 }
 
+func (p *Peer) pinset(ctx context.Context) (*State, error) {
+	if p.crdt != nil {
+		return p.crdt.pinset(ctx)
+	}
+	return p.state, nil
+}
+
 func (p *Peer) logPin(ctx context.Context, pin Pin) error {
+	if p.crdt != nil {
+		return p.crdt.put(ctx, pin)
+	}
 	return p.onLeader(ctx, "LogPin", pin, func() error { return p.commit(Entry{Pin: pin, Type: opPin}) })
 }
 
 func (p *Peer) logUnpin(ctx context.Context, pin Pin) error {
+	if p.crdt != nil {
+		return p.crdt.remove(ctx, pin.Cid)
+	}
 	return p.onLeader(ctx, "LogUnpin", pin, func() error { return p.commit(Entry{Pin: pin, Type: opUnpin}) })
 }
 

@@ -131,7 +131,8 @@ type snapshotEntry struct {
 	Value []byte `codec:"v"`
 }
 
-var snapshotKey = base32.StdEncoding.WithPadding(base32.NoPadding)
+// pinKey encodes the bytes of a CID as its key, in snapshots and in the CRDT.
+var pinKey = base32.StdEncoding.WithPadding(base32.NoPadding)
 
 // Marshal writes a snapshot as a plain sequence of entries, as Go peers do.
 func (s *State) Marshal(w io.Writer) error {
@@ -139,7 +140,7 @@ func (s *State) Marshal(w io.Writer) error {
 	defer s.mu.Unlock()
 	enc := codec.NewEncoder(w, &codec.MsgpackHandle{})
 	for key, value := range s.pins {
-		if err := enc.Encode(snapshotEntry{snapshotKey.EncodeToString([]byte(key)), value}); err != nil {
+		if err := enc.Encode(snapshotEntry{pinKey.EncodeToString([]byte(key)), value}); err != nil {
 			return err
 		}
 	}
@@ -163,7 +164,7 @@ func (s *State) Unmarshal(r io.Reader) error {
 		} else if err != nil {
 			return fmt.Errorf("snapshot: %w", err)
 		}
-		key, err := snapshotKey.DecodeString(entry.Key)
+		key, err := pinKey.DecodeString(entry.Key)
 		if err != nil {
 			return fmt.Errorf("snapshot key %q: %w", entry.Key, err)
 		}

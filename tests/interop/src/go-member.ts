@@ -4,10 +4,7 @@ import type { RestPeer } from './rest.ts'
 export interface GoOptions {
   readonly name: string
   readonly secret: string
-  /**
-   * The consensus component. Default: `raft`. Only the real Go service supports `crdt`, and a CRDT peer cannot use
-   * `join`.
-   */
+  /** The consensus component. Default: `raft`. A crdt peer cannot use `join`. */
   readonly consensus?: 'crdt'
   /** Raft takes a snapshot after `threshold` entries and retains `trailing` entries. */
   readonly snapshots?: { readonly threshold: number; readonly trailing: number }

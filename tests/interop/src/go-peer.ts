@@ -19,6 +19,17 @@ export interface GoRaftStatus {
   streams: number
 }
 
+export interface GoCrdtStatus {
+  height: number
+  /** Whether a walk of the DAG has failed. */
+  dirty: boolean
+  /** The longest sequence of fetches in which each had to wait for the one before. */
+  roundTrips: number
+}
+
+/** The gossipsub heartbeat in crdt tests. With the default of 10 s, each new connection would wait as long for a mesh. */
+export const CRDT_HEARTBEAT = '200ms'
+
 /** The JSON line that gopeer prints once it is listening. */
 interface Ready {
   id: string
@@ -46,8 +57,9 @@ export class GoPeer implements GoMember {
   }
 
   static async start(options: GoOptions): Promise<GoPeer> {
-    const { name, secret, mdns = 'off', host } = options
+    const { name, secret, mdns = 'off', host, consensus } = options
     const args = ['-secret', secret, '-name', name, '-metrics', '1s', '-mdns', mdns]
+    if (consensus === 'crdt') args.push('-heartbeat', CRDT_HEARTBEAT)
     if (host !== undefined) args.push('-listen', '/ip4/0.0.0.0/tcp/9096')
     const [first = '', ...rest] = [...(host?.namespace.enter ?? []), await goPeerProgram(), ...args]
     const program = new RunningProgram(name, first, rest)
@@ -80,6 +92,24 @@ export class GoPeer implements GoMember {
 
   async raft(): Promise<GoRaftStatus> {
     return JSON.parse(await call(this, 'GET', '/raft'))
+  }
+
+  /** Starts go-ds-crdt instead of raft. */
+  async startCrdt(trusted: readonly InitialPeer[]): Promise<void> {
+    await call(this, 'POST', '/crdt/start', { trusted: trusted.map(({ id }) => id) })
+  }
+
+  async crdt(): Promise<GoCrdtStatus> {
+    return JSON.parse(await call(this, 'GET', '/crdt'))
+  }
+
+  async connect(peer: InitialPeer): Promise<void> {
+    await call(this, 'POST', `/links?to=${peer.address}`)
+  }
+
+  /** Closes the connections to this peer, and refuses new ones until `connect` is called. */
+  async cut(peer: InitialPeer): Promise<void> {
+    await call(this, 'DELETE', `/links?to=${peer.address}`)
   }
 
   async leads(): Promise<boolean> {

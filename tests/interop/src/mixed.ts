@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { TestCluster } from '@cluster/e2e/cluster.ts'
-import type { Peer } from '@cluster/e2e/peer.ts'
+import type { Peer, PeerSetup } from '@cluster/e2e/peer.ts'
 import { FakeKubo } from '@cluster/testkit'
 import { describe } from 'vitest'
 import type { GoMember, GoOptions } from './go-member.ts'
-import { GoPeer } from './go-peer.ts'
+import { CRDT_HEARTBEAT, GoPeer } from './go-peer.ts'
 import { GO_SERVICE, GoService, NEEDS_GO_SERVICE } from './go-service.ts'
 import { type PinFields, pinset, type RestPeer } from './rest.ts'
 
@@ -48,12 +48,13 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Adds a TypeScript peer without starting it. */
-  async addOurs(configuration: Record<string, unknown> = {}): Promise<Peer> {
+  async addOurs(configuration: Record<string, unknown> = {}, setup: Pick<PeerSetup, 'consensus'> = {}): Promise<Peer> {
     const kubo = this.#kubos && (await FakeKubo.start({ everythingExists: true }))
     if (kubo !== undefined) this.#kubos?.push(kubo)
     const peer = await this.#ours.addPeer({
       ...(kubo ? { ipfs: { kubo: kubo.api } } : NO_IPFS),
       name: `ours${this.ours.length}`,
+      ...setup,
     })
     await peer.configure({ 'cluster.monitor_ping_interval': '2s', ...configuration })
     return peer
@@ -65,6 +66,23 @@ export class MixedCluster implements AsyncDisposable {
     const peer = kind === 'gopeer' ? await GoPeer.start(all) : await GoService.create(GO_SERVICE ?? '', all)
     this.#go.push(peer)
     return peer
+  }
+
+  /** Adds a gopeer for crdt mode. Call its `startCrdt` next. */
+  async addCrdtGo(): Promise<GoPeer> {
+    const peer = await GoPeer.start({ name: `go${this.#go.length}`, secret: this.#ours.secret, consensus: 'crdt' })
+    this.#go.push(peer)
+    return peer
+  }
+
+  /** Adds a TypeScript crdt peer that trusts and dials only these peers, without starting it. */
+  addCrdtOurs(trusted: readonly GoMember[]): Promise<Peer> {
+    const settings = {
+      'consensus.crdt.trusted_peers': trusted.map(({ id }) => id),
+      'cluster.peer_addresses': trusted.map(({ address }) => address),
+      'cluster.pubsub.heartbeat_interval': CRDT_HEARTBEAT,
+    }
+    return this.addOurs(settings, { consensus: 'crdt' })
   }
 
   /** Bootstraps a cluster of `count` Go peers. */
