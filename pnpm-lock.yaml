@@ -262,9 +262,21 @@ importers:
         specifier: ^7.1.2
         version: 7.1.2
     devDependencies:
+      '@chainsafe/libp2p-noise':
+        specifier: 17.0.0
+        version: 17.0.0
+      '@chainsafe/libp2p-yamux':
+        specifier: 8.0.1
+        version: 8.0.1
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@libp2p/tcp':
+        specifier: 11.0.28
+        version: 11.0.28
+      libp2p:
+        specifier: 3.3.11
+        version: 3.3.11
 
   packages/cli:
     dependencies:
@@ -338,9 +350,15 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@cluster/core':
+        specifier: workspace:*
+        version: link:../core
       '@cluster/host':
         specifier: workspace:*
         version: link:../host
+      '@cluster/ipfs-connector':
+        specifier: workspace:*
+        version: link:../ipfs-connector
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit

@@ -12,8 +12,8 @@
  *
  * const libp2p = await createHost({ privateKey: await generateKeyPair('Ed25519') }, { listen: ['/ip4/127.0.0.1/tcp/0'] })
  * await libp2p.start()
- * const consensus = crdtConsensus({ libp2p, folder: process.env.FOLDER, settings: { trustedPeers: [] } })
- * const config = embeddedConfig.parse({ folder: 'ipfs', listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
+ * const consensus = crdtConsensus({ libp2p, folder: `${process.env.FOLDER}/crdt`, settings: { trustedPeers: [] } })
+ * const config = embeddedConfig.parse({ folder: `${process.env.FOLDER}/ipfs`, listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
  * const ipfs = new EmbeddedConnector({ config })
  * const peer = await createPeer({ libp2p, consensus, ipfs, pubsub: new HostPubSub(libp2p) })
  * await peer.cluster.pin(pinOf('bafkqabtimvwgy3yk'))
