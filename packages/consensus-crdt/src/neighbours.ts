@@ -1,3 +1,4 @@
+import { BITSWAP_PROTOCOL } from '@cluster/bitswap'
 import { errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
 import { Loop, within } from '@cluster/runtime'
@@ -76,9 +77,13 @@ export class Neighbours {
 
   /** As in Go, a failure is only logged. It is retried, since the other peer may still be starting. */
   async #join(peer: PeerId, signal: AbortSignal): Promise<void> {
-    const { self, remote, clock, logger } = this.#deps
+    const { self, network, remote, clock, logger } = this.#deps
     try {
-      await within(clock, CALL_TIMEOUT_MS, { signal }, (call) => remote.peerAdd(peer, self, call))
+      await within(clock, CALL_TIMEOUT_MS, { signal }, async (call) => {
+        // Only crdt peers speak bitswap. A Go raft peer would add this peer as a voter, and could lose its quorum.
+        await network.connections.probe(peer, BITSWAP_PROTOCOL, call)
+        await remote.peerAdd(peer, self, call)
+      })
       await this.#learnFrom(peer, signal)
       this.#toJoin.delete(peer)
       logger.info(`${self}: joined ${peer}'s cluster`)

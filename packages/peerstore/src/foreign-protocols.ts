@@ -39,9 +39,10 @@ export class ForeignProtocols {
     const { clock, logger } = this.#deps
     const { agent, protocols = [] } = await this.#identityOf(peer)
     if (isCrdtPeer(protocols) && protocol.startsWith('/raft/')) return CRDT_PEER_TEXT
+    const [own, other] = isCrdtPeer([protocol]) ? ['crdt', 'raft'] : ['raft', 'crdt']
     const text =
       `the peer does not support ${protocol}: it is still starting, or is not ` +
-      `a raft cluster peer (crdt mode, another version, or another program)${agent === undefined ? '' : `; it runs ${agent}`}`
+      `a ${own} cluster peer (${other} mode, another version, or another program)${agent === undefined ? '' : `; it runs ${agent}`}`
     const key = `${peer} ${protocol}`
     const since = this.#since.get(key) ?? { startedMs: clock.monotonic(), isLogged: false }
     if (this.#since.size < PEERS_MAX) this.#since.set(key, since)
