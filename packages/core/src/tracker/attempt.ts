@@ -150,11 +150,11 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   const { own, ipfs, clock } = deps
   const { cid } = pin
   if (pin.maxDepth === 0) await dropRecursive(deps, cid, signal)
-  const mark = await own.started(cid)
+  await own.started(cid)
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   await ipfs.pin(pin, { signal, isOffline: run.isOffline, onProgress })
-  await own.held(cid, mark)
+  await own.held(cid)
 }
 
 /**
@@ -190,7 +190,7 @@ async function removePin(
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
   const isKnown = isHeldMark(mark) || isDamagedMark(mark)
   if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(deps, pin, signal)))) {
-    if (!isKnown) await own.held(cid, mark)
+    if (!isKnown) await own.held(cid)
     const { held, needed } = await handover(pin, { signal })
     if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
   }

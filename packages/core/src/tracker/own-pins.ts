@@ -23,23 +23,15 @@ export class OwnPins {
 
   /**
    * Records on disk that a pin or unpin request is about to be sent to IPFS. Await this before sending the request, so
-   * that after a crash the peer knows that the request's outcome is uncertain. Returns the CID's previous ledger state,
-   * which the caller passes to `held`.
+   * that after a crash the peer knows that the request's outcome is uncertain.
    */
-  async started(cid: CidText): Promise<LedgerMark | undefined> {
-    const mark = await this.#ledger.get(cid)
-    await this.#record(cid, mark, startedMark)
-    return mark
+  async started(cid: CidText): Promise<void> {
+    await this.#record(cid, await this.#ledger.get(cid), startedMark)
   }
 
-  /**
-   * Records that IPFS has confirmed the pin. `mark` is the CID's previous state in the ledger, if the caller knows it.
-   */
-  async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    // Read the CID's ledger state again if `mark` is missing or may be outdated. It may be outdated if it describes an
-    // IPFS pin without the cluster's pin name, since `withdrawClaims` (`adoption/claims.ts`) can change such states at
-    // any time.
-    await this.#record(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
+  /** Records that IPFS has confirmed the pin. `adoption/claims.ts` may have changed the entry during the request. */
+  async held(cid: CidText): Promise<void> {
+    await this.#record(cid, await this.#ledger.get(cid), heldMark)
   }
 
   /** Records that IPFS has lost blocks of the pin. Only `repaired` clears this. */
@@ -70,7 +62,7 @@ export class OwnPins {
       Promise.all(new Set(cids.map((cid, i) => this.#record(cid, before[i], markOf))))
     await record(startedMark)
     await pin()
-    if (before.some(isUnnamed)) before = await read()
+    before = await read()
     await record(heldMark)
     return cids.filter((cid, i) => isDamagedMark(before[i]) || this.#damaged.has(cid))
   }

@@ -57,3 +57,10 @@ it.each([
   expect(await own.has(a, {})).toBe(isOwn)
   expect(await own.has(b, {})).toBe(true)
 })
+
+it('keeps a claim that is made while the pin request is running', async () => {
+  const ledger = new MemoryLedger()
+  const own = new OwnPins({ ledger, ipfs: {} })
+  await own.whilePinning([a], () => own.claim(a))
+  expect(await ledger.get(a)).toBe('adopted')
+})
