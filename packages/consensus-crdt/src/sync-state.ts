@@ -21,7 +21,7 @@ const TOO_MANY_HEADS = '+'
 
 export interface SyncStateDeps {
   readonly store: Pick<CrdtStore, 'dag' | 'batchedKeys' | 'sequence'>
-  readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard'> | undefined
+  readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard' | 'seal'> | undefined
   readonly isInMinority: () => boolean
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
@@ -127,6 +127,10 @@ export class SyncState implements PinsetSync, Readiness {
 
   unpublished(): readonly CidText[] {
     return this.#deps.store.batchedKeys.map((key) => cidFromBytes(bytesOfKey(key) ?? new Uint8Array()))
+  }
+
+  publish(): void {
+    this.#deps.replica()?.seal()
   }
 
   async includes(version: string): Promise<boolean> {

@@ -86,6 +86,9 @@ test('the version of a peer with an open batch can be reached, and omits the bat
   const { session } = await start(await newHost(), { maxBatchSize: 10, maxBatchAgeMs: 60_000 })
   await session.logPin(pinOf(B))
   expect([await session.sync.includes(session.sync.version()), session.sync.unpublished()]).toEqual([true, [B]])
+  session.sync.publish()
+  await eventually(() => session.sync.unpublished().length === 0)
+  expect(session.info().height).toBe(1)
 })
 
 test.each([

@@ -133,9 +133,14 @@ export class MerkleCrdt {
     transport.broadcast(this.announcement).catch((err: unknown) => logger.debug('cannot broadcast heads', { err }))
   }
 
+  /** Turns the open batch into a node without waiting for its size or age. */
+  seal(): void {
+    if (!this.#stopped && this.#options.store.hasOpenBatch) this.#request('seal')
+  }
+
   /** Finishes the accepted writes, and seals the open batch. Does not close the store. */
   async stop(): Promise<void> {
-    if (!this.#stopped && this.#options.store.hasOpenBatch) this.#request('seal')
+    this.seal()
     this.#halt(new ClusterError('STOPPED', {}))
     await this.#running
   }

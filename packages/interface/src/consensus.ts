@@ -105,6 +105,8 @@ export interface PinsetSync {
   version(): string
   /** The pins whose latest write is held back in a batch, so that no other peer knows it yet. */
   unpublished(): readonly CidText[]
+  /** Starts sending the `unpublished` writes to the other peers. */
+  publish(): void
   /** Whether the local pinset holds all writes of another peer's `version`. False if `version` is malformed. */
   includes(version: string): Promise<boolean>
 }

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Closest } from '../../src/pins/expiry/closest.ts'
 import type { ClusterSettings } from '../../src/settings/cluster.ts'
 import { cidOf } from '../support/cids.ts'
+import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { PEERS, peerIdAt, World } from '../support/world.ts'
 
 let world: World
@@ -177,7 +178,7 @@ describe('a peer that is not synced', () => {
     await start(1)
     await pin(a, { expireAt: nanosOf(world.clock.now() + 60_000) })
     const { cluster, ipfs, services } = world.first
-    const collect = vi.spyOn(ipfs, 'repoGc')
+    const repoGc = vi.spyOn(ipfs, 'repoGc')
     world.lagging.set(first, [])
     expect(await world.run(cluster.repoGc())).toMatchObject([{ error: expect.stringContaining('not synced') }])
     const [checks] = await world.run(Array.fromAsync(cluster.verify()))
@@ -185,7 +186,7 @@ describe('a peer that is not synced', () => {
     for (const work of [() => Array.fromAsync(cluster.backup()), () => services.undo.purgeHere(undefined, {})])
       await expect(world.run<unknown>(work())).rejects.toMatchObject({ code: 'NOT_SYNCED' })
     await world.clock.advance(1_000_000)
-    expect([collect.mock.calls, world.log]).toEqual([[], [`pin ${a}`]])
+    expect([repoGc.mock.calls, world.log]).toEqual([[], [`pin ${a}`]])
   })
 
   it('confirms no pin that it lacks, whatever its index is', async () => {
@@ -326,4 +327,15 @@ it('a pin in an open batch counts on no other peer, while all other pins still d
   unpublished.mockReturnValue([])
   await world.clock.advance(2_000)
   expect(await world.run(cluster.replicaHealth())).toEqual({ underReplicated: 0, unavailable: 0 })
+})
+
+it.each([
+  [first, 0],
+  [second, 1],
+])('an add to %s publishes the open batch %d times', async (peer, times) => {
+  await start(2)
+  const publish = vi.fn()
+  Object.assign(world.first.deps.consensus.sync ?? {}, { publish })
+  await world.run(collect(world.first.cluster.add(upload(file('one', 'one')), addOptions(on(peer)))))
+  expect(publish).toHaveBeenCalledTimes(times)
 })

@@ -93,6 +93,7 @@ export class MemoryConsensus {
         version: () => `${applied()}`,
         isInMinority: false,
         unpublished: () => [],
+        publish: () => {},
         includes: async (version) => Number(version) <= applied(),
       },
       peers: {

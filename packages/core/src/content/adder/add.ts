@@ -4,6 +4,7 @@ import {
   type AddSource,
   type ChangeOptions,
   ClusterError,
+  isAllocatedTo,
   type Requester,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -139,6 +140,8 @@ async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
       const pin = await deps.pins.pin(pinFor(cid), { signal, ...(by && { by }) })
+      // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
+      if (!isAllocatedTo(pin, deps.self)) deps.consensus.sync?.publish()
       if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
     }
     spread.checkMembers()

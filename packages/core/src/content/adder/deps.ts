@@ -11,7 +11,7 @@ import type { BlockIntake } from './block-intake.ts'
 export interface AddDeps {
   readonly self: PeerId
   readonly settings: Pick<ClusterSettings, 'followerMode'>
-  readonly consensus: Pick<ConsensusSession, 'divergence'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
