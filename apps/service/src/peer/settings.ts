@@ -6,11 +6,15 @@ import {
   type PeerSettings,
   trackerConfigOf,
 } from '@cluster/core'
+import type { ErrorData } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
-import type { FormerData } from '../upgrade/former-data.ts'
 
 /** Converts the sections of service.json to the settings of a peer's components. */
-export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean, former?: FormerData): PeerSettings {
+export function peerSettings(
+  config: ServiceConfig,
+  leaveOnShutdown: boolean,
+  former?: ErrorData<'FORMER_DATA'>,
+): PeerSettings {
   const { cluster, consensus, pin_tracker, monitor, allocator, informer } = config
   const { ipfshttp, embedded } = config.ipfs_connector
   return {
