@@ -61,6 +61,7 @@ export class MerkleCrdt {
   readonly #heard = new Set<NodeId>()
   #queuedWrites = 0
   #hasHeard = false
+  #isMerging = false
   #running: Promise<void> | undefined
   #stopped: { readonly reason: unknown } | undefined
 
@@ -76,9 +77,12 @@ export class MerkleCrdt {
     if (this.#options.repairIntervalMs > 0) this.#checkDirty()
   }
 
-  /** Whether this replica has merged, and passed to `onChange`, every node that it knows of and can get. */
+  /**
+   * Whether this replica has merged, and passed to `onChange`, every node that it knows of and can get. Under
+   * steady writes, the latest ones may still be on their way.
+   */
   get isSynced(): boolean {
-    return this.#options.store.dag.missing.size === 0 && !this.#walker.isBusy
+    return this.#options.store.dag.missing.size === 0 && !this.#isMerging && !this.#walker.isBusy
   }
 
   /** Whether a head that another replica has announced is stored. */
@@ -193,7 +197,9 @@ export class MerkleCrdt {
         const hasWritten = (this.#calls.length > 0 || this.#due.has('seal')) && (await this.#commitCalls())
         const nodes = this.#stopped ? [] : this.#walker.unmerged(DELTA_BYTES)
         if (nodes.length > 0) {
+          this.#isMerging = true
           await this.#publish(await this.#options.store.merge(nodes))
+          this.#isMerging = false
           this.#hasHeard ||= nodes.some(({ id }) => this.#options.store.dag.state.heads.includes(id))
           this.#walker.merged(nodes)
         }

@@ -14,6 +14,11 @@ const FETCH_TIMEOUT_MS = 60_000
 const RETRY_MS = 1_000
 /** An announced head that nobody delivers within this time no longer counts as outstanding. */
 const HEAD_GRACE_MS = 5_000
+/**
+ * Under steady writes, some head is always on its way. So of an unbroken series of heads, only those that are announced
+ * within this time must be merged for the replica to be synced.
+ */
+const SERIES_MS = 1_000
 /** No further links are fetched while nodes of this size wait to be merged. */
 const UNMERGED_BYTES_MAX = 8 * 2 ** 20
 
@@ -31,11 +36,14 @@ export class Walker {
   readonly #deps: WalkerDeps
   readonly #queued = new Set<NodeId>()
   readonly #links = new Map<NodeId, AbortController>()
-  readonly #announced: NodeId[] = []
+  readonly #announced: { readonly id: NodeId; readonly isAwaited: boolean }[] = []
   /** The fetches of heads, oldest first. As many again as are outstanding may go on after their grace period. */
   readonly #heads = new Map<NodeId, AbortController>()
   readonly #outstanding = new Set<NodeId>()
   readonly #unmerged = new Map<NodeId, DagNode>()
+  /** The outstanding or unmerged heads that keep the replica from being synced. */
+  readonly #awaited = new Set<NodeId>()
+  #seriesSince = 0
   #unmergedBytes = 0
   #isStopped = false
 
@@ -43,9 +51,9 @@ export class Walker {
     this.#deps = deps
   }
 
-  /** Whether there are nodes to merge, or recently announced heads to fetch. */
+  /** Whether there are recently announced heads to fetch or merge. The store lists the other missing nodes. */
   get isBusy(): boolean {
-    return this.#unmerged.size > 0 || this.#outstanding.size > 0
+    return this.#awaited.size > 0 || this.#announced.some(({ isAwaited }) => isAwaited)
   }
 
   /** Fetches the nodes that the store lists as missing. */
@@ -54,7 +62,10 @@ export class Walker {
   }
 
   fetchHeads(ids: readonly NodeId[]): void {
-    this.#announced.push(...ids.filter((id) => !this.#isKnown(id)))
+    const now = this.#deps.clock.monotonic()
+    if (this.#outstanding.size === 0 && this.#unmerged.size === 0) this.#seriesSince = now
+    const isAwaited = now - this.#seriesSince < SERIES_MS
+    for (const id of ids) if (!this.#isKnown(id)) this.#announced.push({ id, isAwaited })
     this.#announced.splice(0, this.#announced.length - ANNOUNCED_MAX)
     this.#startHeads()
   }
@@ -74,6 +85,7 @@ export class Walker {
   merged(nodes: readonly DagNode[]): void {
     for (const { id, bytes, links } of nodes) {
       this.#unmerged.delete(id)
+      this.#awaited.delete(id)
       this.#unmergedBytes -= bytes.length
       // A link was skipped if it was being fetched as a head, and that fetch may have been dropped since.
       this.#follow(links.filter((link) => this.#deps.dag.missing.has(link)))
@@ -98,14 +110,17 @@ export class Walker {
   /** Starts with the latest heads, which usually link the earlier ones. */
   #startHeads(): void {
     while (!this.#isStopped && this.#outstanding.size < HEAD_FETCHES_MAX) {
-      const id = this.#announced.pop()
-      if (id === undefined) return
+      const head = this.#announced.pop()
+      if (head === undefined) return
+      const { id, isAwaited } = head
       if (this.#isKnown(id)) continue
       if (this.#heads.size >= 2 * HEAD_FETCHES_MAX) this.#dropOldestHead()
       this.#outstanding.add(id)
+      if (isAwaited) this.#awaited.add(id)
       const expire = () => {
         grace.cancel()
         if (!this.#outstanding.delete(id)) return
+        if (!this.#unmerged.has(id)) this.#awaited.delete(id)
         this.#startHeads()
         this.#deps.onProgress()
       }

@@ -192,6 +192,17 @@ describe('a node that nobody has', () => {
   })
 })
 
+test('a late replica becomes synced under writes that never leave the network idle, but not before it has the history', async () => {
+  const { world, a } = await withHistory(200)
+  const b = await world.start('b')
+  world.delayMs = [80, 80]
+  let written = 0
+  for (; written < 500 && !(b.replica.hasHeard && b.replica.isSynced); written++)
+    await put(a, `/steady ${written}`).then(() => world.clock.advance(20))
+  expect(written).toBeLessThan(500)
+  expect(b.store.sequence).toBeGreaterThanOrEqual(200 + written - 10)
+})
+
 test('a stream of heads that is faster than the network is merged while it lasts', async () => {
   const { world, a } = await withHistory(0)
   const b = await world.start('b')

@@ -45,7 +45,7 @@ export const roleText = (id: PeerId, { leader }: PeerStatus, { voters }: QuorumS
   `  > Role: ${id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'non-voter'}`
 
 export const unsyncedText = ({ state, missingNodes }: SyncStatus): string =>
-  `The contacted peer is not synced: it is ${state === 'waiting' ? 'waiting for a trusted peer' : `fetching ${missingNodes} or more nodes`}.`
+  `The contacted peer is not synced: it is ${state === 'waiting' ? 'waiting for a trusted peer' : `fetching ${Math.max(1, missingNodes)} or more nodes`}.`
 
 export const quorumText = ({ voters, down, failureTolerance, maxVoters }: QuorumStatus): string =>
   `Voters: ${voters.length - down.length} of ${voters.length} up (max_voters: ${maxVoters ?? 'no limit'}). ` +

@@ -4,6 +4,6 @@ import type { SyncStatus } from '@cluster/interface'
 export const syncText = ({ state, heads, height, missingNodes }: SyncStatus): string =>
   ({
     synced: `synced at height ${height} with ${heads} ${heads === 1 ? 'head' : 'heads'}`,
-    syncing: `not synced: still fetching ${missingNodes} or more nodes`,
+    syncing: `not synced: still fetching ${Math.max(1, missingNodes)} or more nodes`,
     waiting: 'not synced: waiting to hear from a trusted peer',
   })[state]
