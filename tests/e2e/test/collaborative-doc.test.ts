@@ -29,10 +29,11 @@ async function machine() {
   const web = createServer(async (_, response) => response.end(await readFile(join(home, 'archive.json'))))
   await once(web.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void web.close())
+  const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}`
   const [cluster, rest] = await freePorts(2)
   const local = (text: string) =>
     text
-      .replace('https://example.org', `http://127.0.0.1:${(web.address() as AddressInfo).port}`)
+      .replace('https://example.org', url)
       .replace('/dns4/cluster.example.org/tcp/9096', at(cluster))
       .replace('/home/ada', home)
       .replace(/^ipfs-cluster-ctl (?!--host)/, `ipfs-cluster-ctl --host ${at(rest)} `)
@@ -79,7 +80,7 @@ describe('collaborative.md', needs('jq', spawnSync('jq', ['--version']).status =
     const ctl = 'ipfs-cluster-ctl --host /unix$HOME/.ipfs-cluster-follow/archive/api-socket'
     const [, cid] = (await list()).split(/\s+/)
 
-    expect((await run(`${ctl} pin rm ${cid}`)).stderr).toContain('follower mode')
+    expect((await run(`${ctl} pin rm ${cid}`)).stdout).toContain('follower mode')
     expect((await run('ipfs-cluster-ctl ipfs gc')).stdout).toContain('permissions to call Cluster.RepoGCLocal')
     expect(follower.stderr + trusted.stderr).not.toContain('libp2p-http')
 
