@@ -84,6 +84,11 @@ describe('listeners', () => {
     expect(readFileSync(file, 'utf8')).toBe('mine')
   })
 
+  test('a path that is too long for a Unix socket is rejected with the limit', async () => {
+    const server = serverOf({ http_listen_multiaddress: `/unix/tmp/${'a'.repeat(120)}` })
+    await expect(server.start()).rejects.toThrow('too long for a Unix socket: use a path of at most 103 bytes')
+  })
+
   test.each(['/ip4/127.0.0.1/udp/1', '/ip4/127.0.0.1', '/nonsense', '/ip4/127.0.0.1/tcp/99999', '/ip4/1.2.3/tcp/1'])(
     '%s is rejected with an error that names it',
     async (address) => {

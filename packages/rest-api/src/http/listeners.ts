@@ -197,6 +197,10 @@ export const listen = async (
   // event.
   if (front !== server) front.once('listening', () => server.emit('listening'))
   const onBindError = async (err: NodeJS.ErrnoException): Promise<void> => {
+    if (err.code === 'EINVAL' && options.path !== undefined) {
+      const problems = [`${key}: ${options.path} is too long for a Unix socket: use a path of at most 103 bytes`]
+      throw new ClusterError('CONFIG_INVALID', { file: 'service.json', problems }, { cause: err })
+    }
     if (err.code !== 'EADDRINUSE') throw err
     if (options.path === undefined || !(await removeStaleSocket(options.path)))
       throw new ClusterError('PORT_IN_USE', { address, what }, { cause: err })
