@@ -13,6 +13,9 @@ const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 const BROADCAST_BYTES_MAX = 2 ** 20
 /** New subscribers get the heads at most this often, so that peers that come and go cannot cause a flood. */
 const GREETING_MS = 250
+/** How long a peer that stops waits for others to fetch its latest nodes, and of how many it keeps track. */
+const HAND_OVER_MS = 5_000
+const UNFETCHED_MAX = 1_024
 
 export interface Libp2pTransportDeps {
   readonly libp2p: GossipHost
@@ -28,15 +31,21 @@ export class Libp2pTransport implements CrdtTransport {
   readonly #bitswap: Bitswap
   readonly #stop = new AbortController()
   readonly #raftPeers = new Set<PeerId>()
+  /** The keys of this peer's latest nodes that no other peer has requested yet. */
+  readonly #unfetched = new Set<string>()
+  #onAllFetched: (() => void) | undefined
   #replica: MerkleCrdt | undefined
 
   constructor(deps: Libp2pTransportDeps) {
     this.#deps = deps
-    const get = async (key: string) => this.#replica?.block(cidOfKey(key))
-    this.#bitswap = new Bitswap(deps.libp2p, {
-      ...deps,
-      repo: { get, has: async (key) => (await get(key)) !== undefined },
-    })
+    const read = async (key: string) => this.#replica?.block(cidOfKey(key))
+    const get = async (key: string) => {
+      const block = await read(key)
+      if (this.#unfetched.delete(key) && this.#unfetched.size === 0) this.#onAllFetched?.()
+      return block
+    }
+    const has = async (key: string) => (await read(key)) !== undefined
+    this.#bitswap = new Bitswap(deps.libp2p, { ...deps, repo: { get, has } })
   }
 
   /** Registers the protocols. */
@@ -99,6 +108,20 @@ export class Libp2pTransport implements CrdtTransport {
     greet()
   }
 
+  /** Lets connected peers fetch this peer's latest writes, which they would otherwise lack until it is back. */
+  async handOver(): Promise<void> {
+    const { libp2p, topic, clock, logger } = this.#deps
+    if (this.#unfetched.size === 0 || libp2p.status !== 'started') return
+    if (libp2p.services.pubsub.getSubscribers(topic).length === 0) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = clock.schedule(HAND_OVER_MS, resolve)
+    this.#onAllFetched = resolve
+    await promise
+    timer.cancel()
+    if (this.#unfetched.size > 0)
+      logger.warn('no other peer has fetched the latest writes of this peer. Fix: start it again before you retire it')
+  }
+
   async stop(): Promise<void> {
     const { libp2p, topic } = this.#deps
     this.#stop.abort()
@@ -115,8 +138,11 @@ export class Libp2pTransport implements CrdtTransport {
     return this.#bitswap.fetch(cid, signal)
   }
 
-  stored(cid: CID, data: Uint8Array): void {
-    this.#bitswap.announce({ key: keyOf(cid), data })
+  stored(cid: CID, data: Uint8Array, { isOwn }: { readonly isOwn: boolean }): void {
+    const key = keyOf(cid)
+    if (isOwn) this.#unfetched.add(key)
+    if (this.#unfetched.size > UNFETCHED_MAX) this.#unfetched.delete(this.#unfetched.values().next().value ?? '')
+    this.#bitswap.announce({ key, data })
   }
 
   #isBroadcast(data: Uint8Array): boolean {

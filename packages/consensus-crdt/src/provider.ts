@@ -217,7 +217,14 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
       neighbours,
       async stop() {
         unsubscribe()
-        await Promise.all([exchange.loop.stop(), neighbours.loop.stop(), replica.stop()])
+        await Promise.all([exchange.loop.stop(), neighbours.loop.stop()])
+        replica.seal()
+        // An empty write completes after the accepted ones. It fails only after an error that has been reported.
+        await replica.write([]).then(
+          () => transport.handOver(),
+          () => undefined,
+        )
+        await replica.stop()
       },
     }
   }

@@ -82,6 +82,20 @@ test('a follower gets the writes of a trusted peer, which ignores those of the f
   expect(await a.session.sync.includes('nonsense')).toBe(false)
 })
 
+test('a peer that stops lets another fetch its last writes first', async () => {
+  const [hostA, hostB] = [await newHost(), await newHost()]
+  const a = await start(hostA, { maxBatchSize: 10, maxBatchAgeMs: 60_000 })
+  const b = await start(hostB, {})
+  await hostB.dial(hostA.getMultiaddrs())
+  await a.session.logPin(pinOf(A))
+  a.session.sync.publish()
+  await eventually(() => b.has(A))
+  await a.session.logPin(pinOf(B))
+  await a.session.stop()
+  await eventually(() => b.has(B))
+  expect(a.logger.lines.filter(({ level }) => level === 'warn')).toEqual([])
+})
+
 test('the version of a peer with an open batch can be reached, and omits the batch', async () => {
   const { session } = await start(await newHost(), { maxBatchSize: 10, maxBatchAgeMs: 60_000 })
   await session.logPin(pinOf(B))

@@ -198,7 +198,7 @@ export class MerkleCrdt {
         const nodes = this.#stopped ? [] : this.#walker.unmerged(DELTA_BYTES)
         if (nodes.length > 0) {
           this.#isMerging = true
-          await this.#publish(await this.#options.store.merge(nodes))
+          await this.#publish(await this.#options.store.merge(nodes), false)
           this.#isMerging = false
           this.#hasHeard ||= nodes.some(({ id }) => this.#options.store.dag.state.heads.includes(id))
           this.#walker.merged(nodes)
@@ -227,14 +227,14 @@ export class MerkleCrdt {
     const committed = await store.write(writes, seals ? 0 : maxBatchSize)
     if (store.hasOpenBatch) this.#after('seal', maxBatchAgeMs, () => this.#request('seal'))
     if (committed.nodes.length > 0) this.announce()
-    await this.#publish(committed)
+    await this.#publish(committed, true)
     this.#queuedWrites -= writes.length
     for (const call of this.#calls.splice(0, count)) call.resolve()
     return true
   }
 
-  async #publish({ nodes, changes }: Committed): Promise<void> {
-    for (const { id, bytes } of nodes) this.#options.transport.stored?.(cidOfNode(id), bytes)
+  async #publish({ nodes, changes }: Committed, isOwn: boolean): Promise<void> {
+    for (const { id, bytes } of nodes) this.#options.transport.stored?.(cidOfNode(id), bytes, { isOwn })
     if (changes.length > 0) await this.#options.onChange(changes)
   }
 

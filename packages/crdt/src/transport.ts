@@ -7,5 +7,5 @@ export interface CrdtTransport {
   /** Gets a node from `MerkleCrdt.block` of any replica. It may wait until `signal` aborts, and must then reject. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array>
   /** Called for each node that has been stored, for a transport that keeps requests waiting. */
-  stored?(cid: CID, bytes: Uint8Array): void
+  stored?(cid: CID, bytes: Uint8Array, origin: { readonly isOwn: boolean }): void
 }
