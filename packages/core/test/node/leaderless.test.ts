@@ -1,6 +1,6 @@
 import { type CidText, nanosOf, type PeerId, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Closest } from '../../src/pins/expiry/closest.ts'
+import { Closest } from '../../src/common/closest.ts'
 import type { ClusterSettings } from '../../src/settings/cluster.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -109,6 +109,19 @@ describe('the pins of a peer that is offline', () => {
     expect(allocations(a)).toEqual([first, third])
     await world.clock.advance(90_000)
     expect(allocations(a)).toEqual([first, second])
+  })
+
+  it('are each moved only by the closest peer', async () => {
+    await start(3)
+    const cids = Array.from({ length: 12 }, (_, n) => cidOf(`moved ${n}`))
+    for (const cid of cids) await pin(cid, on(third))
+    const writes = [0, 1].map((index) => vi.spyOn(world.peer(index).deps.consensus, 'logPin'))
+    world.crash(2)
+    await world.clock.advance(200_000)
+    const closestTo = (peer: PeerId) => cids.filter((cid) => new Closest().isClosest(peer, cid, [first, second]))
+    const written = writes.map(({ mock }) => [...new Set(mock.calls.map(([{ cid }]) => cid))].sort())
+    expect(written).toEqual([closestTo(first).sort(), closestTo(second).sort()])
+    expect(written).not.toContainEqual([])
   })
 
   it('neither move nor expire on the smaller side of a partition, until `recover` is run', async () => {

@@ -8,6 +8,7 @@ import {
   successorOf,
   type UnixNanos,
 } from '@cluster/interface'
+import { Closest } from '../../common/closest.ts'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
 import { catchUp, isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import { logUnpinned } from '../../common/log-lines.ts'
@@ -18,7 +19,6 @@ import { unpinReplaced } from '../replacement.ts'
 import { pinAllNodes } from '../shards/dag-nodes.ts'
 import { hasKilledAdd } from '../shards/part-changes.ts'
 import { automaticUnpin, endKilledAdds, unpinRoot } from '../unpin.ts'
-import { Closest } from './closest.ts'
 
 /**
  * Without a leader, the closest peer may never act: it may be a Go follower, not be synced, or trust other peers. After

@@ -1,5 +1,6 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
+import { Closest } from '../../common/closest.ts'
 import { isLeaderless } from '../../common/consensus.ts'
 import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Report } from '../../replicas/report.ts'
@@ -37,6 +38,15 @@ export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | un
   return willing.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))[0]?.peer
 }
 
+/** The peers that move pins: the coordinator and, without a leader, all others that have the same role. */
+function moversOf(deps: PlacementDeps, reports: ReadonlyMap<PeerId, Report>): readonly PeerId[] {
+  const coordinator = coordinatorOf(reports)
+  if (coordinator === undefined) return []
+  if (!isLeaderless(deps)) return [coordinator]
+  const role = reports.get(coordinator)?.role
+  return [...reports.values()].flatMap((report) => (report.isReachable && report.role === role ? report.peer : []))
+}
+
 /**
  * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
  * level-triggered: each pass starts from fresh replica reports, so a pass may stop at any point, and any peer can take
@@ -47,6 +57,7 @@ export class Reconciler implements Startable {
   readonly #moves: Loop
   readonly #leaves: Loop
   readonly #rebalancer: Rebalancer
+  readonly #closest = new Closest()
   #left = Promise.withResolvers<void>()
   /**
    * Whether a pass is needed: either the members have reported pins that may need to move, or the desired state has
@@ -117,21 +128,23 @@ export class Reconciler implements Startable {
   async #pass(options: AbortOptions): Promise<number | undefined> {
     const deps = this.#deps
     const { self, replicas, adminStates, clock } = deps
-    if (!this.#hasWork || coordinatorOf(replicas.reports) !== self) return undefined
+    if (!this.#hasWork || !moversOf(deps, replicas.reports).includes(self)) return undefined
     this.#hasWork = false
     using survey = await replicas.survey(options)
-    if (coordinatorOf(survey.reports) !== self) return undefined
-    await this.#endEvictions(survey)
+    const movers = moversOf(deps, survey.reports)
+    if (!movers.includes(self)) return undefined
+    const isCoordinator = coordinatorOf(survey.reports) === self
+    if (isCoordinator) await this.#endEvictions(survey)
     const planner = new Planner(deps, survey)
     const startedAt = clock.monotonic()
-    const { fingerprint } = planner
-    const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
+    const fingerprint = `${planner.fingerprint} ${movers}`
+    const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, movers, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
     const idleMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
     const reconcile = ({ observed }: Move) => reconcilePin(deps, planner, observed, options)
     const written = await runMoves(deps, moves, MOVES_PER_SECOND, reconcile, options)
     if (written > 0) deps.logger.info('reallocated pins', { pins: written })
-    await this.#rebalancer.step(survey, options)
+    if (isCoordinator) await this.#rebalancer.step(survey, options)
     this.#hasWork ||= written > 0 || adminStates.has('rebalance', WHOLE_CLUSTER)
     const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
     this.#idleUntil = clock.monotonic() + idleMs
@@ -139,13 +152,19 @@ export class Reconciler implements Startable {
     return this.#hasWork ? pauseMs : undefined
   }
 
-  /** Returns the most urgent moves. */
-  async #plan(survey: Survey, planner: Planner, options: AbortOptions): Promise<readonly Move[]> {
+  /** Returns the most urgent moves of the pins to which this peer is the closest of the `movers`. */
+  async #plan(
+    survey: Survey,
+    planner: Planner,
+    movers: readonly PeerId[],
+    options: AbortOptions,
+  ): Promise<readonly Move[]> {
     const mostUrgent = (moves: Move[]) => moves.sort((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MOVES_PER_PASS)
     const short = new PinTally()
     let moves: Move[] = []
     for await (const chunk of survey.exceptions()) {
       for (const observed of chunk) {
+        if (movers.length > 1 && !this.#closest.isClosest(this.#deps.self, observed.pin.cid, movers)) continue
         const { move, shortage } = planner.draft(observed)
         if (move !== undefined) moves.push(move)
         if (shortage !== undefined) short.add(observed.pin, shortage)
