@@ -1,4 +1,4 @@
-import type { Clock, Logger } from '@cluster/interface'
+import type { Clock, Logger, Timer } from '@cluster/interface'
 import { Deadline, pause } from '@cluster/runtime'
 import type { Dag } from './dag.ts'
 import type { NodeId } from './merge.ts'
@@ -19,6 +19,8 @@ const HEAD_GRACE_MS = 5_000
  * within this time must be merged for the replica to be synced.
  */
 const SERIES_MS = 1_000
+/** While further links are being fetched, nodes are collected for this long, so that many share an fsync. */
+const LINGER_MS = 50
 /** No further links are fetched while nodes of this size wait to be merged. */
 const UNMERGED_BYTES_MAX = 8 * 2 ** 20
 
@@ -43,6 +45,7 @@ export class Walker {
   readonly #unmerged = new Map<NodeId, DagNode>()
   /** The outstanding or unmerged heads that keep the replica from being synced. */
   readonly #awaited = new Set<NodeId>()
+  #lingering: Timer | undefined
   #seriesSince = 0
   #unmergedBytes = 0
   #isStopped = false
@@ -70,9 +73,10 @@ export class Walker {
     this.#startHeads()
   }
 
-  /** The oldest fetched nodes: at least one if there is any, and otherwise up to `bytesMax`. */
+  /** The oldest fetched nodes that are due: at least one if there is any, and otherwise up to `bytesMax`. */
   unmerged(bytesMax: number): readonly DagNode[] {
     const nodes: DagNode[] = []
+    if (this.#lingering !== undefined && this.#links.size > 0) return nodes
     let bytes = 0
     for (const node of this.#unmerged.values()) {
       bytes += node.bytes.length
@@ -94,6 +98,7 @@ export class Walker {
 
   stop(): void {
     this.#isStopped = true
+    this.#lingering?.cancel()
     for (const control of [...this.#links.values(), ...this.#heads.values()]) control.abort()
   }
 
@@ -157,7 +162,11 @@ export class Walker {
     this.#unmerged.set(id, node)
     this.#unmergedBytes += node.bytes.length
     this.#follow(node.links)
-    onProgress()
+    if (this.#links.size === 0) return onProgress()
+    this.#lingering ??= this.#deps.clock.schedule(LINGER_MS, () => {
+      this.#lingering = undefined
+      onProgress()
+    })
   }
 
   async #download(id: NodeId, signal: AbortSignal): Promise<DagNode | undefined> {
