@@ -52,8 +52,8 @@ class CrdtCluster implements AsyncDisposable {
     const [kubo = ''] = this.#resources.use(await startFakeKubos(1)).apis
     const [peer] = await this.#cluster.newPeers(1, { ipfs: { kubo }, programs: { service, ctl: CTL } })
     if (peer === undefined) throw new Error('no peer was created')
-    // A Go peer announces its heads only periodically. That wait is not part of a sync.
-    const env = { ...peer.initEnv, CLUSTER_CRDT_REBROADCASTINTERVAL: '1s' }
+    // A Go peer announces its heads only periodically, and only to its mesh. That wait is not part of a sync.
+    const env = { ...peer.initEnv, CLUSTER_CRDT_REBROADCASTINTERVAL: '500ms', CLUSTER_PUBSUB_FLOODPUBLISH: 'true' }
     const { code, stderr } = await peer.service(['init', '--consensus', 'crdt'], env)
     if (code !== 0) throw new Error(`init exited with code ${code}: ${stderr}`)
     await peer.writePeerstore(this.peers)
