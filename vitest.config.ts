@@ -46,7 +46,8 @@ export default defineConfig({
         exclude: ['**/*.kubo.test.ts', '**/*.timed.test.ts'],
         testTimeout: 120_000,
         hookTimeout: 120_000,
-        maxWorkers: 2,
+        // These tests mostly wait for timeouts and elections.
+        maxWorkers: 3,
         sequence: { groupOrder: 1 },
       }),
       // These tests measure time, so they need the machine to themselves.
