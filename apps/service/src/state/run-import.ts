@@ -1,12 +1,11 @@
 import { open } from 'node:fs/promises'
 import type { Readable, Writable } from 'node:stream'
-import { UsageError } from '@cluster/cli'
-import { typedPeerId } from '@cluster/core'
-import { ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { ClusterError, errorText } from '@cluster/interface'
 import type { Session } from '../commands/base-command.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
 import { importState } from './import.ts'
+import { peerIdsIn } from './peer-ids.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const READ_BYTES = 512 * 1024
@@ -30,7 +29,7 @@ export async function runImport(command: ImportCommand): Promise<void> {
   const overrides = {
     replicationFactorMin: command.replicationFactorMin,
     replicationFactorMax: command.replicationFactorMax,
-    allocations: peersOf(command.allocations),
+    allocations: peerIdsIn(command.allocations, (item) => `Incorrect Usage: --allocations: "${item}" is not a peer id`),
   }
   const prompt = new Prompt(command.input, output)
   try {
@@ -62,17 +61,4 @@ async function openFile(file: string): Promise<Readable> {
     throw new ClusterError('BAD_REQUEST', { why: errorText(err) }, { cause: err })
   }
   throw new ClusterError('BAD_REQUEST', { why: `${file} is a directory` })
-}
-
-function peersOf(text: string): readonly PeerId[] {
-  const items = text.split(',').map((item) => item.trim())
-  return items
-    .filter((item) => item !== '')
-    .map((item) => {
-      try {
-        return typedPeerId(item)
-      } catch {
-        throw new UsageError(`Incorrect Usage: --allocations: "${item}" is not a peer id`)
-      }
-    })
 }

@@ -1,29 +1,18 @@
 import { UsageError } from '@cluster/cli'
-import { quarantineFiles, typedPeerId } from '@cluster/core'
+import { quarantineFiles } from '@cluster/core'
 import { ClusterError, errorText, type Logger, type PeerId } from '@cluster/interface'
 import { type Configuration, FileStorage, recover } from '@cluster/raft'
 import { raftOf } from '../../config/consensus.ts'
 import type { LoadedPeer } from '../../daemon/load-peer.ts'
 import { rejectNewerData } from '../../upgrade/format-marker.ts'
+import { peerIdsIn } from '../peer-ids.ts'
 
-/**
- * Parses a comma-separated list of peer ids. An item may also be a multiaddress that ends in a peer id. For an invalid
- * item, throws a UsageError that names the flag and the item.
- */
-export function parsePeerIds(text: string, flag = '--peers'): readonly PeerId[] {
-  const items = text.split(',').map((item) => item.trim())
-  return items
-    .filter((item) => item !== '')
-    .map((item) => {
-      try {
-        return typedPeerId(item)
-      } catch (err) {
-        throw new UsageError(
-          `error parsing ${flag} item "${item}": ${errorText(err)}. Fix: pass a comma-separated list of peer ids`,
-        )
-      }
-    })
-}
+export const parsePeerIds = (text: string, flag = '--peers'): readonly PeerId[] =>
+  peerIdsIn(
+    text,
+    (item, err) =>
+      `error parsing ${flag} item "${item}": ${errorText(err)}. Fix: pass a comma-separated list of peer ids`,
+  )
 
 /** The new peerset, excluding this peer. */
 export interface Recovery {
