@@ -81,6 +81,7 @@ async function pinCount({ restUrl }: Peer): Promise<number> {
 /** Lists the pinset only once the oldest pin has arrived, since Go merges that last, and listing would slow it down. */
 async function untilSynced(peer: Peer): Promise<void> {
   for (const end = performance.now() + SYNC_TIMEOUT_MS; performance.now() < end && peer.running; await sleep(POLL_MS)) {
+    // The API refuses connections while the peer starts.
     const oldest = await fetch(`${peer.restUrl}/allocations/${cidOf('pin 0')}`).catch(() => undefined)
     if (oldest?.ok && (await pinCount(peer)) === PINS) return
   }

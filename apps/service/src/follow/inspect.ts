@@ -29,6 +29,7 @@ export async function printInfo(follower: Follower): Promise<void> {
   }
   const [template, peer, kubo] = await Promise.all([
     source === undefined ? 'none' : describe(source),
+    // A peer that does not answer is reported as offline.
     clientOf(config)
       .client.id()
       .catch(() => undefined),
