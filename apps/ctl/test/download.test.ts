@@ -123,6 +123,17 @@ it.each([
   expect(readdirSync(folder)).toEqual([])
 })
 
+it('get accepts a trailing slash only for a directory, and names a missing parent', async () => {
+  const { folder, target, run } = await serve(entry('r', 'File', 'a'), END)
+  const refusal = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) })
+  expect(await run('get', '-o', `${target}/`, A)).toMatchObject(refusal('ends with a slash'))
+  expect(await run('get', '-o', `${target}/`, '--format=car', A)).toMatchObject(refusal('ends with a slash'))
+  expect(await run('get', '-o', `${target}/x`, A)).toMatchObject(refusal(`there is no directory ${target}:`))
+  expect(readdirSync(folder)).toEqual([])
+  const directory = await serve(TOP, END)
+  expect(await directory.run('get', '-o', `${target}/`, A)).toMatchObject({ code: 0 })
+})
+
 it('get replaces a file only with --force and a complete download, and never a symlink', async () => {
   const { folder, target, get, run } = await serve(Buffer.from('car'))
   const broken = await serve(Buffer.from('c'), new Error('lost'))

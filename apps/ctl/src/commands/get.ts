@@ -5,7 +5,7 @@ import { filePathArgument } from '../arguments.ts'
 import { DownloadError } from '../client-error.ts'
 import { toStdout } from '../download/output.ts'
 import { withProgress } from '../download/progress.ts'
-import { save } from '../download/save.ts'
+import { checkFileName, save } from '../download/save.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { StatusLine } from '../status-line.ts'
 import { BaseCommand } from './base-command.ts'
@@ -42,8 +42,12 @@ outside it, and nothing is replaced unless you use --force.
     const chunks = withProgress(new StatusLine(), (onSize) =>
       client.download(path, { format: format ?? 'tar', onSize }),
     )
+    const onFile = () => checkFileName(target)
     try {
-      await save(target, flags.force, (to) => (format ? writeFile(to, chunks, { flush: true }) : untar(chunks, to)))
+      if (format) onFile()
+      await save(target, flags.force, (to) =>
+        format ? writeFile(to, chunks, { flush: true }) : untar(chunks, to, onFile),
+      )
     } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
     }

@@ -1,10 +1,20 @@
-import { lstatSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { lstatSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
+/** Throws if only a directory can have this name. */
+export function checkFileName(target: string): void {
+  if (target.endsWith('/') || target.endsWith(sep))
+    throw new Error('the content is a file, but the name ends with a slash: give --output the name of the file')
+}
+
 function checkTarget(target: string, isForced: boolean): void {
-  const existing = lstatSync(target, { throwIfNoEntry: false })
+  const parent = dirname(target)
+  if (!statSync(parent, { throwIfNoEntry: false })?.isDirectory())
+    throw new Error(`there is no directory ${parent}: create it, or choose another with --output`)
+  // With a trailing slash, lstat would not find a file.
+  const existing = lstatSync(`${parent}${sep}${basename(target)}`, { throwIfNoEntry: false })
   if (existing === undefined) return
   if (!existing.isFile()) throw new Error('it already exists: choose a new name with --output')
   if (!isForced) throw new Error('it already exists: choose a new name with --output, or replace it with --force')

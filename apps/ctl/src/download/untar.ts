@@ -66,13 +66,19 @@ async function nextEntry(reader: Reader): Promise<Entry | undefined> {
  * Extracts a peer's tar archive, whose top entry becomes `destination`. Nothing can be written elsewhere: an entry is
  * only created directly in a directory that this call has made, and never over or through something that exists. The
  * extractor of the `tar` package is not used, because it decodes names as UTF-8 and replaces duplicates.
+ * `onFile` is called before anything is written if the top entry is not a directory.
  */
-export async function untar(archive: AsyncIterable<Uint8Array>, destination: string): Promise<void> {
+export async function untar(
+  archive: AsyncIterable<Uint8Array>,
+  destination: string,
+  onFile: () => void,
+): Promise<void> {
   const chunks = archive[Symbol.asyncIterator]()
   const reader = new Reader(chunks)
   try {
     const top = await nextEntry(reader)
     if (top === undefined) throw new Error('the archive is empty')
+    if (top.header.type !== 'Directory') onFile()
     await create(reader, top, Buffer.from(destination), true)
     // The archive is in depth-first order, so only the ancestors of the last entry can get more entries.
     const parents = top.header.type === 'Directory' ? [top.path] : []
