@@ -110,8 +110,33 @@ describe('--mirror removes nothing', () => {
   })
 
   it.each([
-    ['within a CID', `${A}\n${B.slice(0, 30)}`, 'some items are unreadable'],
-    ['within a name', `${A},first\n${B},sec`, 'no line break'],
+    ['within a CID', `${A}\n${B.slice(0, 30)}`],
+    ['within a name', `${A},first\n${B},sec`],
+    ['after a CID, below titles', `cid,name\n${B}`],
+    ['after a quoted CID', `"cid","name"\n"${B}"`],
+    ['after a CID and a tab', `cid\tname\n${B}\t`],
+    ['after a CID, below a longer row', `${A},first\n${B}`],
+    ['after a CID in the middle of a row', `name,cid,mode\nfirst,${A},direct\nsecond,${B}`],
+    ['after a CID in a table separated by spaces', `cid name\n${B}`],
+    ['after a CID of `pin ls`', `${pinText({ ...pinOf(A), ...ONE, name: 'first' })}\n${B}`],
+    ['after a CID of `ipfs add`', `added ${A} first\nadded ${B}`],
+  ])('and changes nothing if the last line is truncated %s', async (_, text) => {
+    const { api, mirror } = await startTarget([A, C])
+    api.pinset.set(B, { ...pinOf(B), ...ONE, name: 'second' })
+    const before = new Map(api.pinset)
+    expect(await mirror(fileWith(text))).toMatchObject({ code: 1, stderr: expect.stringContaining('no line break') })
+    expect(new Map(api.pinset)).toEqual(before)
+  })
+
+  it('and counts no failed pin for an error of the whole source', async () => {
+    const { mirror } = await startTarget([A, B])
+    expect(await mirror(fileWith(`[{"cid":"${A}"}`))).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('1 read: 0 pinned, 1 unchanged, 0 failed'),
+    })
+  })
+
+  it.each([
     ['after a page', `{"files":[{"cid":"${A}"}],"next_page_token":"x"}`, 'points to a further page'],
     ['within an object', listOf([A, B]).slice(0, -5), 'some items are unreadable'],
     ['between the objects of an array', `[{"cid":"${A}"},{"cid":"${B}"}`, 'array is not terminated'],
@@ -197,6 +222,15 @@ it.each([
     'unpin',
   ])
 })
+
+it.each([`name,cid\nfirst,${A}\n"second","${B}"`, `a longer name ${A}\nname ${B}`, `cid,name\n${A},first\n${B}\n`])(
+  '--mirror accepts a file that ends with its CID column or a line break: %j',
+  async (text) => {
+    const { mirror, pinned } = await startTarget([A, B, C])
+    expect(await mirror(fileWith(text))).toMatchObject({ code: 0 })
+    expect(pinned()).toEqual([A, B])
+  },
+)
 
 it('--mirror keeps sharded content whose cluster DAG a Kubo lists, since Kubo never lists the root', async () => {
   const { api, mirror, pinned } = await startTarget([A])

@@ -147,6 +147,20 @@ describe('pin import', () => {
     expect([...api.pinset.keys()].sort()).toEqual([A, B, C].sort())
   })
 
+  it.each([
+    [`cid,name\n${A},first\n${B},sec`, true],
+    [`cid,name\n${A},first\n${B}`, true],
+    [`cid,name\n${A},first\n${B},second\n`, false],
+    [`${A}\n${B}`, false],
+  ])('imports %j, and warns if the last line may be truncated', async (text, warns) => {
+    const { api, run } = await importing(text)
+    expect(await run()).toMatchObject({
+      code: 0,
+      stderr: warns ? expect.stringMatching(/^warning: the last line .* may be truncated.*\n$/) : '',
+    })
+    expect(new Set(api.pinset.keys())).toEqual(new Set([A, B]))
+  })
+
   it('reports each failed line and continues', async () => {
     const { api, run } = await importing('')
     // The pins of the first and last lines are sent concurrently and arrive in any order.

@@ -22,6 +22,12 @@ export function cidOf(text: string): string | undefined {
 
 export const isCid = (text: string): boolean => cidOf(text) !== undefined
 
+/** Whether the last word or cell of a text is a CID, with nothing after it but a closing quote. */
+export function endsWithCid(text: string): boolean {
+  const words = text.replace(/"$/, '').split(/[\s,;"|]/)
+  return isCid(words.at(-1) ?? '')
+}
+
 /** Whether a text is meant as a CID, although it may be mistyped. A file name such as `CID.car` is not. */
 export const isCidLike = (text: string): boolean =>
   (MISTYPED.test(text) && !/\.\w+$/.test(text)) || IPNS.test(text) || (text.search(CANDIDATES) >= 0 && isCid(text))

@@ -14,10 +14,11 @@ import { TruncationCheck } from './truncation-check.ts'
 const JSON_START = /^(?:\{\s*["'}]|\[\s*[[{"\]])/
 /** If this many items at the start have no CID, the input is taken for something other than a list of pins. */
 const LEADING_ERRORS_MAX = 1_000
+const MAY_BE_TRUNCATED = 'the last line has no line break and may be truncated'
 
 /**
  * Yields the pins in a file, or in stdin if `file` is `-`. Throws ClientError if the input is unreadable or has no
- * CIDs. With `mustBeComplete`, also throws if the input is a corrupt backup.
+ * CIDs. With `mustBeComplete`, also throws if the input is a corrupt backup, or if its last line may be truncated.
  */
 export async function* filePins(file: string, layout: Layout, mustBeComplete = false): AsyncGenerator<Read<Pin>> {
   const fail = (why: string) => new ClientError(`reading ${file}`, why)
@@ -25,21 +26,32 @@ export async function* filePins(file: string, layout: Layout, mustBeComplete = f
   let hasCids = false
   try {
     const text = textOf(file === '-' ? process.stdin : createReadStream(file))
-    const end = mustBeComplete ? new TruncationCheck() : undefined
-    for await (const next of pinsIn(end?.watch(text) ?? text, layout)) {
+    const end = new TruncationCheck()
+    for await (const next of pinsIn(mustBeComplete ? end.watchWithChecksum(text) : end.watch(text), layout)) {
       if (hasCids || 'value' in next || mentionsCid(next.cid ?? '')) {
         hasCids = true
         yield* leading.splice(0)
         yield next
       } else if (leading.push(next) === LEADING_ERRORS_MAX) break
     }
-    const why = hasCids ? end?.verify(layout) : undefined
-    if (why !== undefined) yield { at: THE_SOURCE, cid: undefined, why }
+    if (hasCids) yield* checkEnd(end, layout, mustBeComplete)
   } catch (err) {
     throw err instanceof ClientError ? err : fail(errorText(err).replaceAll(/\s+/g, ' '))
   }
   const [first] = leading
   if (!hasCids) throw fail(first ? `${first.at}: ${first.why}. This is not a list of pins` : 'no pins found')
+}
+
+function* checkEnd(end: TruncationCheck, layout: Layout, mustBeComplete: boolean): Generator<Read<Pin>> {
+  if (end.verify(layout)) {
+    if (mustBeComplete)
+      throw new Error(
+        `${MAY_BE_TRUNCATED}, so nothing was changed: if the file is complete, add a line break at its end`,
+      )
+    layout.warn(`${MAY_BE_TRUNCATED}: check that the file is complete, and the name and options of its last pin`)
+  }
+  if (mustBeComplete && layout.whyPartial !== undefined)
+    yield { at: THE_SOURCE, cid: undefined, why: layout.whyPartial }
 }
 
 /** Detects the format of UTF-8 input, and yields its pins. */

@@ -7,6 +7,9 @@ export class Layout {
   readonly columns = new Set<string>()
   /** Set if the file may be one page of a longer listing. */
   whyPartial: string | undefined
+  /** Whether the latest row of a list or table has fewer cells than the titles or an earlier row. */
+  isRowShort = false
+  #width = 0
   readonly #warned = new Set<string>()
   readonly #warn: (text: string) => void
 
@@ -16,6 +19,11 @@ export class Layout {
 
   get format(): string {
     return [...this.formats].join(' and ')
+  }
+
+  noteRow(cells: number, titles = 0): void {
+    this.#width = Math.max(this.#width, titles, cells)
+    this.isRowShort = cells < this.#width
   }
 
   /** Prints each distinct warning once. */

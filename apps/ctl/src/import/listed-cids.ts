@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import type { Pin } from '@cluster/interface'
 import { parse } from 'csv-parse'
-import { cidsIn, mentionsCid } from './cid-search.ts'
+import { cidsIn, endsWithCid, mentionsCid } from './cid-search.ts'
 import type { Read } from './exported-pins.ts'
 import { type Layout, SAMPLE } from './layout.ts'
 import {
@@ -109,8 +109,11 @@ async function* listPins(input: Readable, style: LineStyle, layout: Layout): Asy
       hasStarted = true
       continue
     }
-    if (hasStarted && titles === undefined) yield* linePins(at, line, style, layout)
-    else {
+    if (hasStarted && titles === undefined) {
+      // The number of words in a name varies, so a line counts as two cells if anything follows its last CID.
+      layout.noteRow(endsWithCid(line) ? 1 : 2)
+      yield* linePins(at, line, style, layout)
+    } else {
       const words = (line.match(/"(?:[^"]|"")*"|\S+/g) ?? []).map(unquoted)
       if (titles !== undefined) yield* alignedPins(at, words, titles, layout)
       else if (hasCidTitle(words) && words.filter(keyOf).length > 1) titles = words
@@ -121,6 +124,7 @@ async function* listPins(input: Readable, style: LineStyle, layout: Layout): Asy
 /** Reads a row of a table that is separated by spaces. Surplus words belong to the name. */
 function* alignedPins(at: string, words: readonly string[], titles: readonly string[], layout: Layout) {
   layout.formats.add('table separated by spaces')
+  layout.noteRow(Math.min(words.length, titles.length), titles.length)
   const name = titles.findIndex((title) => keyOf(title) === 'name')
   const length = words.length - titles.length + 1
   if (name < 0 || length < 2) return yield* tablePins(at, words, titles, layout)
@@ -166,6 +170,7 @@ async function* csvPins(input: Readable, delimiter: Delimiter, hasStatus: boolea
     } else if (isComment(row, titles)) yield* commentPins(at, text, layout, false)
     else {
       hasStarted = true
+      layout.noteRow(row.length, titles.length)
       if (titles.length > 0) layout.formats.add(`table ${separated}`)
       yield* titles.length > 0 ? tablePins(at, row, titles, layout) : untitled(at, row, hasStatus, layout, separated)
     }

@@ -58,7 +58,7 @@ export class Mirror {
   async run(progress: Progress): Promise<void> {
     const { source, now, dryRun, isFollowing } = this.#deps
     let plan = await planMirror({ source, now, progress, target: this.#target, settled: this.#settled })
-    if (progress.tally.failed > 0) plan = withoutRemovals(plan, progress)
+    if (progress.hasFailed) plan = withoutRemovals(plan, progress)
     if (this.#isFirst && !dryRun) await this.#confirm(plan)
     this.#isFirst = false
     // Clear the digest of each pin that is about to change, and restore the digest once the change has succeeded. The

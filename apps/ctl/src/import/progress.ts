@@ -41,6 +41,8 @@ export class Progress {
     ...{ read: 0, pinned: 0, improved: 0, unchanged: 0, expired: 0, sharded: 0, indirect: 0, failed: 0, unpinned: 0 },
   }
   readonly observer: Observer
+  /** Whether a pin or the source as a whole has failed. The tally counts only the pins. */
+  hasFailed = false
 
   constructor(observer: Observer) {
     this.observer = observer
@@ -52,7 +54,8 @@ export class Progress {
   }
 
   fail(at: string, cid: string | undefined, why: string): false {
-    this.tally.failed++
+    this.hasFailed = true
+    if (at !== THE_SOURCE) this.tally.failed++
     this.observer.onFailure(at, cid, why)
     return false
   }

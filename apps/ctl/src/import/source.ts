@@ -23,7 +23,7 @@ interface SourceOptions {
   /** A path, or an address. */
   readonly location: string
   readonly credentials: string | undefined
-  /** If true, a source file is checked for signs of truncation. */
+  /** If true, signs of truncation in a source file are errors instead of warnings. */
   readonly mustBeComplete: boolean
   /** Receives warnings about source data that is ignored, and about waiting for a rate limit. */
   warn(text: string): void

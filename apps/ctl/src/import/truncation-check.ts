@@ -1,6 +1,6 @@
 import { type ClusterError, isClusterError } from '@cluster/interface'
 import { checked } from '@cluster/runtime/backup'
-import { isCid } from './cid-search.ts'
+import { endsWithCid } from './cid-search.ts'
 import type { Layout } from './layout.ts'
 
 /**
@@ -15,6 +15,11 @@ export class TruncationCheck {
   #corruption: ClusterError | undefined
 
   async *watch(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
+    for await (const chunk of chunks) yield this.#observe(chunk)
+  }
+
+  /** Like `watch`, but also verifies the checksum of a backup. */
+  async *watchWithChecksum(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
     const read: Uint8Array[] = []
     const next = async () => {
       const result = await chunks.next()
@@ -35,18 +40,16 @@ export class TruncationCheck {
   }
 
   /**
-   * Call this at the end of the file. Returns the reason why the file looks truncated, or undefined if it looks
-   * complete. Throws BACKUP_DAMAGED for a corrupt backup.
+   * Call this at the end of the file. Returns whether the last line of a list or table may be truncated. Throws
+   * BACKUP_DAMAGED for a corrupt backup.
    */
-  verify(layout: Layout): string | undefined {
+  verify(layout: Layout): boolean {
     const tail = Buffer.from(this.#tail).toString()
     if (this.#corruption !== undefined && /^\{"backup":/m.test(tail)) throw this.#corruption
-    if (layout.formats.has('JSON')) return layout.whyPartial
-    // Truncated JSON or a truncated CID fails to parse. A truncated name or number would go
-    // unnoticed. Therefore, require a final line break if the file is a table whose last cell is not a CID.
-    const lastCell = /[^\s,;"]*(?="?[ \t]*$)/.exec(tail)?.[0] ?? ''
-    if (/[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
-    return 'the last line has no line break and may be truncated: if the file is complete, add a line break at its end'
+    // Truncated JSON or a truncated CID fails to parse. A truncated name or number, or a missing cell, would go
+    // unnoticed. Therefore, require a final line break unless the file ends with a CID in its last column.
+    if (layout.formats.has('JSON') || /[\r\n][ \t]*$/.test(tail)) return false
+    return layout.isRowShort || !endsWithCid(tail)
   }
 
   #observe(chunk: Uint8Array): Uint8Array {

@@ -126,7 +126,7 @@ is safe to interrupt: run it again to resume.`
         report.end(progress.tally, isFirst, source.layout)
       }
       if (!follow) {
-        if (progress.tally.failed > 0) throw new SilentExit(EXIT.client)
+        if (progress.hasFailed) throw new SilentExit(EXIT.client)
         return
       }
       await timers.setTimeout(Math.max(MIN_INTERVAL_MS, performance.now() - start))
