@@ -4,6 +4,7 @@ import type { PeerStatus, PinsetDivergence, StateAge } from './peer-status.ts'
 import type { CidText, PeerId, Pin } from './pin.ts'
 import type { Pinset, PinsetPoint, StateJournal } from './pinset.ts'
 import type { DecidePin, WriteOptions } from './ports.ts'
+import type { AccountLog } from './rows.ts'
 import type { AbortOptions } from './runtime.ts'
 
 /**
@@ -60,6 +61,8 @@ export interface ConsensusSession {
    * NO_LEADER, CATCHING_UP.
    */
   readonly readBarrier?: (options?: AbortOptions) => Promise<void>
+  /** Optional capability: replicates accounts, and applies their pin requests to `pinset`. */
+  readonly accountLog?: AccountLog
   /** Set if and only if the provider has no leader, and is only eventually consistent. */
   readonly sync?: PinsetSync
 
@@ -163,6 +166,11 @@ export interface ConsensusService {
   logUnpin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
   /** Commits a batch of writes in the provider's own encoding. Resolves to the log index of the last one. */
   logEntries?(entries: readonly Uint8Array[], options?: AbortOptions & { readonly from?: PeerId }): Promise<number>
+  /** Commits commands of `AccountLog`. Resolves to their outcomes and the log index of the last one. */
+  logCommands?(
+    commands: readonly string[],
+    options?: AbortOptions & { readonly from?: PeerId },
+  ): Promise<{ readonly index: number; readonly outcomes: readonly string[] }>
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   readIndex(options?: AbortOptions): Promise<number>

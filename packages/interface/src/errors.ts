@@ -132,6 +132,58 @@ export const ERRORS: ErrorTable = {
       (refused.length ? ` Refused: ${refused.map((r) => `${r.peer} (${r.why})`).join(', ')}.` : ''),
     fix: 'lower the replication factor, or fix the problems of the peers that the error lists under "Refused"',
   },
+  ACCOUNTS_UNSUPPORTED: {
+    text: ({ why }) => why,
+    fix: 'accounts and named pins need raft, and members that all run a release that supports them. Upgrade, start or remove the peers named',
+  },
+  ACCOUNT_NOT_FOUND: {
+    text: ({ account }) => `account ${JSON.stringify(account)} does not exist`,
+    fix: 'list the accounts with `ipfs-cluster-ctl accounts ls`',
+  },
+  ACCOUNT_EXISTS: {
+    text: ({ account }) => `account ${JSON.stringify(account)} already exists`,
+    fix: 'choose another name, or change the account with `ipfs-cluster-ctl accounts update`',
+  },
+  ACCOUNT_NOT_EMPTY: {
+    text: ({ account, pins }) =>
+      `account ${JSON.stringify(account)} still has ${pins} pin ${pins === 1 ? 'request' : 'requests'}`,
+    fix: 'remove its pins first, or add --force to remove them with the account',
+  },
+  TOKEN_NOT_FOUND: {
+    text: ({ id }) => `no token has the ID ${JSON.stringify(id)}`,
+    fix: 'list the tokens with `ipfs-cluster-ctl tokens ls`',
+  },
+  TOKEN_INVALID: {
+    text: ({ why }) =>
+      `unauthorized: the token ${why === 'unknown' ? 'is not valid' : why === 'expired' ? 'has expired' : 'was revoked'}`,
+    fix: 'ask an administrator for a new token (`ipfs-cluster-ctl tokens create`)',
+  },
+  TOKENS_SUSPENDED: {
+    text: ({ limitMs }) =>
+      `this peer cannot verify tokens: it has not been in sync with a leader in the last ${limitMs / 1_000} s`,
+    fix: 'use another peer, or retry later. Users in basic_auth_credentials are not affected',
+  },
+  SCOPE_MISSING: {
+    text: ({ scope }) => `forbidden: the token lacks the scope "${scope}"`,
+    fix: 'ask an administrator for a token with that scope',
+  },
+  QUOTA_EXCEEDED: {
+    text: ({ quota, limit, needed }) =>
+      `quota exceeded: the limit for ${quota} is ${limit}, and the account would need ${needed < 0 ? 'all peers' : `at least ${needed}`}`,
+    fix: 'remove pins or ask for less, or have an administrator raise the quota (`ipfs-cluster-ctl accounts update`)',
+  },
+  RATE_LIMITED: {
+    text: ({ limit }) => `too many requests: the account's limit is ${limit} per second`,
+    fix: 'wait as long as the Retry-After header says, then retry',
+  },
+  REQUEST_NOT_FOUND: {
+    text: ({ id }) => `pin request ${JSON.stringify(id)} not found`,
+    fix: 'list the requests with `ipfs-cluster-ctl requests ls`',
+  },
+  PIN_REQUESTED: {
+    text: ({ cid, accounts }) => `${cid} stays pinned for the requests of accounts (${accounts.join(', ')})`,
+    fix: 'list them with `ipfs-cluster-ctl requests ls --cid CID`, and remove them with `ipfs-cluster-ctl --account NAME pin rm CID`',
+  },
   UNAUTHORIZED: {
     text: () => 'unauthorized', // wire
     fix: 'send a username and password from basic_auth_credentials, or a token issued to one of those users',

@@ -12,6 +12,32 @@
 
 import './node-version.ts'
 
+export {
+  type AccessToken,
+  type Account,
+  type AccountRemoval,
+  type AccountsApi,
+  ADMIN_ACCOUNT,
+  NAME_MATCHES,
+  type NameMatch,
+  type NewAccessToken,
+  type PinRequest,
+  QUOTA_NAMES,
+  type Quota,
+  type QuotaChange,
+  type QuotaName,
+  REQUEST_STATUSES,
+  type RequestApi,
+  type RequestPage,
+  type RequestQuery,
+  type RequestStatus,
+  SCOPES,
+  type Scope,
+  TOKEN_PREFIX,
+  type TokenOptions,
+  type Usage,
+  type WantedPin,
+} from './accounts.ts'
 export { addressTypoHint, isLoopback } from './address-text.ts'
 export type { AdminApi, DrainOptions } from './admin.ts'
 export {
@@ -147,6 +173,7 @@ export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
 export type {
+  AccountView,
   AddedOutput,
   AddOptions,
   AddSource,
@@ -191,6 +218,8 @@ export {
   type ReplicaHealth,
   type Verdict,
 } from './replicas.ts'
+export { ownPinOf, REQUESTED_BY, requestersOf, withoutRequesters, withRequesters } from './requested-pin.ts'
+export type { AccountLog, Row, RowRange, Rows, RowWrite } from './rows.ts'
 export type {
   AbortOptions,
   ChangeOptions,

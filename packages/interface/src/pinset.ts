@@ -1,5 +1,6 @@
 import type { CidText, Pin } from './pin.ts'
 import type { StateChange, StateReader } from './ports.ts'
+import type { Rows } from './rows.ts'
 import type { AbortOptions } from './runtime.ts'
 
 /** Called with changes in the order in which they were applied, once they are visible to reads. Must not throw. */
@@ -24,6 +25,8 @@ export interface PinsetView {
   readonly index: number
   /** Yields the encoded pins in the byte order of their CIDs. */
   records(options?: AbortOptions): AsyncIterable<readonly Uint8Array[]>
+  /** The rows at the same index, and a lookup of pins for the records in them. Missing if there are no rows. */
+  readonly accounts?: { readonly rows: Rows; pin(cid: CidText): Pin | undefined } | undefined
   close(): Promise<void>
 }
 

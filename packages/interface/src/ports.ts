@@ -1,3 +1,4 @@
+import type { AccountsApi, RequestApi, Scope } from './accounts.ts'
 import type { AdminApi } from './admin.ts'
 import type { ContentDag, ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
@@ -337,6 +338,10 @@ export interface AddedOutput {
 
 /** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
 export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi, InvitationApi {
+  readonly accounts?: AccountsApi
+  /** The cluster as an account sees it with a token of these scopes. The same arguments return the same object. */
+  viewOf?(account: string, scopes: readonly Scope[]): AccountView
+
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
@@ -417,4 +422,12 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   bandwidth(): ReadonlyMap<string, Bandwidth>
   metrics(name: string): readonly Metric[]
   metricNames(): readonly string[]
+}
+
+/**
+ * The cluster as one account sees it: a single peer that holds only that account's pins, events and history. Every
+ * method checks its scope, and all methods about peers, other accounts or the whole pinset throw SCOPE_MISSING.
+ */
+export interface AccountView extends ClusterApi {
+  readonly requests: RequestApi
 }

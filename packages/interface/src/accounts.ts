@@ -1,0 +1,179 @@
+import type { CidText, MultiaddrText, PinMode, PinOptions } from './pin.ts'
+import type { AbortOptions, ChangeOptions } from './runtime.ts'
+
+/** What a token may do. `admin` makes it an administrator of the cluster, and includes all other scopes. */
+export const SCOPES = ['read', 'pin', 'unpin', 'add', 'admin'] as const
+export type Scope = (typeof SCOPES)[number]
+
+/** The built-in account that owns the named pins of administrators. It has no quota and no tokens. */
+export const ADMIN_ACCOUNT = 'admin'
+
+export const QUOTA_NAMES = ['pins', 'bytes', 'replication', 'rate'] as const
+export type QuotaName = (typeof QUOTA_NAMES)[number]
+
+/**
+ * An account's limits: the number of pin requests, their total size, the replication factor, and API requests per second
+ * on each peer. A missing limit means unlimited.
+ */
+export type Quota = { readonly [Name in QuotaName]?: number | undefined }
+/** Null removes a limit. Limits that are not listed stay as they are. */
+export type QuotaChange = { readonly [Name in QuotaName]?: number | null | undefined }
+
+/** The statuses of the IPFS Pinning Service API. */
+export const REQUEST_STATUSES = ['queued', 'pinning', 'pinned', 'failed'] as const
+export type RequestStatus = (typeof REQUEST_STATUSES)[number]
+
+/** What counts towards the quota, and the number of listed requests in each status. */
+export type Usage = { readonly [Name in 'pins' | 'bytes' | RequestStatus]: number }
+
+/** In this file, all times are unix milliseconds. */
+export interface Account {
+  readonly name: string
+  readonly createdAt: number
+  readonly quota: Quota
+  readonly usage: Usage
+}
+
+export interface AccessToken {
+  readonly id: string
+  readonly account: string
+  readonly label: string
+  readonly scopes: readonly Scope[]
+  readonly createdAt: number
+  readonly expiresAt?: number | undefined
+  readonly revokedAt?: number | undefined
+}
+
+export interface NewAccessToken extends AccessToken {
+  /** The bearer token. Only its hash is stored, so it cannot be shown again. */
+  readonly token: string
+}
+
+export type TokenOptions = Pick<AccessToken, 'account' | 'scopes' | 'expiresAt'> & {
+  readonly label?: string | undefined
+}
+
+/** Tells access tokens from the JSON Web Tokens of `basic_auth_credentials` users, and lets secret scanners find them. */
+export const TOKEN_PREFIX = 'ipfsc_'
+
+/** An account's request to keep a CID pinned. */
+export interface PinRequest {
+  readonly id: string
+  readonly account: string
+  readonly cid: CidText
+  readonly name: string
+  readonly metadata: Readonly<Record<string, string>>
+  readonly origins: readonly MultiaddrText[]
+  readonly mode: PinMode
+  readonly replicationFactorMin: number
+  readonly replicationFactorMax: number
+  /** Unique within the account. */
+  readonly createdAt: number
+  readonly expiresAt?: number | undefined
+  readonly status: RequestStatus
+  /** Why the request has failed. */
+  readonly error?: string | undefined
+  /** The bytes that count towards the quota, once they are known. */
+  readonly size?: number | undefined
+  /** Set for a version of a named pin: the number of replicated versions to keep. */
+  readonly keep?: number | undefined
+}
+
+export const NAME_MATCHES = ['exact', 'iexact', 'partial', 'ipartial'] as const
+export type NameMatch = (typeof NAME_MATCHES)[number]
+
+/** A request must match all given criteria. */
+export interface RequestQuery {
+  readonly cids?: readonly CidText[] | undefined
+  readonly name?: string | undefined
+  /** Default: `exact`. A partial match has no index, and reads the requests that the other criteria select. */
+  readonly match?: NameMatch | undefined
+  readonly statuses?: readonly RequestStatus[] | undefined
+  readonly metadata?: Readonly<Record<string, string>> | undefined
+  /** Both bounds of `createdAt` are exclusive. */
+  readonly before?: number | undefined
+  readonly after?: number | undefined
+  /** The `next` of the previous page. */
+  readonly cursor?: string | undefined
+  /** From 0 to 1,000. Default: 100. */
+  readonly limit?: number | undefined
+  /** Also counts the matches after the cursor. */
+  readonly withCount?: boolean | undefined
+}
+
+/** Requests ordered by account, and newest first within an account. */
+export interface RequestPage {
+  readonly requests: readonly PinRequest[]
+  /** The cursor of the next page, if there is one. It stays valid whatever is added or removed. */
+  readonly next?: string | undefined
+  readonly count?: number | undefined
+}
+
+/** The content to pin. A replication factor of 0 means the cluster default, lowered to the quota. */
+export type WantedPin = Partial<PinOptions> & { readonly cid: CidText }
+
+/** One account's pin requests. The request of another account is REQUEST_NOT_FOUND. Writes may throw QUOTA_EXCEEDED. */
+export interface RequestApi {
+  account(options?: AbortOptions): Promise<Account>
+  list(query: RequestQuery, options?: AbortOptions): Promise<RequestPage>
+  get(id: string, options?: AbortOptions): Promise<PinRequest>
+  /** Always creates a request, even if the account has one for the CID. */
+  create(wanted: WantedPin, options?: ChangeOptions): Promise<PinRequest>
+  /** Creates a request in place of `id`. The old one is no longer listed, but is held until the new one is pinned. */
+  replace(id: string, wanted: WantedPin, options?: ChangeOptions): Promise<PinRequest>
+  /**
+   * Makes a CID the current version of the named pin `wanted.name`. An older version is released once `keep` newer ones
+   * are pinned. `keep` defaults to that of the previous version, or 1.
+   */
+  set(wanted: WantedPin, options?: { readonly keep?: number | undefined } & ChangeOptions): Promise<PinRequest>
+  remove(id: string, options?: ChangeOptions): Promise<PinRequest>
+  /** The addresses of the IPFS nodes that will fetch the content of a request. */
+  delegates(request: PinRequest): Promise<readonly MultiaddrText[]>
+}
+
+/**
+ * Accounts and their tokens (docs/operations/accounts.md). The methods do not check who is calling: that is the job of
+ * the HTTP APIs. The first write throws ACCOUNTS_UNSUPPORTED unless every member supports accounts.
+ */
+export interface AccountsApi {
+  /** Whether an account has ever been created. From then on, no API may serve anonymous requests. */
+  readonly isEnabled: boolean
+  /** Calls `listener` when `isEnabled`, an account or a token may have changed. Returns a function that removes it. */
+  onChange(listener: () => void): () => void
+  /**
+   * Verifies a bearer token against this peer's state. Throws TOKEN_INVALID, or TOKENS_SUSPENDED if this peer could have
+   * missed a revocation. `unknown` as the reason may also mean that the token was created a moment ago on another peer.
+   */
+  authenticate(token: string): AccessToken
+  /** Resolves when this peer knows every token that was created before the call. */
+  catchUp(options?: AbortOptions): Promise<void>
+  /** Counts one API request towards the account's rate. Throws RATE_LIMITED. */
+  throttle(account: string): void
+
+  /** All accounts, by name. */
+  list(options?: AbortOptions): Promise<readonly Account[]>
+  get(name: string, options?: AbortOptions): Promise<Account>
+  /** The first account needs `by.user`, because the operator would otherwise be locked out. Throws ACCOUNT_EXISTS. */
+  create(name: string, quota?: Quota, options?: ChangeOptions): Promise<Account>
+  setQuota(name: string, change: QuotaChange, options?: ChangeOptions): Promise<Account>
+  /**
+   * Revokes the account's tokens and removes it. Throws ACCOUNT_NOT_EMPTY if it has requests, unless `isForced` removes
+   * them too. `undo` of the returned operation restores the account and its requests, but not its tokens.
+   */
+  remove(name: string, options?: { readonly isForced?: boolean } & ChangeOptions): Promise<AccountRemoval>
+
+  /** The tokens of one account or of all, including expired and revoked ones. */
+  tokens(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
+  createToken(token: TokenOptions, options?: ChangeOptions): Promise<NewAccessToken>
+  /** Idempotent. Throws TOKEN_NOT_FOUND. */
+  revokeToken(id: string, options?: ChangeOptions): Promise<AccessToken>
+
+  /** Searches the requests of all accounts. */
+  requests(query: RequestQuery, options?: AbortOptions): Promise<RequestPage>
+}
+
+export interface AccountRemoval {
+  readonly operation: string
+  readonly requests: number
+  readonly tokens: number
+}
