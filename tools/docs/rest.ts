@@ -32,7 +32,7 @@ interface Operation {
   parameters?: readonly Parameter[]
   requestBody?: { content: Content }
   responses: Readonly<Record<string, Response>>
-  security: readonly unknown[]
+  'x-scope': string
 }
 interface Document {
   paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>
@@ -49,14 +49,22 @@ export function restPage(): string {
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ line: `${method.toUpperCase()} ${path}`, operation })),
   )
-  const rows = operations.map(({ line, operation }) => [`[\`${line}\`](#${anchorOf(line)})`, operation.summary])
+  const rows = operations.map(({ line, operation }) => [
+    `[\`${line}\`](#${anchorOf(line)})`,
+    operation['x-scope'],
+    operation.summary,
+  ])
   return `# REST API
 
 The API listens on \`/ip4/127.0.0.1/tcp/9094\` by default; configure it in the \`api.restapi\` section. \`GET /openapi.json\` returns
 this reference as an OpenAPI document. Errors have the body \`{"code": <status>, "message": "..."}\`, with the error code in the
 \`X-Cluster-Error\` header (see [errors](errors.md)).
 
-${table(['route', 'description'], rows)}
+An access token needs the listed scope, and then sees only its own account. \`any\` means any valid credentials, and \`open\` none.
+Administrators can call every route. With the header \`X-Cluster-Account: NAME\`, they act in that account on every route
+whose scope is not \`admin\`.
+
+${table(['route', 'scope', 'description'], rows)}
 
 ${operations.map(({ line, operation }) => section(line, operation)).join('\n\n')}
 
@@ -74,7 +82,7 @@ const anchorOf = (heading: string): string =>
     .replaceAll(' ', '-')
 
 function section(line: string, operation: Operation): string {
-  const { summary, description, parameters = [], requestBody, responses, security } = operation
+  const { summary, description, parameters = [], requestBody, responses } = operation
   const query = parameters.map((each) => [`\`${each.name}\``, each.in, typeText(each.schema), each.description ?? ''])
   const rows = Object.entries(responses).map(([status, response]) => [
     status === 'default' ? 'other' : status,
@@ -88,7 +96,7 @@ function section(line: string, operation: Operation): string {
   const columns = ['status', 'body', 'meaning', ...(hasHeaders ? ['headers'] : [])]
   return [
     `## ${line}`,
-    [summary, description ?? '', security.length === 0 ? 'No authentication required.' : '']
+    [summary, description ?? '', operation['x-scope'] === 'open' ? 'No authentication required.' : '']
       .filter((text) => text)
       .join(' '),
     ...(query.length === 0 ? [] : [table(['parameter', 'in', 'type', 'meaning'], query)]),

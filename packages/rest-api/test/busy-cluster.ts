@@ -11,6 +11,7 @@ import {
 } from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeReadyStatus } from '@cluster/testkit'
 import type { Route } from '../src/contract/route.ts'
+import { ACCOUNT, withAccounts } from './busy-accounts.ts'
 import type { RawRequest } from './raw-request.ts'
 import { fakeApi } from './server-for-test.ts'
 
@@ -39,12 +40,22 @@ export const STEP: RestoredPin = {
   isUnderReplicated: true,
 }
 
-/** A valid request for a route. */
 export const INVITATION: Invitation = {
   ...{ id: '0123456789abcdef', peer: OTHER, state: 'open' },
   ...{ expiresAt: Date.UTC(2030, 0), uses: 2, usedBy: [OTHER] },
 }
 
+const BODIES: Readonly<Record<NonNullable<Route['body']>, string>> = {
+  json: JSON.stringify({ peer_id: OTHER }),
+  multipart: UPLOAD,
+  changes: CHANGES,
+  lines: BACKUP,
+  NewAccount: '{"name":"acme"}',
+  QuotaChange: '{"quota":{"pins":1}}',
+  TokenOptions: '{"account":"acme","scopes":["read"]}',
+}
+
+/** A valid request for a route. */
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
   method,
   path: path
@@ -52,13 +63,12 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace('*', CID)
     .replace(':peer', OTHER)
     .replace(':operation', OPERATION.operation)
+    .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
+    .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
-  ...(body === 'json' ? { body: JSON.stringify({ peer_id: OTHER }) } : {}),
-  ...(body === 'multipart' ? { body: UPLOAD } : {}),
-  ...(body === 'changes' ? { body: CHANGES } : {}),
-  ...(body === 'lines' ? { body: BACKUP } : {}),
+  ...(body !== undefined && { body: BODIES[body] }),
 })
 export const headersOf = ({ body }: Route, accept: string): [string, string][] => [
   ['Accept', accept],
@@ -128,7 +138,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       { type: 'replaced', index: 3 },
     ]
   }
-  return Object.assign(api, {
+  return Object.assign(withAccounts(api), {
     fileAt: async () => ({
       ...ENTRY,
       read: async function* () {

@@ -15,6 +15,7 @@ import {
 } from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
+import type { AccountCalls } from '../src/client/account-calls.ts'
 import { createClient, type RestClient, RestError } from '../src/client/index.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
@@ -25,6 +26,7 @@ const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 /** The client methods that can also be implemented directly on a ClusterApi. */
 type Access = Omit<
   RestClient,
+  | keyof AccountCalls
   | 'token'
   | 'login'
   | 'logout'

@@ -16,6 +16,14 @@ const FORM: [string, string][] = [['Content-Type', 'application/x-www-form-urlen
 const DRY_RUNS = ['dry-run=true', 'dry_run=1', 'dryRun=True', 'DRY-RUN=yes', 'dryrun', 'isDryRun=true', 'dry-rn=true']
 
 const WRITES = Object.values<Route>(ROUTES).filter(({ method }) => method !== 'GET')
+/** These routes accept no parameters at all, and have their own error message. */
+const WITHOUT_PARAMETERS: readonly Route[] = [
+  ROUTES.purge,
+  ROUTES.purgeAll,
+  ROUTES.createAccount,
+  ROUTES.setQuota,
+  ROUTES.createToken,
+]
 const BOOLEANS = WRITES.flatMap((route) =>
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
 )
@@ -28,10 +36,12 @@ async function serve({ method, path, body: kind }: Route) {
     calls.push(`${name}(${options.map(([key]) => key)})`)
     throw new Error('recorded')
   }
-  const api = new Proxy<ClusterApi>(fakeApi(), {
-    get: (_, name) =>
-      name === 'then' ? undefined : name === 'version' ? () => '1' : (...args: unknown[]) => record(String(name), args),
-  })
+  const recording = <T extends object>(target: T, fixed: Readonly<Record<PropertyKey, unknown>>): T =>
+    new Proxy(target, {
+      get: (_, name) => (name in fixed ? fixed[name] : (...args: unknown[]) => record(String(name), args)),
+    })
+  const accounts = recording({}, { isEnabled: false, onChange: () => () => {} })
+  const api = recording<ClusterApi>(fakeApi(), { accounts, version: () => '1' })
   const { port } = await startServer(api)
   const target = path
     .replace(':peer', PEER)
@@ -86,9 +96,7 @@ test.each(WRITES)('$method $path never ignores a dry run', async (route) => {
     )
   if (route.body === undefined)
     for (const body of ['dry_run=true', '{"dryRun":true}']) expect(await ask('', body), body).toMatch(/^400 .*dry/)
-  // Skip the purge routes, which accept no parameters at all and have their own error message.
-  if (route !== ROUTES.purge && route !== ROUTES.purgeAll)
-    expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
+  if (!WITHOUT_PARAMETERS.includes(route)) expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
 })
 
 describe('the IPFS proxy', () => {

@@ -1,4 +1,5 @@
 /* Exports shared by the Node and browser entry points. */
+export type { WhoAmI } from '../contract/account-json.ts'
 export type { BulkPathChange } from '../contract/history-json.ts'
 export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'

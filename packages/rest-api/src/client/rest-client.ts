@@ -27,9 +27,11 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
+import { ACCOUNT_HEADER } from '../contract/account-json.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
+import { type AccountCalls, accountCalls } from './account-calls.ts'
 import { type AdminCalls, adminCalls } from './admin-calls.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
@@ -54,6 +56,11 @@ export interface ClientOptions {
   /** Use https for hosts given as multiaddress. */
   readonly tls?: boolean
   readonly auth?: Credentials
+  /**
+   * Makes an administrator act in this account: pins, uploads, listings, events and history are then the account's. Go
+   * peers and earlier releases ignore this option.
+   */
+  readonly account?: string | undefined
   /** Timeout for a request, including reading its response. The default is 0, which means no limit. */
   readonly timeoutMs?: number
   readonly transport: Transport
@@ -63,6 +70,7 @@ export const CLIENT_OPTIONS = {
   host: true,
   tls: true,
   auth: true,
+  account: true,
   timeoutMs: true,
   transport: true,
 } as const satisfies Record<keyof ClientOptions, true>
@@ -122,7 +130,14 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
  * iterable sends its request when the iteration starts.
  */
-export interface RestClient extends OperatorCalls, AdminCalls, BulkCalls, HistoryCalls, ContentCalls, InvitationCalls {
+export interface RestClient
+  extends OperatorCalls,
+    AdminCalls,
+    BulkCalls,
+    HistoryCalls,
+    ContentCalls,
+    InvitationCalls,
+    AccountCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
@@ -183,7 +198,7 @@ export interface RestClient extends OperatorCalls, AdminCalls, BulkCalls, Histor
   peerLog(peer: PeerId, options?: CallOptions): Promise<readonly string[]>
   /** A peer's effective configuration, without secrets. Go peers respond with 404. */
   peerConfig(peer: PeerId, options?: CallOptions): Promise<readonly ConfigValue[]>
-  /** Sets a session cookie, which a browser then sends in place of `auth`. */
+  /** Sets a session cookie, which a browser then sends in place of `auth`: a password or an access token. */
   login(options?: CallOptions): Promise<void>
   logout(options?: CallOptions): Promise<void>
   metricNames(options?: CallOptions): Promise<readonly string[]>
@@ -259,7 +274,10 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),
     transport: options.transport,
-    headers: authorization(options.auth),
+    headers: {
+      ...authorization(options.auth),
+      ...(options.account !== undefined && { [ACCOUNT_HEADER]: options.account }),
+    },
     timeoutMs: options.timeoutMs ?? 0,
   })
   const { codec: addedOutput } = ROUTES.add.answer
@@ -274,6 +292,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     ...adminCalls(exchange),
     ...bulkCalls(exchange),
     ...invitationCalls(exchange),
+    ...accountCalls(exchange),
     ...historyCalls(exchange),
     ...contentCalls(exchange),
     id: (o) => exchange.one('id', o),

@@ -1,4 +1,5 @@
 export { formatTime, jsonString, parseTime, pinTypeOf } from '@cluster/interface'
+export type { Access } from './access.ts'
 export { anyJson, type Codec } from './codec.ts'
 export { parseJson } from './json-values.ts'
 export type { Answer, Method, Parameter, Route } from './route.ts'

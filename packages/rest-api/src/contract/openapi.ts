@@ -2,7 +2,7 @@ import { PIN_TYPE_NAMES } from '@cluster/interface'
 import * as z from 'zod'
 import { AGE_HEADERS } from './age-headers.ts'
 import { NDJSON } from './in-band-error.ts'
-import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } from './parameters.ts'
+import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, REQUEST_QUERY, SELECTION, STATUS_FILTER } from './parameters.ts'
 import type { Parameter, Route } from './route.ts'
 import { PATH_NAMESPACES, ROUTES } from './routes.ts'
 import { SCHEMAS } from './schemas.ts'
@@ -29,9 +29,10 @@ const queryParameter = (parameter: Parameter): Json => {
 const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
   peer: { description: 'peer id', schema: { type: 'string' } },
-  name: { description: 'metric name', schema: { type: 'string' } },
+  account: { description: 'account name', schema: { type: 'string' } },
+  name: { description: 'name of the metric or pin', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
-  id: { description: 'id of an invitation', schema: { type: 'string' } },
+  id: { description: 'id of the invitation, token or pin request', schema: { type: 'string' } },
   namespace: { description: 'path namespace', schema: { type: 'string', enum: PATH_NAMESPACES } },
   path: { description: 'the rest of the path; may contain slashes', schema: { type: 'string' } },
 }
@@ -136,6 +137,9 @@ const successOf = ({ answer, query }: Route): Json => {
 
 const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
   json: json({ type: 'object', properties: { peer_id: { type: 'string' } }, required: ['peer_id'] }),
+  NewAccount: json(reference('NewAccount')),
+  QuotaChange: json(reference('QuotaChange')),
+  TokenOptions: json(reference('TokenOptions')),
   lines: { content: { [NDJSON]: { schema: reference('BackupLine') } } },
   changes: { content: { [NDJSON]: { schema: reference('BulkLine') } } },
   multipart: {
@@ -157,6 +161,7 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
 const WITH_METADATA: readonly (readonly [readonly Parameter[], string])[] = [
   [PIN_OPTIONS, 'Pass pin metadata as `meta-KEY=value` parameters.'],
   [SELECTION, 'Filter by metadata with `meta-KEY=value` parameters.'],
+  [REQUEST_QUERY, 'Filter by metadata with `meta-KEY=value` parameters.'],
 ]
 const descriptionOf = ({ query }: Route): Json => {
   const [, description] = WITH_METADATA.find(([[first]]) => first !== undefined && query.includes(first)) ?? []
@@ -172,7 +177,8 @@ const operationOf = (name: string, route: Route): Json => {
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(route.body === undefined ? {} : { requestBody: { required: true, ...BODIES[route.body] } }),
     responses: { ...successOf(route), default: ERROR },
-    security: route.open ? [] : [{}, { basic: [] }, { token: [] }],
+    'x-scope': route.access,
+    security: route.access === 'open' ? [] : [{}, { basic: [] }, { token: [] }],
   }
 }
 
@@ -208,7 +214,7 @@ export const openApiDocument = (version: string): Json => ({
     schemas: schemasOf(),
     securitySchemes: {
       basic: { type: 'http', scheme: 'basic' },
-      token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
+      token: { type: 'http', scheme: 'bearer', description: 'An access token, or a JWT from `POST /token`.' },
     },
   },
 })

@@ -134,3 +134,25 @@ export const DOWNLOAD_OPTIONS: readonly Parameter[] = [
   { name: 'entity-bytes', type: 'string', text: 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.' },
   { name: 'car-dups', type: 'string', text: '`y` repeats a block in a CAR wherever it is linked. Default: `n`.' },
 ]
+
+export const REMOVE_REQUESTS = boolean('force', "also remove the account's pin requests")
+export const TOKENS_ACCOUNT = string('account', 'only tokens of this account')
+export const NAMED_CID = string('cid', 'the CID of the new version')
+export const NAMED_PATH = string('path', 'an IPFS path to resolve, in place of `cid`')
+export const KEEP = integer(
+  'keep',
+  'an older version is released once this many newer ones are pinned; the default is that of the previous version, or 1',
+)
+
+/** Filter and pagination parameters for pin requests. Metadata has the form `meta-KEY=value`. */
+export const REQUEST_QUERY: readonly Parameter[] = [
+  list('cid', 'only requests for these CIDs'),
+  string('name', 'only requests with this name'),
+  string('match', 'how `name` is compared: exact (default), iexact, partial or ipartial'),
+  list('status', 'statuses to list: queued, pinning, pinned, failed'),
+  string('before', 'only requests created before this RFC 3339 time'),
+  string('after', 'only requests created after this RFC 3339 time'),
+  string('cursor', 'the `next` of the previous page'),
+  integer('limit', 'maximum number of requests, up to 1000; the default is 100'),
+  boolean('count', 'also count the matches after the cursor'),
+]

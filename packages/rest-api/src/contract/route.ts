@@ -1,4 +1,5 @@
 import type { AddedOutput } from '@cluster/interface'
+import type { Access } from './access.ts'
 import type { Codec } from './codec.ts'
 
 export type Method = 'GET' | 'POST' | 'DELETE'
@@ -35,10 +36,12 @@ export interface Route<T = unknown> {
   readonly method: Method
   /** `:name` matches one path segment, and `*` the rest of the path. */
   readonly path: string
+  readonly access: Access
   readonly text: string
   readonly query: readonly Parameter[]
-  readonly body?: 'json' | 'multipart' | 'lines' | 'changes'
+  /** The kind of the request body, or the name of its JSON schema. */
+  readonly body?: 'json' | 'multipart' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
   readonly answer: Answer<T>
-  /** The route needs no credentials. */
+  /** Whether `access` is `open`. */
   readonly open?: true
 }

@@ -1,5 +1,6 @@
 import { PEER_ROLES, PEER_STATES, STATUS_NAMES, SYNC_STATES } from '@cluster/interface'
 import * as z from 'zod'
+import { ACCOUNT_SCHEMAS } from './account-schemas.ts'
 import { cid, count, enumOf, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time } from './common-schemas.ts'
 import { HISTORY_SCHEMAS } from './history-schemas.ts'
 import { INVITATION_STATES } from './invitation-json.ts'
@@ -288,6 +289,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     }),
   ]),
   ...HISTORY_SCHEMAS,
+  ...ACCOUNT_SCHEMAS,
   ConfigValues: z.array(
     z.strictObject({
       key: z.string().meta({ description: 'dotted path in service.json' }),

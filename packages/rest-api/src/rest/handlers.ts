@@ -1,4 +1,5 @@
 import {
+  type AccountView,
   type ChangeOptions,
   type Clock,
   type ClusterApi,
@@ -24,6 +25,7 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import { accountHandlers, requestHandlers } from './accounts.ts'
 import { adminHandlers } from './admin.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import { downloadOf } from './content-request.ts'
@@ -151,6 +153,7 @@ export const createHandlers = (
   api: ClusterApi,
   clock: Clock,
   credentials: Credentials,
+  view?: AccountView,
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
   const { tokenFor, login, logout } = credentials
   const optionsOf = ({ query }: RestRequest) => parsePinOptions(query, clock)
@@ -239,6 +242,8 @@ export const createHandlers = (
       return api.overview({ signal })
     },
     ...protectedPeerHandlers(api, peerOf),
+    ...accountHandlers(api),
+    ...requestHandlers(api, view, clock),
     ...invitationHandlers(api, credentials),
     login: (request) => request.setHeader('set-cookie', login(request.raw, request)),
     logout: (request) => request.setHeader('set-cookie', logout(request.raw)),

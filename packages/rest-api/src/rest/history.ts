@@ -11,13 +11,13 @@ import {
   RESTORED_MAX,
   RESTORED_MIN,
 } from '../contract/parameters.ts'
-import type { Parameter } from '../contract/route.ts'
 import { parseCidText } from '../http/ids.ts'
-import { type Query, repeatedNames } from '../http/query.ts'
+import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import { bulkLinesOf } from './bulk-body.ts'
 import type { Handlers } from './handler-types.ts'
+import { integerOf } from './integer-parameter.ts'
 
 const OPERATIONS_MAX = 10_000
 /** Limits for draining the upload after an error. Browsers only read the response once they have sent everything. */
@@ -29,19 +29,6 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 const supported = <T>(method: T | undefined): T => {
   if (method === undefined) throw badRequest('this peer does not keep a history')
   return method
-}
-
-/**
- * Parses an optional integer parameter. An empty value is rejected, so that an unset shell variable cannot silently
- * remove a limit.
- */
-function integerOf(query: Query, { name }: Parameter, min: number, max = 2 ** 31 - 1): number | undefined {
-  const text = query.get(name)
-  if (text === undefined) return undefined
-  if (repeatedNames(query).includes(name)) throw badRequest(`parameter ${name} invalid: it has conflicting values`)
-  const value = Number(text)
-  if (/^-?\d+$/.test(text) && value >= min && value <= max) return value
-  throw badRequest(`parameter ${name} invalid: ${JSON.stringify(text)} is not an integer from ${min} to ${max}`)
 }
 
 function commandOf(query: Query): { command?: string } {

@@ -95,7 +95,7 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): R
 }
 
 /** The routes that accept pin options in the request body, although the route table declares no body for them. */
-const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath])
+const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath, ROUTES.setNamedPin])
 const BODY_LIMIT = 64 * 1024
 
 /** The routes that other websites must not read, although the default CORS settings let them read the pinset. */
@@ -111,6 +111,17 @@ const PRIVATE: ReadonlySet<Route> = new Set([
   ROUTES.reloadConfig,
   ROUTES.invite,
   ROUTES.invitations,
+  ROUTES.whoAmI,
+  ROUTES.accounts,
+  ROUTES.account,
+  ROUTES.createAccount,
+  ROUTES.setQuota,
+  ROUTES.removeAccount,
+  ROUTES.tokens,
+  ROUTES.createToken,
+  ROUTES.revokeToken,
+  ROUTES.requests,
+  ROUTES.request,
 ])
 
 /** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
@@ -143,7 +154,7 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         method: route.method,
         url,
         exposeHeadRoute: route.answer.kind === 'file',
-        config: { ...(route.open && { isOpen: true }), ...(PRIVATE.has(route) && { isPrivate: true }) },
+        config: { ...(route.access === 'open' && { isOpen: true }), ...(PRIVATE.has(route) && { isPrivate: true }) },
         handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),
       })
     }

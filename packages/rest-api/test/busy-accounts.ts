@@ -1,0 +1,48 @@
+import type { AccessToken, Account, AccountsApi, AccountView, ClusterApi, PinRequest } from '@cluster/interface'
+
+export const ACCOUNT: Account = {
+  name: 'acme',
+  createdAt: 1_767_225_600_001,
+  quota: { pins: 0, bytes: 2 ** 50 },
+  usage: { pins: 10, bytes: 2 ** 40, queued: 1, pinning: 2, pinned: 3, failed: 4 },
+}
+
+export const TOKEN: AccessToken = {
+  ...{ id: 'fedcba9876543210', account: ACCOUNT.name, label: 'a "label" <&>', scopes: ['read', 'add'] },
+  ...{ createdAt: 1_767_225_600_002, expiresAt: Date.UTC(2130, 0) },
+}
+
+export const REQUEST: PinRequest = {
+  ...{ id: 'r1', account: ACCOUNT.name, cid: 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6', name: 'ü "<a>"' },
+  ...{ metadata: { k: 'v' }, origins: [], mode: 'direct', replicationFactorMin: 1, replicationFactorMax: 2 },
+  ...{ createdAt: 1_767_225_600_003, status: 'failed', error: 'an <error>', size: 0, keep: 3 },
+}
+
+const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
+
+/** Adds accounts that return non-empty data on every route, but are not enabled. */
+export function withAccounts<Api extends ClusterApi>(api: Api) {
+  const accounts: AccountsApi = {
+    isEnabled: false,
+    onChange: () => () => {},
+    authenticate: () => TOKEN,
+    catchUp: async () => {},
+    throttle: () => {},
+    list: async () => [ACCOUNT],
+    get: async () => ACCOUNT,
+    create: async () => ACCOUNT,
+    setQuota: async () => ACCOUNT,
+    remove: async () => ({ operation: '1f2e3d4c', requests: 2, tokens: 1 }),
+    tokens: async () => [TOKEN],
+    createToken: async () => ({ ...TOKEN, token: 'secret' }),
+    revokeToken: async () => ({ ...TOKEN, revokedAt: 1_767_225_600_004 }),
+    requests: async () => PAGE,
+  }
+  const one = async () => REQUEST
+  const requests: AccountView['requests'] = {
+    ...{ account: async () => ACCOUNT, list: async () => PAGE, delegates: async () => [] },
+    ...{ get: one, create: one, replace: one, set: one, remove: one },
+  }
+  const view: AccountView = Object.assign(Object.create(api), { requests })
+  return Object.assign(api, { accounts, viewOf: () => view })
+}
