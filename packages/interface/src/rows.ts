@@ -4,7 +4,8 @@ import type { AbortOptions } from './runtime.ts'
 export interface RowRange extends AbortOptions {
   readonly gt: string
   readonly lt: string
-  /** Rows per chunk. */
+  readonly isReversed?: boolean
+  /** The size of the first chunk, for a reader that may need no more. */
   readonly chunk?: number
 }
 

@@ -31,6 +31,7 @@ export { type LoadedStore, PinStore, type PinStoreOptions } from './pin-store.ts
 export { type PinOverrides, type PinTextOptions, PinTextReader } from './pin-text.ts'
 export { pinWrite } from './pin-write.ts'
 export { type Difference, differencesOf, differingKeys } from './pinset-difference.ts'
+export { ALL_ROWS, rowRecord } from './rows.ts'
 export { stateHash } from './state-hash.ts'
 export type { Level, StateStores } from './stores.ts'
 export { WriteBuffer } from './write-buffer.ts'

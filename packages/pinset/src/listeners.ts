@@ -1,24 +1,24 @@
-import type { Logger, StateChange, StateListener } from '@cluster/interface'
+import type { Logger } from '@cluster/interface'
 
-export class StateListeners {
+/** Listeners to the store. One that throws does not affect the store or the others. */
+export class Listeners<T> {
   readonly #logger: Logger
-  readonly #all = new Set<StateListener>()
+  readonly #all = new Set<(value: T) => void>()
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
   /** Returns a function that removes the listener. */
-  add(listener: StateListener): () => void {
+  add(listener: (value: T) => void): () => void {
     this.#all.add(listener)
     return () => void this.#all.delete(listener)
   }
 
-  notify(changes: readonly StateChange[]): void {
-    if (changes.length === 0) return
+  notify(value: T): void {
     for (const listener of this.#all) {
       try {
-        listener(changes)
+        listener(value)
       } catch (err) {
         this.#logger.error('a pin state listener failed', { err })
       }

@@ -5,13 +5,16 @@ import type * as z from 'zod'
 import { CidSet } from './cid-set.ts'
 import { PinSum } from './digest.ts'
 import { keyOfRecord } from './pin-record.ts'
+import { splitRowRecord } from './rows.ts'
 import { Meta, type StoreMeta } from './store-meta.ts'
 import type { Level } from './stores.ts'
 
-/** The layout of a store: one record per pin, plus a metadata record with the pin count and the applied index. */
+/** The layout of a store: a metadata record with the pin count and the applied index, one record per pin, and rows. */
 
 /** The key of the metadata record. No CID starts with a zero byte, so this key sorts before all pins. */
 export const META_KEY = Uint8Array.of(0)
+/** All pins sort before this key, since no CID starts with such a byte. */
+const PINS_END = Uint8Array.of(0xfe)
 
 /**
  * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several
@@ -51,7 +54,7 @@ type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
 
 /** Yields records in key order, from one consistent view. */
 export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
-  const options = { ...range, highWaterMarkBytes: READ_AHEAD }
+  const options = { ...range, lt: PINS_END, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.values(options)
   const read = () => {
     const reading = iterator.nextv(LIST_CHUNK)
@@ -87,7 +90,7 @@ export async function keyAfter(
   { signal, onKeys }: SkipOptions,
 ): Promise<Uint8Array> {
   if (skip === 0) return key
-  const options = { gt: key, limit: skip, highWaterMarkBytes: READ_AHEAD }
+  const options = { gt: key, lt: PINS_END, limit: skip, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.keys(options)
   try {
     let done = 0
@@ -104,7 +107,7 @@ export async function keyAfter(
   }
 }
 
-/** Fills an empty store, and returns its `StoreMeta`. */
+/** Fills an empty store with pin records and row records, and returns its `StoreMeta`. */
 export const fillStore = async (
   level: Level,
   applied: number,
@@ -118,12 +121,17 @@ export const fillStore = async (
   try {
     for await (const chunk of pins) {
       for (const record of chunk) {
+        const row = splitRowRecord(record)
+        if (row !== undefined) {
+          batch.put(row[0], row[1])
+          continue
+        }
         const key = keyOfRecord(record)
+        written.count++
         seen.add(cidFromBytes(key))
         written.sum.add(record)
         batch.put(key, record)
       }
-      written.count += chunk.length
       if (batch.length < LOAD_BATCH) continue
       // One batch is written while the next one is read.
       await writing

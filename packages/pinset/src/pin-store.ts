@@ -9,6 +9,10 @@ import {
   type Pinset,
   type PinsetView,
   type PinWrite,
+  type Row,
+  type RowRange,
+  type Rows,
+  type RowWrite,
   type StateChange,
   type StateJournal,
   type StateListener,
@@ -17,12 +21,13 @@ import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from './cid-set.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { Digests } from './digest.ts'
-import { StateListeners } from './listeners.ts'
+import { Listeners } from './listeners.ts'
 import { computeDigest, fillStore, metaPut, readMeta, readRecords } from './pin-level.ts'
 import { decodePinRecord } from './pin-record.ts'
 import { viewOf } from './pinset-view.ts'
 import { PositionCache } from './position-cache.ts'
 import { RecentRecords } from './recent-records.ts'
+import { rowId, rowKey, rowValue, scanRows } from './rows.ts'
 import type { StoreMeta } from './store-meta.ts'
 import { StoreUse } from './store-use.ts'
 import type { Level, StateStores } from './stores.ts'
@@ -40,6 +45,7 @@ export interface LoadedStore {
   readonly meta: StoreMeta
 }
 
+type Stored = Pick<PinWrite, 'key' | 'value'>
 type View = ReturnType<Level['snapshot']>
 
 /** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
@@ -54,15 +60,18 @@ const SYNC_LOOKUPS_MAX = 64
  * This peer's pinset, stored on disk in the byte order of the CIDs. It is never fully loaded into memory.
  *
  * Changes are written to the store shortly after they are applied, together with the applied index. If a crash loses
- * the latest ones, the consensus provider replays them. That is safe, since a write does not depend on the previous state.
+ * the latest ones, the consensus provider replays them from that index.
  *
  * Call `commit`, `skipTo` and `replaceWith` one at a time. Reads may run concurrently.
  */
 export class PinStore implements Pinset {
+  /** Other replicated data, which is written atomically with the pins. */
+  readonly rows: Rows = { get: (key) => this.#row(key), scan: (range) => this.#scan(range) }
   readonly #stores: StateStores
   readonly #logger: Logger
   readonly #journal: StateJournal | undefined
-  readonly #listeners: StateListeners
+  readonly #listeners: Listeners<readonly StateChange[]>
+  readonly #rowListeners: Listeners<readonly RowWrite[] | undefined>
   readonly #watch: DamageWatch
   /** Stores that were replaced, and still have readers or are being deleted. */
   readonly #replaced = new Set<StoreUse>()
@@ -74,7 +83,7 @@ export class PinStore implements Pinset {
    */
   #everHeld: CidSet | undefined
   /** Changes that are applied, but not written to the store yet. */
-  readonly #unwritten: WriteBuffer<PinWrite>
+  readonly #unwritten: WriteBuffer<Stored>
   #current: StoreUse
   #applied: number
   /** The log index up to which changes have been written to the store. */
@@ -93,7 +102,8 @@ export class PinStore implements Pinset {
     this.#logger = options.logger
     this.#journal = options.journal
     this.#journal?.opened(meta.applied)
-    this.#listeners = new StateListeners(options.logger)
+    this.#listeners = new Listeners(options.logger)
+    this.#rowListeners = new Listeners(options.logger)
     this.#watch = new DamageWatch(options.stores, options.clock)
     this.#current = new StoreUse(level)
     this.#applied = meta.applied
@@ -156,6 +166,11 @@ export class PinStore implements Pinset {
     return this.#listeners.add(listener)
   }
 
+  /** Like `onChange`. The argument is undefined if all rows were replaced. */
+  onRows(listener: (writes: readonly RowWrite[] | undefined) => void): () => void {
+    return this.#rowListeners.add(listener)
+  }
+
   /**
    * Sets the listener for disk corruption. Once corruption is found, all reads throw, and the next `open` starts with
    * an empty store.
@@ -165,8 +180,12 @@ export class PinStore implements Pinset {
   }
 
   async get(cid: CidText): Promise<Pin | undefined> {
+    return this.getSync(cid)
+  }
+
+  getSync(cid: CidText): Pin | undefined {
     try {
-      const value = this.#record(cid)
+      const value = this.#everHeld?.has(cid) === false ? this.#assertReadable() : this.#lookUp(cid, cidToBytes)
       return value === undefined ? undefined : decodePinRecord(value, cid)
     } catch (err) {
       throw this.#readError(err)
@@ -201,11 +220,16 @@ export class PinStore implements Pinset {
   }
 
   /** Applies writes in the order of their indexes, and advances the applied index to `applied`. Throws DISK_FAILED. */
-  async commit(writes: readonly PinWrite[], applied: number): Promise<void> {
-    await this.#applyWrites(writes)
+  async commit(writes: readonly PinWrite[], applied: number, rows: readonly RowWrite[] = []): Promise<void> {
+    const records = await this.#recordsOf(writes)
+    // No `await` until the index has advanced: a flush in between would store changes that a restart applies again.
+    this.#applyWrites(writes, records)
+    for (const { key, value } of rows)
+      this.#unwritten.put(rowId(key), { key: rowKey(key), value: value === undefined ? undefined : Buffer.from(value) })
     this.#applied = applied
     this.#digests.advance(applied)
-    this.#listeners.notify(writes.map(changeOf))
+    if (rows.length > 0) this.#rowListeners.notify(rows)
+    if (writes.length > 0) this.#listeners.notify(writes.map(changeOf))
     await this.#unwritten.room()
   }
 
@@ -245,6 +269,7 @@ export class PinStore implements Pinset {
     this.#count = meta.count
     this.#digests = new Digests(meta)
     this.#unsummed = undefined
+    this.#rowListeners.notify(undefined)
     this.#listeners.notify([{ type: 'replaced', index: applied }])
     this.#replaced.add(old)
     old.whenUnused(() => void this.#remove(old))
@@ -288,26 +313,51 @@ export class PinStore implements Pinset {
     this.#replaced.delete(old)
   }
 
-  /** Looks up the record of a CID synchronously, since the thread pool would take five times as long as the lookup. */
-  #record(cid: CidText): Uint8Array | undefined {
+  /** Looks up a key synchronously, since the thread pool would take five times as long as the lookup. */
+  #lookUp(id: string, keyOf: (id: string) => Uint8Array): Uint8Array | undefined {
+    this.#assertReadable()
+    const unwritten = this.#unwritten.get(id)
+    if (unwritten !== undefined) return unwritten.value
+    if (this.#recent.has(id)) return this.#recent.get(id)
+    const value = this.#current.level.getSync(keyOf(id))
+    this.#recent.set(id, value)
+    return value
+  }
+
+  #assertReadable(): undefined {
     if (this.#isClosed) throw new Error('the state is closed')
     this.#watch.throwIfDamaged()
-    const unwritten = this.#unwritten.get(cid)
-    if (unwritten !== undefined) return unwritten.value
-    if (this.#recent.has(cid)) return this.#recent.get(cid)
-    if (this.#everHeld?.has(cid) === false) return undefined
-    const value = this.#current.level.getSync(cidToBytes(cid))
-    this.#recent.set(cid, value)
-    return value
+  }
+
+  #row(key: string): string | undefined {
+    try {
+      return rowValue(this.#lookUp(rowId(key), () => rowKey(key)))
+    } catch (err) {
+      throw this.#readError(err)
+    }
+  }
+
+  async *#scan(range: RowRange): AsyncGenerator<readonly Row[]> {
+    await this.#settle()
+    const use = this.#current
+    const release = use.acquire()
+    try {
+      await this.#watch.verifyIntact(use.level)
+      yield* scanRows(use.level, range)
+    } catch (err) {
+      range.signal?.throwIfAborted()
+      throw this.#readError(err)
+    } finally {
+      release()
+    }
   }
 
   /** Resolves when all applied changes and the applied index have been written to the store. */
   async #settle(): Promise<void> {
-    if (this.#stored !== this.#applied) await this.#unwritten.flush()
+    if (this.#stored !== this.#applied || !this.#unwritten.isEmpty) await this.#unwritten.flush()
   }
 
-  async #applyWrites(writes: readonly PinWrite[]): Promise<void> {
-    const records = await this.#recordsOf(writes)
+  #applyWrites(writes: readonly PinWrite[], records: Map<CidText, Uint8Array | undefined>): void {
     for (const write of writes) {
       const { index, cid, value } = write
       const before = records.get(cid)
@@ -321,7 +371,7 @@ export class PinStore implements Pinset {
     }
   }
 
-  async #write(writes: ReadonlyMap<CidText, PinWrite>): Promise<void> {
+  async #write(writes: ReadonlyMap<string, Stored>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure
     const applied = this.#applied
     try {
