@@ -1,25 +1,30 @@
 import type { CidText } from '@cluster/interface'
 import { fingerprintOf, releasePages, withOwnPages } from '@cluster/pinset'
-import { newOperation, type Operation, type OperationKind } from './operation.ts'
+import { NO_ACCOUNT, newOperation, type Operation, type OperationKind } from './operation.ts'
 
 const KINDS: readonly OperationKind[] = ['pin', 'unpin', 'remote']
 /**
- * Field offsets within a record. `before` is the position of the previous record in the same hash bucket, and `number`
- * is a sequence number. A record ends with the CID, followed by the operation's `shape` string.
+ * Field offsets within a record. `before` is the position of the previous record in the same hash bucket, `next` that
+ * of the account's next record, and `number` is a sequence number within the account, modulo 2^32. A record ends with
+ * the CID, the operation's `shape` string and the account.
  */
 const AT = {
   before: 0,
-  createdAt: 8,
-  changedAt: 16,
-  queuedAt: 24,
-  number: 32,
+  next: 6,
+  number: 12,
+  createdAt: 16,
+  changedAt: 24,
+  queuedAt: 32,
   cidBytes: 40,
   shapeBytes: 42,
-  kind: 44,
-  priority: 45,
-  isDeleted: 46,
-  cid: 47,
+  accountBytes: 44,
+  kind: 45,
+  priority: 46,
+  isDeleted: 47,
+  cid: 48,
 } as const
+const POSITION_BYTES = 6
+const ACCOUNT_BYTES_MAX = 255
 /** Maximum size of a record in bytes. A new page is started when the current one has less room than this. */
 const RECORD_MAX = 4096
 const PAGE_BYTES = 1024 * 1024
@@ -31,10 +36,18 @@ const BUCKETS = 2 ** 18
  */
 const DELETED_MAX = 10_000
 
+/** The linked list of one account's records. The record at `first` is never a deleted one. */
+interface Chain {
+  first: number
+  last: number
+  size: number
+  pushed: number
+}
+
 /**
- * A FIFO queue of pin and unpin operations that have never been attempted, packed into buffers as binary records. A
- * record takes 110 bytes, whereas an operation object takes 500, and a million objects make every V8 garbage collection
- * slow.
+ * Pin and unpin operations that have never been attempted, packed into buffers as binary records, with a FIFO order for
+ * each account. A record takes 110 bytes, whereas an operation object takes 500, and a million objects make every V8
+ * garbage collection slow.
  *
  * A record's position is a byte offset across all pages. Positions only grow, so any position before the head is stale.
  */
@@ -48,7 +61,7 @@ export class Backlog {
    */
   #head = PAGE_BYTES
   #tail = PAGE_BYTES
-  #pushed = 0
+  readonly #chains = new Map<string, Chain>()
   #size = 0
   #deleted = 0
 
@@ -56,29 +69,40 @@ export class Backlog {
     return this.#size
   }
 
+  /** The accounts that have operations in the backlog. */
+  get accounts(): Iterable<string> {
+    return this.#chains.keys()
+  }
+
   /**
    * Appends an operation, whose CID must not be in the backlog yet. Returns false if the operation is too large for a
    * record, or if the backlog has too many deleted records.
    */
-  push({ cid, shape, kind, priority, createdAt, changedAt, queuedAt }: Operation): boolean {
-    const [cidBytes, shapeBytes] = [Buffer.byteLength(cid), Buffer.byteLength(shape)]
-    if (AT.cid + cidBytes + shapeBytes > RECORD_MAX || this.#deleted > this.#size + DELETED_MAX) return false
+  push({ cid, shape, account, kind, priority, createdAt, changedAt, queuedAt }: Operation): boolean {
+    const [cidBytes, shapeBytes, accountBytes] = [
+      Buffer.byteLength(cid),
+      Buffer.byteLength(shape),
+      Buffer.byteLength(account),
+    ]
+    if (AT.cid + cidBytes + shapeBytes + accountBytes > RECORD_MAX || accountBytes > ACCOUNT_BYTES_MAX) return false
+    if (this.#deleted > this.#size + DELETED_MAX) return false
     const position = this.#tail
     const at = position % PAGE_BYTES
     if (at === 0) this.#pages.set(position / PAGE_BYTES, Buffer.from(withOwnPages(PAGE_BYTES), 0, PAGE_BYTES))
     this.#buckets ??= new Float64Array(withOwnPages(BUCKETS * Float64Array.BYTES_PER_ELEMENT), 0, BUCKETS)
     const page = this.#pageOf(position)
     const bucket = bucketOf(cid)
-    page.writeDoubleLE(this.#buckets[bucket] ?? 0, at + AT.before)
+    page.writeUIntLE(this.#buckets[bucket] ?? 0, at + AT.before, POSITION_BYTES)
     page.writeDoubleLE(createdAt, at + AT.createdAt)
     page.writeDoubleLE(changedAt, at + AT.changedAt)
     page.writeDoubleLE(queuedAt, at + AT.queuedAt)
-    page.writeDoubleLE(this.#pushed++, at + AT.number)
+    page.writeUInt32LE(this.#link(account, position) >>> 0, at + AT.number)
     page.writeUInt16LE(cidBytes, at + AT.cidBytes)
     page.writeUInt16LE(shapeBytes, at + AT.shapeBytes)
+    page[at + AT.accountBytes] = accountBytes
     page[at + AT.kind] = KINDS.indexOf(kind)
     page[at + AT.priority] = Number(priority)
-    page.write(cid + shape, at + AT.cid)
+    page.write(cid + shape + account, at + AT.cid)
     this.#buckets[bucket] = position
     this.#tail = this.#after(position)
     this.#size++
@@ -100,30 +124,29 @@ export class Backlog {
   delete(cid: CidText): boolean {
     const position = this.#find(cid)
     if (position === undefined) return false
-    this.#pageOf(position)[(position % PAGE_BYTES) + AT.isDeleted] = 1
-    this.#deleted++
-    if (--this.#size === 0) this.#clear()
+    this.#remove(position, this.#accountAt(position))
     return true
   }
 
-  shift(): Operation | undefined {
-    if (this.#size === 0) return undefined
-    for (; this.#isDeleted(this.#head); this.#deleted--) this.#dropHead()
-    const operation = this.#read(this.#head)
-    this.#dropHead()
-    if (--this.#size === 0) this.#clear()
+  /** Removes and returns the account's oldest operation. */
+  shift(account = NO_ACCOUNT): Operation | undefined {
+    const chain = this.#chains.get(account)
+    if (chain === undefined) return undefined
+    const operation = this.#read(chain.first)
+    this.#remove(chain.first, account)
     return operation
   }
 
   /**
-   * How many operations are ahead of the CID's operation. This is an upper bound, since deleted operations may be
-   * counted.
+   * How many operations of the same account are ahead of the CID's operation. This is an upper bound, since deleted
+   * operations may be counted.
    */
   positionOf(cid: CidText): number | undefined {
     const position = this.#find(cid)
     if (position === undefined) return undefined
-    const first = this.#pushed - this.#size - this.#deleted
-    return Math.min(this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.number) - first, this.#size - 1)
+    const { first, size } = this.#chainOf(this.#accountAt(position))
+    const numberAt = (at: number) => this.#pageOf(at).readUInt32LE((at % PAGE_BYTES) + AT.number)
+    return Math.min((numberAt(position) - numberAt(first)) >>> 0, size - 1)
   }
 
   /** Yields a copy of each operation, oldest first. The backlog may change during the iteration. */
@@ -136,13 +159,46 @@ export class Backlog {
     }
   }
 
+  /** Appends a record to its account's list, and returns its sequence number. */
+  #link(account: string, position: number): number {
+    const chain = this.#chains.get(account)
+    if (chain === undefined) {
+      this.#chains.set(account, { first: position, last: position, size: 1, pushed: 1 })
+      return 0
+    }
+    this.#pageOf(chain.last).writeUIntLE(position, (chain.last % PAGE_BYTES) + AT.next, POSITION_BYTES)
+    chain.last = position
+    chain.size++
+    return chain.pushed++
+  }
+
+  #remove(position: number, account: string): void {
+    const chain = this.#chainOf(account)
+    this.#pageOf(position)[(position % PAGE_BYTES) + AT.isDeleted] = 1
+    this.#deleted++
+    if (--chain.size === 0) this.#chains.delete(account)
+    else while (this.#isDeleted(chain.first)) chain.first = this.#follow(chain.first, AT.next)
+    if (--this.#size === 0) this.#clear()
+    else for (; this.#isDeleted(this.#head); this.#deleted--) this.#dropHead()
+  }
+
+  #chainOf(account: string): Chain {
+    const chain = this.#chains.get(account)
+    if (chain === undefined) throw new RangeError(`the backlog has no operation of account "${account}"`)
+    return chain
+  }
+
+  #follow(position: number, link: typeof AT.before | typeof AT.next): number {
+    return this.#pageOf(position).readUIntLE((position % PAGE_BYTES) + link, POSITION_BYTES)
+  }
+
   #find(cid: CidText): number | undefined {
     let position = this.#buckets?.[bucketOf(cid)] ?? 0
     while (position >= this.#head) {
       // A bucket's records are chained from newest to oldest. Stop at the first match, since all older records of this
       // CID are deleted.
       if (this.#cidAt(position) === cid) return this.#isDeleted(position) ? undefined : position
-      position = this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.before)
+      position = this.#follow(position, AT.before)
     }
     return undefined
   }
@@ -157,12 +213,23 @@ export class Backlog {
       page.readDoubleLE(at + AT.createdAt),
       page.readDoubleLE(at + AT.changedAt),
     )
-    return { ...operation, queuedAt: page.readDoubleLE(at + AT.queuedAt), priority: page[at + AT.priority] === 1 }
+    return {
+      ...operation,
+      account: this.#accountAt(position),
+      queuedAt: page.readDoubleLE(at + AT.queuedAt),
+      priority: page[at + AT.priority] === 1,
+    }
   }
 
   #cidAt(position: number): CidText {
     const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
     return page.toString('utf8', at + AT.cid, at + AT.cid + page.readUInt16LE(at + AT.cidBytes))
+  }
+
+  #accountAt(position: number): string {
+    const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
+    const [bytes, end] = [page.readUInt8(at + AT.accountBytes), endOf(page, at)]
+    return bytes === 0 ? NO_ACCOUNT : page.toString('utf8', end - bytes, end)
   }
 
   #isDeleted(position: number): boolean {
@@ -172,7 +239,7 @@ export class Backlog {
   /** The position of the next record. */
   #after(position: number): number {
     const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
-    const end = at + AT.cid + page.readUInt16LE(at + AT.cidBytes) + page.readUInt16LE(at + AT.shapeBytes)
+    const end = endOf(page, at)
     return position - at + (end + RECORD_MAX > PAGE_BYTES ? PAGE_BYTES : end)
   }
 
@@ -200,5 +267,12 @@ export class Backlog {
     this.#deleted = 0
   }
 }
+
+const endOf = (page: Buffer, at: number): number =>
+  at +
+  AT.cid +
+  page.readUInt16LE(at + AT.cidBytes) +
+  page.readUInt16LE(at + AT.shapeBytes) +
+  page.readUInt8(at + AT.accountBytes)
 
 const bucketOf = (cid: CidText): number => (fingerprintOf(cid)[0] ?? 0) % BUCKETS

@@ -1,4 +1,4 @@
-import type { QueueConfig } from './queue.ts'
+import type { QueueConfig } from './account-queue.ts'
 
 export interface TrackerConfig extends QueueConfig {
   /**

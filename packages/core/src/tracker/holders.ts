@@ -11,7 +11,7 @@ export const HOLDINGS_MAX = 32
 /**
  * Maximum number of CIDs that are waiting to be sent to one member, to ask whether it holds their content. Beyond this
  * limit, the oldest CIDs are dropped. IPFS still searches the network for those, and the member is asked again when the
- * pin is retried.
+ * pin is retried. The accounts that have waiting CIDs divide this number among them.
  */
 const WAITING_MAX = 20_000
 /** Delay before a member is queried again after a failure. */
@@ -44,8 +44,14 @@ export interface HoldersDeps {
   onFound: (operation: Operation, holding: Exclude<Holding, 'none'>, peer: PeerId) => void
 }
 
+interface Waiting {
+  readonly pins: Ranked<CidText, Operation>
+  taken: number
+}
+
 interface Queries {
-  readonly waiting: Ranked<CidText, Operation>
+  /** The pins to ask about, by account. The first account has the next turn. */
+  readonly waiting: Map<string, Waiting>
   readonly control: AbortController
   retry?: Timer
 }
@@ -103,8 +109,10 @@ export class Holders {
   #ask(peers: readonly PeerId[], operation: Operation): void {
     for (const peer of peers) {
       const { waiting } = this.#queries.get(peer) ?? this.#open(peer)
-      waiting.push(operation.cid, operation, operation.rank)
-      if (waiting.size > WAITING_MAX) waiting.take('oldest')
+      const own = waiting.get(operation.account) ?? { pins: new Ranked(), taken: 0 }
+      waiting.set(operation.account, own)
+      own.pins.push(operation.cid, operation, operation.rank)
+      if (own.pins.size > Math.ceil(WAITING_MAX / waiting.size)) own.pins.take('oldest')
     }
   }
 
@@ -117,7 +125,7 @@ export class Holders {
   }
 
   #open(peer: PeerId): Queries {
-    const queries = { waiting: new Ranked<CidText, Operation>(), control: new AbortController() }
+    const queries: Queries = { waiting: new Map(), control: new AbortController() }
     this.#queries.set(peer, queries)
     queueMicrotask(() => void this.#query(peer, queries))
     return queries
@@ -140,8 +148,7 @@ export class Holders {
       } catch (err) {
         if (signal.aborted) return
         logger.debug('cannot ask another member which content it holds', { peer, err })
-        for (const operation of batch)
-          if (!waiting.has(operation.cid)) waiting.push(operation.cid, operation, operation.rank)
+        for (const operation of batch) if (this.#deps.isOpen(operation)) this.#ask([peer], operation)
         queries.retry = clock.schedule(RETRY_MS, () => void this.#query(peer, queries))
         return
       }
@@ -150,14 +157,20 @@ export class Holders {
   }
 
   /**
-   * Takes the next batch of pins to ask about, alternating between the newest and the oldest. That way, pins queued
-   * just before or after a burst do not wait for the whole burst.
+   * Takes the next batch of pins to ask about, round-robin by account. Within an account, the newest and the oldest
+   * alternate. That way, pins queued just before or after a burst do not wait for the whole burst.
    */
   #nextBatch(waiting: Queries['waiting']): readonly Operation[] {
     const batch: Operation[] = []
-    while (batch.length < HOLDINGS_MAX && waiting.size > 0) {
-      const operation = waiting.take(batch.length % 2 === 0 ? 'newest' : 'oldest')
-      if (operation !== undefined && this.#deps.isOpen(operation)) batch.push(operation)
+    // The iteration also reaches the accounts that it puts back at the end.
+    for (const [account, own] of waiting) {
+      if (batch.length === HOLDINGS_MAX) break
+      const operation = own.pins.take(own.taken % 2 === 0 ? 'newest' : 'oldest')
+      waiting.delete(account)
+      if (own.pins.size > 0) waiting.set(account, own)
+      if (operation === undefined || !this.#deps.isOpen(operation)) continue
+      batch.push(operation)
+      own.taken++
     }
     return batch
   }

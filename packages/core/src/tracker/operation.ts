@@ -26,6 +26,9 @@ export type Slot = 'local' | 'member' | 'search'
  */
 export type Route = Slot | 'check'
 
+/** The `account` of all operations that no account has requested. */
+export const NO_ACCOUNT = ''
+
 /**
  * One attempt to carry out an operation. `superseded` means that the desired state has changed since the attempt
  * started, so that its outcome is ignored.
@@ -67,6 +70,8 @@ export type Progress = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgres
 export interface Operation {
   readonly cid: CidText
   readonly kind: OperationKind
+  /** The account in whose turn the operation runs. It must not change while the operation is in a queue. */
+  readonly account: string
   readonly phase: OperationPhase
   readonly attempts: number
   readonly priority: boolean
@@ -201,6 +206,7 @@ export const newOperation = (
 ): Operation => ({
   cid,
   kind,
+  account: NO_ACCOUNT,
   phase: 'queued',
   attempts: 0,
   priority: false,

@@ -1,10 +1,11 @@
 import type { CidText, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { hasPriority } from './account-queue.ts'
 import type { TrackerDeps } from './deps.ts'
 import { Holders, type Holding } from './holders.ts'
 import { logDone, logFailure } from './log-lines.ts'
-import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
-import { hasPriority, OperationQueue } from './queue.ts'
+import { NO_ACCOUNT, newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
+import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
 import { isSearching, type Outcome, reachedBy, stalledMsOf } from './run.ts'
 import { needsHolder, step, type Target, type TrackerEvent, targetOf } from './step.ts'
@@ -71,7 +72,7 @@ export class Operations implements OperationsReader {
 
   get(cid: CidText): Operation | undefined {
     let found = this.#objects.get(cid)
-    for (const { backlog } of this.queue.lanes) found ??= backlog.get(cid)
+    for (const backlog of this.queue.backlogs) found ??= backlog.get(cid)
     return found
   }
 
@@ -81,7 +82,7 @@ export class Operations implements OperationsReader {
 
   *values(): Generator<Operation> {
     // Iterate over the backlogs first. An operation that leaves a backlog meanwhile is then still found in `#objects`.
-    const backlogs = this.queue.lanes.map(({ backlog }) => backlog).filter(({ size }) => size > 0)
+    const backlogs = this.queue.backlogs.filter(({ size }) => size > 0)
     const yielded = backlogs.length === 0 ? undefined : new CidSet()
     try {
       for (const backlog of backlogs) {
@@ -109,7 +110,7 @@ export class Operations implements OperationsReader {
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
       yield operation
-      for (const lane of this.queue.lanes) lane.moveUp()
+      this.queue.moveUp()
     }
   }
 
@@ -127,7 +128,7 @@ export class Operations implements OperationsReader {
     const operation = this.get(cid)
     if (operation === undefined) {
       const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#deps.clock.now())
-      change(added, { allocations: target.allocations })
+      change(added, { allocations: target.allocations, account: target.account ?? NO_ACCOUNT })
       this.#add(added)
     } else if (this.#objects.has(cid)) this.#dispatch(operation, { type: 'wanted', target })
     else this.#wantInBacklog(operation, target)
@@ -147,7 +148,7 @@ export class Operations implements OperationsReader {
     const copy = this.get(pin.cid)
     if (copy !== undefined) this.queue.delete(copy)
     const now = this.#deps.clock.now()
-    const added = newOperation('pin', pin.cid, shapeOf(pin), now, now)
+    const added = { ...newOperation('pin', pin.cid, shapeOf(pin), now, now), account: this.queue.accountFor(pin) }
     this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
   }
 
@@ -212,7 +213,8 @@ export class Operations implements OperationsReader {
     const { self, clock, heldPin } = this.#deps
     const before = this.get(cid)
     const isHeld = pin === undefined && before?.kind === 'pin' && heldPin?.(cid) !== undefined
-    return targetOf(pin, { self, before, hasTried, isHeld, now: clock.now() })
+    const account = pin && this.queue.accountFor(pin)
+    return targetOf(pin, { self, before, hasTried, isHeld, account, now: clock.now() })
   }
 
   #add(operation: Operation): void {
@@ -227,7 +229,7 @@ export class Operations implements OperationsReader {
    */
   #wantInBacklog(copy: Operation, target: Target): void {
     if (step(copy, { type: 'wanted', target }).move === 'nothing') {
-      for (const { backlog } of this.queue.lanes) backlog.setCreatedAt(copy.cid, target.createdAt)
+      for (const backlog of this.queue.backlogs) backlog.setCreatedAt(copy.cid, target.createdAt)
       return
     }
     this.queue.delete(copy)

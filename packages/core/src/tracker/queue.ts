@@ -1,180 +1,130 @@
-import type { CidText } from '@cluster/interface'
-import { Lane } from './lane.ts'
-import type { Operation, Route } from './operation.ts'
-import type { End } from './ranked.ts'
+import { ownPinOf, type Pin, requestersOf } from '@cluster/interface'
+import { AccountQueue, type Backlogs, isShareable, type QueueConfig } from './account-queue.ts'
+import { Backlog } from './backlog.ts'
+import { FRONT_MAX } from './lane.ts'
+import { NO_ACCOUNT, type Operation, type Route } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
-export interface QueueConfig {
-  /** Maximum entries per queue. */
-  maxPinQueueSize: number
-  /** The age after which a queued pin loses its priority. */
-  priorityPinMaxAgeMs: number
-  priorityPinMaxRetries: number
-}
+/** Whether a pin of the account may start now. */
+export type Admits = (account: string) => boolean
 
-/** Each lower-priority queue is served once in this many turns, so that the highest-priority queue cannot starve it. */
-const FAIRNESS = 10
-
-/** A group of queues ("lanes") in descending priority, holding the pins that wait for the same concurrency pool. */
-class Lanes {
-  readonly all: readonly Lane[]
-  #picks = 0
-  /** The queues from which `eitherEnd` takes the newest operation next, rather than the oldest. */
-  readonly #turned = new Set<Lane>()
-
-  constructor(...lanes: readonly Lane[]) {
-    this.all = lanes
-  }
-
-  get size(): number {
-    let size = 0
-    for (const lane of this.all) size += lane.size
-    return size
-  }
-
-  /** Picks the queue to serve next, among the non-empty queues that `isOpen` accepts. */
-  pick(isOpen: (lane: Lane) => boolean = () => true): Lane | undefined {
-    const lanes = this.all.filter((lane) => lane.size > 0 && isOpen(lane))
-    if (lanes.length === 0) return undefined
-    this.#picks = (this.#picks + 1) % FAIRNESS
-    return lanes[(FAIRNESS - this.#picks) % FAIRNESS] ?? lanes[0]
-  }
-
-  /**
-   * Returns which end of the queue to take from, alternating between the oldest and the newest. That way, pins queued
-   * just before or after a burst do not wait for the whole burst.
-   */
-  eitherEnd(lane: Lane): End {
-    if (this.#turned.delete(lane)) return 'newest'
-    this.#turned.add(lane)
-    return 'oldest'
-  }
-}
+const ROUTES: readonly Route[] = ['local', 'check', 'member', 'search']
 
 /**
- * Three queues in descending priority: first attempts of recent pins, first attempts of old pins, and deferred pins
- * such as retries.
- */
-class FetchLanes extends Lanes {
-  readonly priority: Lane
-  readonly normal: Lane
-  readonly deferred: Lane
-
-  constructor(priority: Lane, normal: Lane, deferred: Lane) {
-    super(priority, normal, deferred)
-    this.priority = priority
-    this.normal = normal
-    this.deferred = deferred
-  }
-}
-
-/**
- * Operations waiting for a worker. Pins are queued separately by `route`, which says where their content is expected to
- * come from. Within a route, recent pins go first (docs/go/cluster.md#the-queue-of-pins), and first attempts go before
- * retries. Among pins with local content, those that can be batched go before those that need their own request.
+ * Operations waiting for a worker. Each account has its own queue, and in each route the accounts are served
+ * round-robin (docs/content.md#fairness-between-accounts).
  */
 export class OperationQueue {
-  readonly #config: QueueConfig
-  readonly #shared: Lane
-  readonly #single: Lane
-  readonly #normal: Lane
-  readonly #routes: { readonly local: Lanes } & Readonly<Record<Exclude<Route, 'local'>, FetchLanes>>
-  readonly #unpin: Lane
-  /**
-   * Unpins of content that was reallocated to other peers. They have their own queue, because each first waits for the
-   * other peers to confirm their replicas, which can be slow.
-   */
-  readonly #remote: Lane
+  readonly #backlogs: Backlogs = {
+    shared: new Backlog(),
+    single: new Backlog(),
+    normal: new Backlog(),
+    unpin: new Backlog(),
+    remote: new Backlog(),
+  }
+  readonly backlogs: readonly Backlog[] = Object.values(this.#backlogs)
+  readonly #newQueue: (account: string) => AccountQueue
+  /** The queue of `NO_ACCOUNT`, which also holds all unpins. The others exist only while they have pins. */
+  readonly #own: AccountQueue
+  readonly #queues = new Map<string, AccountQueue>()
+  /** The queues that have pins for each route. The first one has the next turn. */
+  readonly #turns: Readonly<Record<Route, Set<AccountQueue>>> = {
+    local: new Set(),
+    check: new Set(),
+    member: new Set(),
+    search: new Set(),
+  }
   /** Pins for which IPFS is being asked whether it has the root block. They still count as queued. */
   readonly #checking = new Set<Operation>()
-  readonly #priorityLanes: Lanes
-  readonly #pinLanes: Lanes
-  /** The queues that new operations enter. Only these queues can overflow into a compact backlog. */
-  readonly lanes: readonly Lane[]
+  #pins = 0
+  #sharing = 0
   /**
    * Whether the last offline pin attempt failed because IPFS lacked some blocks. While this is true, offline attempts
    * alternate between the oldest and the newest queued pin. Otherwise the oldest pin goes first.
    */
   isMissingContent = false
 
-  /** `onMovedUp` is called when an operation is unpacked from a queue's compact backlog into an object. */
+  /** `onMovedUp` is called when an operation is unpacked from a compact backlog into an object. */
   constructor(config: QueueConfig, onMovedUp: (operation: Operation) => void) {
-    const lane = () => new Lane(onMovedUp)
-    const lanes = () => new FetchLanes(lane(), lane(), lane())
-    this.#config = config
-    this.#shared = lane()
-    this.#single = lane()
-    this.#normal = lane()
-    this.#unpin = lane()
-    this.#remote = lane()
-    const [check, member, search] = [lanes(), lanes(), lanes()]
-    this.#routes = { local: new Lanes(this.#shared, this.#single, this.#normal), check, member, search }
-    this.#priorityLanes = new Lanes(this.#shared, this.#single, check.priority, member.priority, search.priority)
-    this.#pinLanes = new Lanes(...Object.values(this.#routes).flatMap(({ all }) => all))
-    this.lanes = [this.#shared, this.#single, this.#normal, this.#unpin, this.#remote]
+    this.#newQueue = (account) => {
+      const queue = new AccountQueue(account, config, this.#backlogs, onMovedUp)
+      this.#queues.set(account, queue)
+      return queue
+    }
+    this.#own = this.#newQueue(NO_ACCOUNT)
   }
 
   /** The number of queued pin operations. */
   get pins(): number {
-    return this.#pinLanes.size + this.#checking.size
+    return this.#pins + this.#checking.size
   }
 
-  waitingFor(route: Route): number {
-    return this.#routes[route].size
+  /** An estimate of how many queued pins can be batched into shared requests. */
+  get sharing(): number {
+    return this.#sharing
+  }
+
+  /** Whether any pin waits for the route; with `admits`, any pin of an account that it accepts. */
+  isWaiting(route: Route, admits?: Admits): boolean {
+    const turns = this.#turns[route]
+    return admits === undefined ? turns.size > 0 : turns.values().some(({ account }) => admits(account))
   }
 
   /**
-   * Estimates how many queued pins can be batched into shared requests. All normal-priority pins with local content are
-   * counted, since checking each one would be too slow.
+   * The account in whose queue a pin should wait. If several need the pin, it is the one with the shortest queue, so
+   * that an account cannot move the pin of another behind its own long queue by requesting the same CID.
    */
-  get sharing(): number {
-    return this.#shared.size + this.#normal.size
+  accountFor(pin: Pin): string {
+    const requesters = requestersOf(pin)
+    if (requesters.length === 0) return NO_ACCOUNT
+    const lengthOf = (account: string) => this.#queues.get(account)?.pins ?? 0
+    const accounts = ownPinOf(pin) === undefined ? requesters : [...requesters, NO_ACCOUNT]
+    return accounts.reduce((best, account) => (lengthOf(account) < lengthOf(best) ? account : best))
   }
 
-  /** Returns where the operation was queued, or `full` if its queue is full. */
-  push(operation: Operation, options: { isNew: boolean }): 'front' | 'backlog' | 'full' {
-    const lane = this.#laneOf(operation)
-    return this.#sizeOfQueueWith(lane) >= this.#config.maxPinQueueSize ? 'full' : lane.push(operation, options)
+  /**
+   * Returns where the operation was queued, or `full` if its queue is full. Only a new operation may go into a compact
+   * backlog, whose records cannot store attempts and errors.
+   */
+  push(operation: Operation, { isNew }: { isNew: boolean }): 'front' | 'backlog' | 'full' {
+    const queue = this.#queues.get(operation.account) ?? this.#newQueue(operation.account)
+    return this.#change(queue, () => queue.push(operation, isNew ? FRONT_MAX / this.#queues.size : undefined))
   }
 
   delete(operation: Operation): void {
-    const lanes = operation.kind === 'pin' ? this.#pinLanes.all : [this.#unpin, this.#remote]
-    if (!this.#checking.delete(operation)) for (const lane of lanes) if (lane.delete(operation.cid)) return
+    const queue = this.#queues.get(operation.account)
+    if (!this.#checking.delete(operation) && queue !== undefined) this.#change(queue, () => queue.delete(operation))
+  }
+
+  /** Unpacks one operation from each compact backlog. */
+  moveUp(): void {
+    for (const backlog of this.backlogs) {
+      const [account] = backlog.accounts
+      if (account !== undefined) this.#queues.get(account)?.moveUp(backlog)
+    }
   }
 
   /**
    * Takes the next pin whose content may be local, plus queued pins that can be batched with it, up to `max` pins in
-   * total.
+   * total. Other accounts fill up the batch without losing their turn.
    */
-  nextLocal(max: number): readonly Operation[] {
-    const lane = this.#routes.local.pick()
-    if (lane === undefined) return []
-    const end = this.#localEnd(lane)
-    const first = lane.take(end)
-    if (first === undefined) return []
-    const together = [first]
-    if (!isShareable(first)) return together
-    for (const from of [lane, this.#shared, this.#normal]) {
-      for (let next = from.peek(end); next && isShareable(next) && together.length < max; next = from.peek(end)) {
-        from.take(end)
-        together.push(next)
-      }
+  nextLocal(max: number, admits: Admits): readonly Operation[] {
+    const batch = this.#next('local', admits, (queue) => queue.nextLocal(max, this.isMissingContent)) ?? []
+    if (batch[0] === undefined || !isShareable(batch[0])) return batch
+    for (const queue of this.#turns.local) {
+      if (batch.length >= max) break
+      if (queue.account !== batch[0].account) this.#change(queue, () => queue.fill(batch, max))
     }
-    return together
+    return batch
   }
 
-  /**
-   * Takes the next pin whose content may be local, but only if that pin needs its own request rather than a batched
-   * one.
-   */
-  nextSingle(): readonly Operation[] {
-    const lane = this.#single.size > 0 ? this.#single : this.#normal
-    const end = lane === this.#single ? this.#localEnd(lane) : 'oldest'
-    const next = lane.peek(end)
-    if (next === undefined || isShareable(next)) return []
-    lane.take(end)
-    return [next]
+  /** Like `nextLocal`, but only takes a pin that needs its own request rather than a batched one. */
+  nextSingle(admits: Admits): readonly Operation[] {
+    // Most pins can be batched, so do not ask every account in vain.
+    const mayHaveOne = (account: string) => this.#queues.get(account)?.mayHaveSingle === true && admits(account)
+    const operation = this.#next('local', mayHaveOne, (queue) => queue.nextSingle(this.isMissingContent))
+    return operation === undefined ? [] : [operation]
   }
 
   /**
@@ -182,7 +132,7 @@ export class OperationQueue {
    * until `delete` is called.
    */
   nextCheck(): Operation | undefined {
-    const operation = this.nextFetch('check', { mayBeDeferred: true })
+    const operation = this.nextFetch('check', anyAccount)
     if (operation !== undefined) this.#checking.add(operation)
     return operation
   }
@@ -191,68 +141,64 @@ export class OperationQueue {
     return this.#checking.has(operation)
   }
 
-  nextFetch(route: Exclude<Route, 'local'>, { mayBeDeferred }: { mayBeDeferred: boolean }): Operation | undefined {
-    const lanes = this.#routes[route]
-    const lane = lanes.pick((each) => mayBeDeferred || each !== lanes.deferred)
-    // If a member holds the content, take the oldest pin: such pins complete quickly, and the most urgent repairs are
-    // queued first. Do the same for deferred pins. For all other pins, alternate between the oldest and the newest.
-    return lane?.take(route === 'member' || lane === lanes.deferred ? 'oldest' : lanes.eitherEnd(lane))
+  nextFetch(
+    route: Exclude<Route, 'local'>,
+    admits: Admits,
+    admitsDeferred: Admits = anyAccount,
+  ): Operation | undefined {
+    return this.#next(route, admits, (queue) =>
+      queue.nextFetch(route, { mayBeDeferred: admitsDeferred(queue.account) }),
+    )
   }
 
   nextUnpin(): Operation | undefined {
-    return this.#unpin.take('oldest')
+    return this.#own.nextUnpin()
   }
 
   nextRemote(): Operation | undefined {
-    return this.#remote.take('oldest')
+    return this.#own.nextRemote()
   }
 
-  /** The queue that an operation is in, and how many operations are ahead of it for the same concurrency pool. */
+  /** The queue that an operation is in, and about how many operations are ahead of it for the same concurrency pool. */
   whereIs(operation: Operation): { queue: QueueName; position: number } | undefined {
-    const isPin = operation.kind === 'pin'
-    const queue = !isPin ? 'unpin' : operation.priority ? 'priority' : 'normal'
-    const lanes = isPin ? this.#routes[operation.route].all : [this.#laneOf(operation)]
-    const position = this.#checking.has(operation) ? 0 : positionIn(lanes, operation.cid)
-    return position === undefined ? undefined : { queue, position }
+    const { kind, account, route, priority } = operation
+    const queue = kind !== 'pin' ? 'unpin' : priority ? 'priority' : 'normal'
+    if (this.#checking.has(operation)) return { queue, position: 0 }
+    const ahead = this.#queues.get(account)?.positionOf(operation)
+    if (ahead === undefined) return undefined
+    let position = ahead
+    for (const other of kind === 'pin' ? this.#turns[route] : [])
+      if (other.account !== account) position += Math.min(other.waitingFor(route), ahead + 1)
+    return { queue, position }
   }
 
-  #localEnd(lane: Lane): End {
-    return this.isMissingContent ? this.#routes.local.eitherEnd(lane) : 'oldest'
+  /** Takes from the first admitted account for which `take` returns something. That account then has the last turn. */
+  #next<T>(route: Route, admits: Admits, take: (queue: AccountQueue) => T | undefined): T | undefined {
+    const turns = this.#turns[route]
+    for (const queue of turns) {
+      const taken = admits(queue.account) ? this.#change(queue, () => take(queue)) : undefined
+      if (taken === undefined) continue
+      if (turns.size > 1 && turns.delete(queue)) turns.add(queue)
+      return taken
+    }
+    return undefined
   }
 
-  /**
-   * Returns the queue length to compare with `maxPinQueueSize` before an operation is added to `lane`. For this limit,
-   * all priority pins count as one queue, and all other pins as a second queue.
-   */
-  #sizeOfQueueWith(lane: Lane): number {
-    if (lane === this.#unpin || lane === this.#remote) return lane.size
-    const { size, all } = this.#priorityLanes
-    return all.includes(lane) ? size : this.#pinLanes.size - size
-  }
-
-  #laneOf(operation: Operation): Lane {
-    const { kind, route, priority, isDeferred } = operation
-    if (kind !== 'pin') return kind === 'unpin' ? this.#unpin : this.#remote
-    if (route !== 'local') return this.#routes[route][isDeferred ? 'deferred' : priority ? 'priority' : 'normal']
-    if (!priority || isDeferred) return this.#normal
-    return isShareable(operation) ? this.#shared : this.#single
+  /** Changes an account's queue, and updates the totals and the turns. */
+  #change<T>(queue: AccountQueue, change: () => T): T {
+    const { pins: before, sharing } = queue
+    const result = change()
+    const { pins } = queue
+    if (pins === before) return result
+    this.#pins += pins - before
+    this.#sharing += queue.sharing - sharing
+    for (const route of ROUTES) {
+      if (queue.waitingFor(route) > 0) this.#turns[route].add(queue)
+      else this.#turns[route].delete(queue)
+    }
+    if (pins === 0 && queue !== this.#own) this.#queues.delete(queue.account)
+    return result
   }
 }
 
-function positionIn(lanes: readonly Lane[], cid: CidText): number | undefined {
-  let before = 0
-  for (const lane of lanes) {
-    const position = lane.positionOf(cid)
-    if (position !== undefined) return before + position
-    before += lane.size
-  }
-  return undefined
-}
-
-/** Whether a pin is recent enough, and has had few enough attempts, to get priority. */
-export const hasPriority = ({ createdAt, attempts }: Operation, config: QueueConfig, now: number): boolean =>
-  now < createdAt + config.priorityPinMaxAgeMs && attempts <= config.priorityPinMaxRetries
-
-/** Whether a pin can be batched with others into one request. */
-export const isShareable = ({ route, isSingle, attempts }: Operation): boolean =>
-  route === 'local' && !isSingle && attempts === 0
+const anyAccount: Admits = () => true

@@ -1,4 +1,5 @@
 import type { Operation, Run } from './operation.ts'
+import type { Admits } from './queue.ts'
 
 /**
  * The number of stalled pins that may keep running in addition to the active ones, as a multiple of `concurrentPins`.
@@ -16,36 +17,69 @@ export class Slots {
     this.#count = concurrentPins
   }
 
-  get hasRoom(): boolean {
-    return this.runs.size < this.#count || (!this.#isCrowded && this.#active().length < this.#count)
+  hasRoomFor(account: string): boolean {
+    return !this.isCrowded && this.admission()(account)
+  }
+
+  /** Which accounts may start a pin now, unless the pool `isCrowded`. */
+  admission(): Admits {
+    return this.#admission(this.#count, ({ stalled }) => !stalled)
   }
 
   /**
-   * Whether another deferred pin, such as a retry, may start. Deferred pins may use at most half of the pool, so that a
+   * Which accounts may start a deferred pin, such as a retry. Deferred pins may use at most half of the pool, so that a
    * new pin does not have to wait until one of them stalls.
    */
-  get hasRoomForDeferred(): boolean {
-    return this.#active().filter(({ isDeferred }) => isDeferred).length < this.#count / 2
+  deferredAdmission(): Admits {
+    return this.#admission(Math.ceil(this.#count / 2), ({ stalled, isDeferred }) => !stalled && isDeferred)
   }
 
   /**
-   * If too many stalled attempts are all that keeps the next pin from starting, aborts one of them. The attempts that
-   * have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. Otherwise, with a long
+   * Makes room in a crowded pool by aborting a stalled attempt of the account that has the most attempts. The attempts
+   * that have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. Otherwise, with a long
    * queue, a pin would take hours to time out.
    */
   preemptStalled(): void {
-    if (!this.#isCrowded || this.#active().length >= this.#count) return
-    const runs = [...this.runs.keys()]
-    if (runs.some(({ request }) => request.isAborted)) return
-    const stalled = runs.filter(({ stalled }) => stalled).sort((a, b) => a.lastProgress - b.lastProgress)
-    stalled[this.#count]?.request.abort()
+    if (this.runs.keys().some(({ request }) => request.isAborted)) return
+    const held = this.#heldBy(() => true)
+    const [victim] = [...this.runs]
+      .filter(([{ stalled }]) => stalled)
+      .sort(([a], [b]) => a.lastProgress - b.lastProgress)
+      .slice(this.#count)
+      .sort(([, a], [, b]) => (held.get(b.account) ?? 0) - (held.get(a.account) ?? 0))
+    victim?.[0].request.abort()
   }
 
-  get #isCrowded(): boolean {
+  /** Whether so many attempts are running, including stalled ones, that no more may start. */
+  get isCrowded(): boolean {
     return this.runs.size >= this.#count * (1 + STALLED_FACTOR)
   }
 
-  #active(): readonly Run[] {
-    return [...this.runs.keys()].filter(({ stalled }) => !stalled)
+  /**
+   * Admits an account while fewer than `limit` attempts count against it. The attempts of another account count only up
+   * to an equal share of the limit. So slow pins cannot lock the other accounts out, and need not be aborted either.
+   */
+  #admission(limit: number, counts: (run: Run) => boolean): Admits {
+    if (this.runs.size < limit) return () => true
+    const held = this.#heldBy(counts)
+    const admits = (account: string | undefined): boolean => {
+      const own = (account === undefined ? undefined : held.get(account)) ?? 0
+      const accounts = held.size + (own === 0 ? 1 : 0)
+      // Even if there is only one slot, a single account does not keep out all others.
+      if (own === 0 && accounts === 2) return true
+      // Count in fractions of a slot, so that a share is a whole number.
+      let used = own * accounts
+      for (const [other, runs] of held)
+        if (other !== account) used += Math.min(runs * accounts, Math.max(limit, accounts))
+      return used <= (limit - 1) * accounts
+    }
+    const admitsNewcomer = admits(undefined)
+    return (account) => (held.has(account) ? admits(account) : admitsNewcomer)
+  }
+
+  #heldBy(counts: (run: Run) => boolean): ReadonlyMap<string, number> {
+    const held = new Map<string, number>()
+    for (const [run, { account }] of this.runs) if (counts(run)) held.set(account, (held.get(account) ?? 0) + 1)
+    return held
   }
 }

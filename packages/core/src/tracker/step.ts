@@ -1,6 +1,6 @@
 import { type ErrorCode, errorText, isClusterError, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import type { Holding } from './holders.ts'
-import { MOVED_SHAPE, type Operation, PLAIN_SHAPE, type Route, type Run, shapeOf } from './operation.ts'
+import { MOVED_SHAPE, NO_ACCOUNT, type Operation, PLAIN_SHAPE, type Route, type Run, shapeOf } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { isSearching, type Outcome } from './run.ts'
 
@@ -13,7 +13,8 @@ const PROMPT_ATTEMPTS = 2
 const QUEUE_FULL = 'pin/unpin operation queue is full. Try increasing max_pin_queue_size'
 
 /** The desired operation for a CID. */
-export type Target = Pick<Operation, 'kind' | 'shape' | 'createdAt'> & Partial<Pick<Operation, 'allocations'>>
+export type Target = Pick<Operation, 'kind' | 'shape' | 'createdAt'> &
+  Partial<Pick<Operation, 'allocations' | 'account'>>
 
 /** An input to the state machine of an operation. */
 export type TrackerEvent =
@@ -45,7 +46,7 @@ export type Move =
   | 'nothing'
   /** Queue the operation for a worker. */
   | 'queue'
-  /** Move the operation to the queue of another concurrency pool, keeping its place in the arrival order. */
+  /** Move the operation to the queue of another concurrency pool or account, keeping its place in the arrival order. */
   | 'reroute'
   /** Restart the operation's IPFS request, since IPFS may have received the content by other means. */
   | 'renew'
@@ -86,10 +87,11 @@ export const step = (operation: Readonly<Operation>, event: TrackerEvent): Step 
 const MISSING = { route: 'search', isMissing: true, isSingle: true } as const
 const DAMAGED = { route: 'member', isDamaged: true, isSingle: true } as const
 
-const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, allocations }: Target): Step => {
+const wanted = (operation: Readonly<Operation>, target: Target): Step => {
+  const { kind, shape, createdAt, allocations, account = NO_ACCOUNT } = target
   const { run, phase, route, fault } = operation
   const isSame = operation.kind === kind && operation.shape === shape
-  const unchanged: Step = { changes: { createdAt, allocations }, move: 'nothing' }
+  const unchanged: Step = { changes: { createdAt, allocations, account }, move: 'nothing' }
   // If a pin failed for lack of disk space and only its list of allocated peers has changed, keep waiting for the
   // scheduled retry. Such a change frees no space on this peer.
   if (isSame && phase === 'error' && fault === 'no-space' && operation.allocations?.join() !== allocations?.join())
@@ -98,6 +100,7 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   const restarted = {
     createdAt,
     allocations,
+    account,
     route: restartRoute({ ...operation, kind, shape }),
     isMissing: false,
     isDeferred: false,
@@ -108,7 +111,8 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
     // started.
     if (run !== undefined) return isSearching(run) ? { changes: restarted, move: 'renew' } : unchanged
     const keepsPlace = (route === 'local' && !operation.isMissing) || operation.isDamaged
-    return keepsPlace ? unchanged : { changes: restarted, move: 'queue' }
+    if (!keepsPlace) return { changes: restarted, move: 'queue' }
+    return account === operation.account ? unchanged : { ...unchanged, move: 'reroute' }
   }
   const changes = {
     ...restarted,
@@ -218,14 +222,22 @@ export const targetOf = (
     before,
     hasTried = false,
     isHeld = false,
+    account = NO_ACCOUNT,
     now,
-  }: { self: PeerId; before?: Operation | undefined; hasTried?: boolean; isHeld?: boolean; now: number },
+  }: {
+    self: PeerId
+    before?: Operation | undefined
+    hasTried?: boolean
+    isHeld?: boolean
+    account?: string | undefined
+    now: number
+  },
 ): Target => {
   const createdAt = pin?.timestamp === undefined ? now : millisOf(pin.timestamp)
   if (pin === undefined && !isHeld) return { kind: 'unpin', shape: '', createdAt }
   if (pin !== undefined && pinnedHere(pin, self))
-    return { kind: 'pin', shape: shapeOf(pin), createdAt, allocations: pin.allocations }
+    return { kind: 'pin', shape: shapeOf(pin), createdAt, allocations: pin.allocations, account }
   if (before?.kind === 'pin' && !(hasTried && before.shape === MOVED_SHAPE))
-    return { kind: 'pin', shape: MOVED_SHAPE, createdAt: before.createdAt }
+    return { kind: 'pin', shape: MOVED_SHAPE, createdAt: before.createdAt, account: before.account }
   return { kind: pin === undefined ? 'unpin' : 'remote', shape: '', createdAt }
 }

@@ -1,10 +1,10 @@
 import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { isShareable } from './account-queue.ts'
 import { type AttemptDeps, attempt, attemptTogether } from './attempt.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation, Slot } from './operation.ts'
 import type { Operations } from './operations.ts'
-import { isShareable } from './queue.ts'
 import { IpfsRequest } from './request.ts'
 import { RootChecks } from './root-checks.ts'
 import { checkForStall, isSearching, newRun, type Outcome, type Running, stalledMsOf } from './run.ts'
@@ -150,7 +150,7 @@ export class Workers {
     this.#startUnpins(this.#unpins, () => queue.nextUnpin())
     this.#startUnpins(this.#remotes, () => queue.nextRemote())
     if (this.#pauses === 0) this.#startPins()
-    while (this.#checks.hasRoom && queue.waitingFor('check') > 0 && this.#startsLeft > 0) {
+    while (this.#checks.hasRoom && queue.isWaiting('check') && this.#startsLeft > 0) {
       const operation = queue.nextCheck()
       if (operation === undefined) return
       this.#countStart()
@@ -180,12 +180,13 @@ export class Workers {
     const { queue } = this.#deps.operations
     const mayShare = this.#deps.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
-    while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
+    while (this.#startsLeft > 0 && queue.isWaiting('local') && !this.#slots.local.isCrowded) {
       // Sending the first batch restarts the timer during which more pins are collected. While that timer runs, this
       // loop sends only full batches.
       const maySend = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
       const isGathering = !maySend || this.#sharedRequests >= SHARED_CONCURRENCY
-      const operations = isGathering ? queue.nextSingle() : queue.nextLocal(mayShare ? SHARED_MAX : 1)
+      const admits = this.#slots.local.admission()
+      const operations = isGathering ? queue.nextSingle(admits) : queue.nextLocal(mayShare ? SHARED_MAX : 1, admits)
       const [first] = operations
       if (first === undefined) return
       if (mayShare && isShareable(first)) this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
@@ -196,12 +197,13 @@ export class Workers {
   #startFetches(slot: 'member' | 'search'): void {
     const { queue } = this.#deps.operations
     const slots = this.#slots[slot]
-    while (this.#startsLeft > 0 && queue.waitingFor(slot) > 0) {
-      if (!slots.hasRoom) {
-        slots.preemptStalled()
+    while (this.#startsLeft > 0 && queue.isWaiting(slot)) {
+      const admits = slots.admission()
+      if (slots.isCrowded) {
+        if (queue.isWaiting(slot, admits)) slots.preemptStalled()
         return
       }
-      const operation = queue.nextFetch(slot, { mayBeDeferred: slot === 'search' || slots.hasRoomForDeferred })
+      const operation = queue.nextFetch(slot, admits, slot === 'member' ? slots.deferredAdmission() : undefined)
       if (operation === undefined) return
       this.#start([operation], this.#pins, slot)
     }
@@ -214,7 +216,7 @@ export class Workers {
   #promote(): void {
     const { member, search } = this.#slots
     for (const [run, operation] of search.runs) {
-      if (operation.route !== 'member' || operation.isDeferred || !member.hasRoom) continue
+      if (operation.route !== 'member' || operation.isDeferred || !member.hasRoomFor(operation.account)) continue
       search.runs.delete(run)
       member.runs.set(run, operation)
     }

@@ -9,11 +9,13 @@ const waiting = (cid: string, shape = PLAIN_SHAPE): Operation => ({
 })
 
 const cids = fc.constantFrom(...'abcdefgh')
+const accounts = fc.constantFrom('', 'ann', 'bjørn')
 const times = fc.double({ noNaN: true })
 const operations = fc
   .record({
     kind: fc.constantFrom('pin', 'unpin', 'remote'),
     cid: cids,
+    account: accounts,
     shape: fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' })),
     createdAt: times,
     changedAt: times,
@@ -25,7 +27,7 @@ const steps = fc.oneof(
   fc.record({ type: fc.constant('push'), operation: operations }),
   fc.record({ type: fc.constant('delete'), cid: cids }),
   fc.record({ type: fc.constant('renew'), cid: cids, createdAt: times }),
-  fc.record({ type: fc.constant('shift') }),
+  fc.record({ type: fc.constant('shift'), account: accounts }),
 )
 
 describe('a backlog', () => {
@@ -44,8 +46,8 @@ describe('a backlog', () => {
           const known = model.get(step.cid)
           if (known !== undefined) model.set(step.cid, { ...known, createdAt: step.createdAt })
         } else if (step.type === 'shift') {
-          const [first] = model.values()
-          expect(backlog.shift()).toEqual(first)
+          const first = model.values().find(({ account }) => account === step.account)
+          expect(backlog.shift(step.account)).toEqual(first)
           model.delete(first?.cid ?? '')
         }
         expect([backlog.size, ...backlog]).toEqual([model.size, ...model.values()])

@@ -19,11 +19,14 @@ class FetchingIpfs extends BatchingIpfs {
   readonly fetchable = new Set<CidText>()
   /** The CIDs of all pin requests that were allowed to fetch from the network. */
   readonly fetches: CidText[] = []
+  /** The progress callback of each CID's latest request that was allowed to fetch. */
+  readonly onProgress = new Map<CidText, PinCallOptions['onProgress']>()
   lookup = async (): Promise<void> => {}
 
   override pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
     if (!options.isOffline) {
       this.fetches.push(pin.cid)
+      this.onProgress.set(pin.cid, options.onProgress)
       if (this.fetchable.has(pin.cid)) this.stuck.delete(pin.cid)
       // Like Kubo, report the already stored blocks as progress again in each attempt.
       else if (this.blocks.has(pin.cid)) options.onProgress?.({ blocks: 1, bytes: 1 })
@@ -53,10 +56,13 @@ export class Site {
   readonly connected = new Set(['member'])
   dial = async (_peer: string): Promise<void> => {}
   isMemberDown = false
+  /** Resolves when the other member replies. */
+  reply = async (): Promise<void> => {}
   /** Whether the other cluster member has intact copies of the blocks that this peer has lost. */
   hasCopies = false
   handovers = 0
   confirmed = 1
+  config = defaultTrackerConfig
   tracker = this.#newTracker()
 
   static async start(): Promise<Site> {
@@ -131,6 +137,7 @@ export class Site {
       holdings: async (peer, cids) => {
         if (peer === 'hung') await new Promise(() => {})
         if (this.isMemberDown) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+        await this.reply()
         this.asked.add(peer)
         return cids.map((cid) => (peer === 'member' && this.held.get(cid)) || 'none')
       },
@@ -148,7 +155,7 @@ export class Site {
       ledger: this.ledger,
       clock: this.clock,
       logger: this.logger,
-      config: defaultTrackerConfig,
+      config: this.config,
       sources,
       copiesOf: () =>
         async function* () {
