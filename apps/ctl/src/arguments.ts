@@ -101,6 +101,20 @@ export const listArgument = (text: string): readonly string[] =>
     .map((item) => item.trim())
     .filter((item) => item !== '')
 
+/** Parses a comma-separated list of one or more of the `known` words, in any case. */
+export function choicesArgument<T extends string>(flag: string, text: string, known: readonly T[]): readonly T[] {
+  const words = listArgument(text.toLowerCase())
+  if (words.length > 0 && words.every((word) => known.some((each) => each === word)))
+    return known.filter((each) => words.includes(each))
+  throw new ClientError(`parsing ${flag}`, `${JSON.stringify(text)}: expected one or more of ${known.join(', ')}`)
+}
+
+/** Throws ClientError if an argument is missing or empty. */
+export function requiredArgument(text: string | undefined, what: string): string {
+  if (!text) throw new ClientError('', `need ${what}`)
+  return text
+}
+
 /** Parses comma-separated peer IDs. */
 export function allocationsArgument(text: string): readonly PeerId[] {
   const peers = listArgument(text)
@@ -136,7 +150,7 @@ export function modeArgument(text: string): PinMode {
 }
 
 /** Parses an RFC 3339 time. Returns undefined for an empty string. */
-function timeArgument(flag: string, text: string): UnixNanos | undefined {
+export function timeArgument(flag: string, text: string): UnixNanos | undefined {
   if (text === '') return undefined
   const time = parseTime(text)
   if (typeof time === 'bigint') return time
@@ -172,11 +186,31 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
 /** Returns the expiry time: the current time plus the duration in `text`. Returns undefined for an empty string. */
 export function expireArgument(text: string, nowMs: number): UnixNanos | undefined {
   if (text === '') return undefined
-  const ms = parseGoDuration(text)
+  const ms = parseGoDuration(text.replace(/^\d+d/, (days) => `${Number.parseInt(days, 10) * 24}h`))
   if (ms === undefined)
     throw new ClientError(
       'parsing expire-in',
-      `time: invalid duration ${JSON.stringify(text)}: write it as 30m, or 168h for a week`,
+      `time: invalid duration ${JSON.stringify(text)}: write it as 30m, 12h or 90d`,
     )
   return nanosOf(nowMs + ms)
 }
+
+interface PinFlagValues {
+  replication: number
+  'replication-min': number
+  'replication-max': number
+  mode: string
+  'expire-in': string
+  metadata: readonly string[]
+  origins: string
+}
+
+/** Parses the flags that `pin add` and `pin set` share. */
+export const pinOptionsArgument = (flags: PinFlagValues, nowMs: number) => ({
+  replicationFactorMin: flags.replication || flags['replication-min'],
+  replicationFactorMax: flags.replication || flags['replication-max'],
+  mode: modeArgument(flags.mode),
+  expireAt: expireArgument(flags['expire-in'], nowMs),
+  metadata: metadataArgument(flags.metadata),
+  origins: listArgument(flags.origins),
+})

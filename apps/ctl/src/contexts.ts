@@ -9,6 +9,8 @@ export const CONTEXT_FLAGS = {
   host: 'string',
   secret: 'string',
   'basic-auth': 'string',
+  token: 'string',
+  account: 'string',
   https: 'boolean',
   'no-check-certificate': 'boolean',
   'force-http': 'boolean',

@@ -10,7 +10,7 @@ export const debugTransport =
     log(`${request.method}: ${urlOf(request.endpoint, request.path)}`)
     const response = await transport(request)
     log(`Response status: ${response.status}`)
-    const hasToken = request.method === 'POST' && request.path.startsWith('/invitations') && response.status === 200
+    const hasToken = request.method === 'POST' && /^\/(invitations|token)/.test(request.path) && response.status < 300
     const decoder = new TextDecoder()
     const body = async function* (): AsyncIterable<Uint8Array> {
       for await (const chunk of response.body) {

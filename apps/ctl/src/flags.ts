@@ -91,3 +91,21 @@ export const pinOptionFlags = {
     description: 'Pin metadata: key=value. Can be added multiple times',
   }),
 }
+
+/** Further flags of commands that pin a CID or a path. */
+export const pinByCidFlags = {
+  replication: Flags.integer({
+    char: 'r',
+    default: 0,
+    description: 'Sets a custom replication factor (overrides -rmax and -rmin)',
+  }),
+  origins: Flags.string({
+    default: '',
+    description: 'Comma-separated multiaddresses, with /p2p/<id>, of IPFS peers that have the content',
+  }),
+  mode: Flags.string({
+    default: 'recursive',
+    helpValue: ['recursive', 'direct'],
+    description: 'Select a way to pin: recursive or direct',
+  }),
+}

@@ -13,6 +13,7 @@ import {
   readProgramLine,
   readSecretFiles,
   UnknownCommand,
+  UsageError,
   watchOutput,
   withPlugins,
 } from '@cluster/cli'
@@ -44,6 +45,9 @@ const PROGRAM: Omit<Program, 'commands'> = {
   topics: {
     peers: 'List and manage IPFS Cluster peers',
     pin: 'Pin and unpin and list items in IPFS Cluster',
+    accounts: 'Manage accounts and their quotas',
+    tokens: 'Manage the access tokens of accounts',
+    requests: 'List and remove the pin requests of accounts',
     health: 'Cluster monitoring information',
     ipfs: 'Manage IPFS daemon',
     log: 'Manage log levels',
@@ -66,7 +70,7 @@ const REMOVED_COMMANDS: Readonly<Record<string, string>> = {
 /** Runs a command line and returns the exit code. */
 export async function main(words: readonly string[]): Promise<number> {
   watchOutput(EXIT.client)
-  hideSecrets(PROGRAM.name, words, ['secret', 'basic-auth'])
+  hideSecrets(PROGRAM.name, words, ['secret', 'basic-auth', 'token'])
   let topic: string | undefined
   let program: Program | undefined
   try {
@@ -128,7 +132,8 @@ async function report(err: unknown, program: Program, topic: string | undefined)
     return EXIT.unknownCommand
   }
   if (process.env.DEBUG !== undefined && err instanceof Error) process.stderr.write(`${err.stack}\n`)
-  const doing = err instanceof ClientError ? err.doing : ''
-  process.stderr.write(`error ${doing}: ${errorText(err)}\n`)
+  // Go prints "error : …" when it names no action. Usage errors, such as those about plugins, have no counterpart there.
+  const label = err instanceof UsageError ? 'error' : `error ${err instanceof ClientError ? err.doing : ''}`
+  process.stderr.write(`${label}: ${errorText(err)}\n`)
   return err instanceof ClientError ? err.exitCode : EXIT.client
 }

@@ -1,7 +1,17 @@
 import type { RestoredPin } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
-import { adviceLines, NOT_RECORDED, restoredText, type StepCounts, undoHint, unheldWarning } from './format/restored.ts'
+import {
+  adviceLines,
+  NOT_RECORDED,
+  type RecordCounts,
+  recordKindOf,
+  recordLines,
+  restoredText,
+  type StepCounts,
+  undoHint,
+  unheldWarning,
+} from './format/restored.ts'
 import type { Output } from './output.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -9,6 +19,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** Counts the per-pin results (steps) of a bulk change, such as a restore or an undo. */
 export class Tally {
   readonly counts: StepCounts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0, expired: 0, under_replicated: 0 }
+  /** The successful steps for accounts, tokens and pin requests, which are not in `counts`. */
+  readonly records: RecordCounts = {}
   operation: string | undefined
   /** Whether any pin was changed or removed. An operation that only adds pins is not recorded, and cannot be undone. */
   isUndoable = false
@@ -21,14 +33,19 @@ export class Tally {
    */
   unheld = 0
 
-  add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
+  add(step: RestoredPin): void {
+    const { change, what, error, operation, isUnderReplicated } = step
+    const kind = recordKindOf(step)
     this.hasSteps = true
     this.unheld += Number(change === 'remove' && what === 'no grace period')
     this.lacksUndo ||= change === 'remove' && what === 'no undo'
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
     if (error !== '') this.counts.failed++
-    else this.counts[change === 'keep' && what === 'expired' ? 'expired' : change]++
+    else if (kind !== undefined) {
+      this.records[kind] ??= { add: 0, change: 0, remove: 0, keep: 0 }
+      this.records[kind][change]++
+    } else this.counts[change === 'keep' && what === 'expired' ? 'expired' : change]++
     if (error === '' && isUnderReplicated) this.counts.under_replicated++
   }
 }
@@ -86,13 +103,21 @@ export async function printSteps(
     if (tally.hasSteps) reportIncomplete()
     throw err
   }
-  const { counts } = tally
+  const { counts, records } = tally
   counts.failed += otherFailures?.() ?? 0
   const operation = tally.isUndoable ? tally.operation : undefined
   if (tally.lacksUndo || (!isDryRun && counts.remove > 0 && operation === undefined))
     process.stderr.write(`${NOT_RECORDED}\n`)
   if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld)}\n`)
-  if (out.isJson) out.json(JSON.stringify({ ...counts, operation }))
-  else out.line([summary(counts), ...adviceLines(counts), ...(operation ? [undoHint(operation)] : [])].join('\n'))
+  if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, operation }))
+  else
+    out.line(
+      [
+        summary(counts),
+        ...recordLines(records, isDryRun),
+        ...adviceLines(counts),
+        ...(operation ? [undoHint(operation)] : []),
+      ].join('\n'),
+    )
   if (counts.failed > 0) throw new SilentExit(EXIT.client)
 }

@@ -23,4 +23,6 @@ export async function requireRoute<T>(lack: string, call: Promise<T>): Promise<T
 
 export const requireReplicaCounts = <T>(call: Promise<T>): Promise<T> => requireRoute('does not count replicas', call)
 
+export const requireAccounts = <T>(call: Promise<T>): Promise<T> => requireRoute('has no accounts or named pins', call)
+
 export const NO_HISTORY = 'keeps no history'

@@ -1,7 +1,15 @@
-import { type CidText, type GlobalPinInfo, isEverywhere, type Pin, TrackerStatus } from '@cluster/interface'
+import {
+  type CidText,
+  type GlobalPinInfo,
+  isEverywhere,
+  type Pin,
+  type PinRequest,
+  TrackerStatus,
+} from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
 
 const POLL_MS = 250
 /**
@@ -47,33 +55,59 @@ const FAILED: ReadonlySet<TrackerStatus> = new Set([
  * Waits until enough peers have the status (docs/go/cli.md#waiting-for-a-status). Throws ClientError if a peer reports
  * an error, or on timeout.
  */
-export async function waitForStatus(
-  client: Status,
-  options: WaitOptions,
-  watch = realStopwatch,
-): Promise<GlobalPinInfo> {
-  const { cid, timeoutMs, onProgress } = options
+export const waitForStatus = (client: Status, options: WaitOptions, watch = realStopwatch): Promise<GlobalPinInfo> =>
+  poll(options.timeoutMs, watch, async (signal) => {
+    const info = await client.status(options.cid, { signal })
+    const { reached, wanted } = progressOf(info, options)
+    if (reached >= wanted) return info
+    options.onProgress?.(reached, wanted)
+    return undefined
+  })
+
+/** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
+export const waitForRequest = (
+  client: Pick<RestClient, 'request'>,
+  { id }: PinRequest,
+  timeoutMs: number,
+): Promise<PinRequest> =>
+  poll(timeoutMs, realStopwatch, async (signal) => {
+    const request = await client.request(id, { signal })
+    if (request.status === 'failed') throw waitError('pinned', request.error ?? '')
+    return request.status === 'pinned' ? request : undefined
+  })
+
+/** Calls `check` until it has a result. A `timeoutMs` of 0 means no limit. */
+async function poll<T>(
+  timeoutMs: number,
+  watch: Stopwatch,
+  check: (signal: AbortSignal | undefined) => Promise<T | undefined>,
+): Promise<T> {
   const end = timeoutMs > 0 ? watch.elapsed() + timeoutMs : Number.POSITIVE_INFINITY
   const timedOut = () => new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitTimeout)
   for (;;) {
     // The contacted peer may hang, so each request has a timeout.
     using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), MIN_REQUEST_MS) : 0)
-    const info = await client.status(cid, { signal: limit.signal }).catch((err: unknown) => {
-      throw limit.hasPassed ? timedOut() : err
+    const result = await check(limit.signal).catch((err: unknown) => {
+      throw limit.hasPassed && !(err instanceof ClientError) ? timedOut() : err
     })
-    const { reached, wanted } = progressOf(info, options)
-    if (reached >= wanted) return info
-    onProgress?.(reached, wanted)
+    if (result !== undefined) return result
     const left = end - watch.elapsed()
     if (left <= 0) throw timedOut()
     await watch.pause(Math.min(POLL_MS, left))
   }
 }
 
+/** The first line is Go's. */
+const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
+  new ClientError(
+    'waiting for pin status',
+    `error has occurred while attempting to reach status: ${target}${cause === '' ? '' : `\nCause: ${escapeForTerminal(cause)}`}`,
+  )
+
 function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions): { reached: number; wanted: number } {
   const statuses = [...peerMap.values()].map(({ status }) => status)
-  if (statuses.some((status) => FAILED.has(status)))
-    throw new ClientError('waiting for pin status', `error has occurred while attempting to reach status: ${target}`)
+  const failed = peerMap.values().find(({ status }) => FAILED.has(status))
+  if (failed !== undefined) throw waitError(target, failed.error)
   const atTarget = statuses.filter((status) => status === TrackerStatus[target]).length
   if (limit > 0) return { reached: atTarget, wanted: Math.min(limit, statuses.length) }
   const remote = statuses.filter((status) => target === 'pinned' && status === TrackerStatus.remote).length

@@ -29,7 +29,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   ],
   [
     'ctl-add-bad-expire',
-    withHint('error parsing expire-in: time: invalid duration "soon": write it as 30m, or 168h for a week\n'),
+    withHint('error parsing expire-in: time: invalid duration "soon": write it as 30m, 12h or 90d\n'),
   ],
   [
     'ctl-pin-add-bad-allocations',

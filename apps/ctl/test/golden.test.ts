@@ -93,12 +93,15 @@ const NO_RESPONSE = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n
 /** The row "A refused connection or a TLS error" of docs/compatibility.md. */
 const HINT = /^(?:No peer is listening at |The peer at \S+ uses TLS\.|The peer's certificate is not trusted\.).*\n/m
 
+/** The row "`--wait` for a pin that fails" of docs/compatibility.md. */
+const CAUSE = /^Cause: .*\n/m
+
 const NO_ADDRESS = /(lookup [a-z.]+).*/
 
 const comparable = ({ code, stdout, stderr }: RunResult): RunResult => ({
   code,
   stdout: (stdout.includes('"peer_map"') ? stdout.replace(EMPTY_FORMS, ': empty') : stdout).replace(NO_RESPONSE, '$1…'),
-  stderr: stderr.replace(LOG_LINES, '').replace(HINT, '').replace(NO_ADDRESS, '$1…'),
+  stderr: stderr.replace(LOG_LINES, '').replace(HINT, '').replace(CAUSE, '').replace(NO_ADDRESS, '$1…'),
 })
 
 const isHelp = ({ name, stdout }: Recording) => /^NAME:$/m.test(stdout) && !DIFFERENCES.has(name)

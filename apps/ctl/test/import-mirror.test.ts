@@ -4,8 +4,17 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BulkLine, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
+import {
+  type BulkLine,
+  ClusterError,
+  type HistoryApi,
+  PinType,
+  pinOf,
+  type RestoredPin,
+  withRequesters,
+} from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
+import { ROUTES } from '@cluster/rest-api/contract'
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { escapeStrings } from '../src/format/escape.ts'
@@ -301,4 +310,50 @@ it('on a terminal, --mirror prompts before applying removals', async () => {
   expect(await mirror('--yes', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
   await mirror(fileWith(`${B}\n`))
   expect(pinned()).toEqual([B])
+})
+
+describe('pins that accounts request', () => {
+  const own = { ...pinOf(B), ...ONE, name: 'own' }
+  const requested = [
+    withRequesters({ ...pinOf(A), ...ONE }, ['alice', 'bob'], undefined),
+    withRequesters({ ...own, replicationFactorMax: 2 }, ['alice'], own),
+  ]
+  const accountLines = lines([
+    { account: { name: 'alice' } },
+    { token: { account: 'alice' } },
+    { request: { account: 'alice', cid: C }, allocations: [] },
+  ])
+  const backup = accountLines + requested.map((pin) => `${ROUTES.plan.answer.codec.encode(pin)}\n`).join('')
+  const listing = requested.map((pin) => `${pinText(pin)}\n`).join('')
+
+  it('are listed with their accounts, and not as having metadata', () => {
+    expect(listing).toMatch(
+      /Metadata: no .* \| Requested by: alice, bob\n.*Metadata: no .* \| Also requested by: alice\n$/,
+    )
+  })
+
+  it.each([backup, listing])("are unchanged by a mirror of the cluster's own export (%#)", async (text) => {
+    const { api, mirror } = await startTarget([])
+    for (const pin of requested) api.pinset.set(pin.cid, pin)
+    expect((await mirror(fileWith(text))).stdout).toContain('2 read: 0 pinned, 2 unchanged, 0 failed')
+  })
+
+  it("lose only the administrator's own pin if the source lacks them", async () => {
+    const { api, mirror } = await startTarget([C])
+    for (const pin of requested) api.pinset.set(pin.cid, pin)
+    const { stdout } = await mirror('--dry-run', fileWith(listOf([C])))
+    expect(stdout.match(/^- \S+/gm)).toEqual([`- ${B}`])
+  })
+
+  it('become ordinary pins in another cluster, which is told about restore', async () => {
+    const { api, mirror } = await startTarget([])
+    const { code, stderr } = await mirror(fileWith(backup))
+    expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: skipping the accounts.*restore.*\n$/)])
+    expect([...api.pinset.values()].map(({ cid, metadata }) => [cid, metadata]).sort()).toEqual(
+      [
+        [A, {}],
+        [B, {}],
+      ].sort(),
+    )
+  })
 })

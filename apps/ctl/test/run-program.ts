@@ -19,7 +19,8 @@ export async function runProgram(
       return true
     }),
   )
-  for (const name of ['CLUSTER_CREDENTIALS', 'IPFS_CLUSTER_HOST', 'IPFS_CLUSTER_CONTEXT']) vi.stubEnv(name, '')
+  for (const name of ['CLUSTER_CREDENTIALS', 'IPFS_CLUSTER_TOKEN', 'IPFS_CLUSTER_HOST', 'IPFS_CLUSTER_CONTEXT'])
+    vi.stubEnv(name, '')
   // Ignore the contexts of the user who runs the tests.
   vi.stubEnv('XDG_CONFIG_HOME', '/nonexistent')
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)

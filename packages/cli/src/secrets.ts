@@ -7,7 +7,7 @@ import { UsageError } from './usage-error.ts'
  * the secret, as is usual in containers.
  */
 const SECRET =
-  /^(CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION|\w+API_HEADERS))_FILE$/
+  /^(IPFS_CLUSTER_TOKEN|CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION|\w+API_HEADERS))_FILE$/
 const BYTES_MAX = 64 * 1024
 
 type Environment = Record<string, string | undefined>

@@ -14,7 +14,7 @@ import { UploadProgress } from '../upload-progress.ts'
 import { sizeHintOf } from '../upload-size.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
-import { waitWithProgress } from './pin/status-after.ts'
+import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 
 const FORMATS = ['unixfs', 'car'] as const
 const LAYOUTS = ['balanced', 'trickle'] as const
@@ -108,13 +108,15 @@ content.`
     const paths = argv.map(String)
     const [first] = paths
     if (first === undefined) throw new ClientError('', 'need at least one path')
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
     const options = addOptions(flags, this.now(), paths.length > 1)
     if (options.format === 'car' && options.wrap)
       throw new ClientError('', 'only a single CAR file can be added and wrap-with-directory is not supported')
     if (flags.nocopy) throw noCopyError(paths)
     const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
     await checkSources(paths, flags)
+    if (flags.wait) await requireReadScope(session, '--wait')
     const hinted = { ...options, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)

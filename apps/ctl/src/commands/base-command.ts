@@ -1,23 +1,29 @@
 import { Flags, GoCommand } from '@cluster/cli'
-import { errorText, publicUrl } from '@cluster/interface'
+import { errorText, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
   type NodeClientOptions,
   type RestClient,
   RestError,
+  type WhoAmI,
 } from '@cluster/rest-api/client'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
 import { Contexts, DEFAULT_CONTEXT } from '../contexts.ts'
+import { CREDENTIAL_VARIABLES, type CredentialFlags, credentialsOf } from '../credentials.ts'
 import { debugTransport } from '../debug-transport.ts'
+import { escapeError } from '../format/escape.ts'
 import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
 import { Output } from '../output.ts'
+import { withinRate } from '../rate-limit.ts'
 
 /** What a command needs to call the API and to print results. */
 export interface Session {
   client: RestClient
   out: Output
+  /** Who the credentials act as. Undefined, without a request, unless an access token or --account is in use. */
+  caller(): Promise<WhoAmI | undefined>
 }
 
 export interface GlobalFlags {
@@ -30,11 +36,14 @@ export interface GlobalFlags {
   timeout: number
   debug: boolean
   'basic-auth': string | undefined
+  token?: string | undefined
+  account?: string | undefined
   'force-http': boolean
 }
 
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
+const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
 const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/
 const CA_HINT = 'For a private CA, set NODE_EXTRA_CA_CERTS to the absolute path of its certificate.'
 
@@ -69,14 +78,23 @@ export abstract class BaseCommand extends GoCommand {
     }),
     debug: Flags.boolean({ char: 'd', description: 'log requests and responses to stderr' }),
     'basic-auth': Flags.string({
-      env: 'CLUSTER_CREDENTIALS',
+      env: CREDENTIAL_VARIABLES['basic-auth'],
       description:
         '<username>[:<password>] specify BasicAuth credentials for server that requires authorization. ' +
         'implies --https, which you can disable with --force-http',
     }),
-    'force-http': Flags.boolean({ char: 'f', description: 'force HTTP. only valid when using BasicAuth' }),
+    token: Flags.string({
+      env: CREDENTIAL_VARIABLES.token,
+      description:
+        'access token, instead of --basic-auth. Implies --https, which you can disable with --force-http. Prefer the ' +
+        'environment variable: command-line arguments are visible to other users of the machine',
+    }),
+    account: Flags.string({ helpValue: 'NAME', description: 'for administrators: act as this account' }),
+    'force-http': Flags.boolean({ char: 'f', description: 'force HTTP. only valid with --basic-auth or --token' }),
   }
 
+  /** Set by a command whose output scripts capture as a value. Its API errors go to stderr. */
+  protected readonly printsValue: boolean = false
   #out: Output | undefined
   #host = ''
   #libp2p: Libp2pConnections | undefined
@@ -85,7 +103,7 @@ export abstract class BaseCommand extends GoCommand {
 
   /** Creates the session for the global flags. Throws ClientError. */
   protected async session(parsed: GlobalFlags): Promise<Session> {
-    const flags = this.#withContext(parsed)
+    const flags = this.effectiveFlags(parsed)
     const out = outputOf(flags.encoding)
     this.#out = out
     this.#host = withoutCredentials(flags.host)
@@ -99,7 +117,9 @@ export abstract class BaseCommand extends GoCommand {
     this.#isHttpsForPassword = options.tls && !flags.https
     const host = await resolveHosts(hosts, options.tls)
     try {
-      return { client: createClient({ ...options, host }), out }
+      const client = createClient({ ...options, host })
+      const mayBeAccount = flags.account !== undefined || flags.token?.trim().startsWith(TOKEN_PREFIX)
+      return { client, out, caller: async () => (mayBeAccount ? client.whoAmI() : undefined) }
     } catch (err) {
       throw new ClientError('parsing host multiaddress', errorText(err))
     }
@@ -126,14 +146,25 @@ export abstract class BaseCommand extends GoCommand {
     return this.ctor.flags?.[flag] === undefined && this.isGiven(flag)
   }
 
-  #withContext(flags: GlobalFlags): GlobalFlags {
+  /** The global flags, completed from the context in use. */
+  protected effectiveFlags(parsed: GlobalFlags): GlobalFlags {
+    // A plugin's command may have flags of these names, which mean something else.
+    const shadowed = ['token', 'account'].filter((flag) => this.ctor.flags?.[flag] !== undefined)
+    const flags = { ...parsed, ...Object.fromEntries(shadowed.map((flag) => [flag, undefined])) }
     const contexts = new Contexts()
     const name = this.contextName(flags, contexts)
-    if (name === undefined) return flags
-    // CLUSTER_CREDENTIALS was set for some other cluster than the one that a named context selects.
-    const unset = name === DEFAULT_CONTEXT ? {} : { 'basic-auth': undefined }
+    if (name === undefined) return { ...flags, ...this.givenCredentials(flags) }
+    // The credentials in the environment were set for some other cluster than the one that a named context selects.
+    const unset = name === DEFAULT_CONTEXT ? {} : NO_CREDENTIALS
     const stored = Object.entries({ host: DEFAULT_HOST, ...unset, ...contexts.get(name) })
-    return { ...flags, ...Object.fromEntries(stored.filter(([flag]) => !this.#isGlobalGiven(flag))) }
+    const fromContext = Object.fromEntries(stored.filter(([flag]) => !this.#isGlobalGiven(flag)))
+    return { ...flags, ...fromContext, ...this.givenCredentials(flags) }
+  }
+
+  /** The credentials on the command line, if any. They replace a password or token from elsewhere. */
+  protected givenCredentials(flags: CredentialFlags): CredentialFlags | undefined {
+    const given = Object.entries(flags).filter(([flag]) => flag in CREDENTIAL_VARIABLES && this.#isGlobalGiven(flag))
+    return given.length === 0 ? undefined : { ...NO_CREDENTIALS, ...Object.fromEntries(given) }
   }
 
   /**
@@ -170,6 +201,7 @@ export abstract class BaseCommand extends GoCommand {
         : ''
     const message = `${err.message}${hint}`
     if (thrown instanceof DownloadError) process.stderr.write(`error ${thrown.doing}: ${message}\n`)
+    else if (this.printsValue && !this.#out.isJson) process.stderr.write(`error: ${escapeError(message)}\n`)
     else this.#out.apiError({ status: err.status, message })
     if (err.status === 0 && /connection refused|ECONNREFUSED/.test(err.message))
       process.stderr.write(
@@ -202,17 +234,17 @@ function clientOptions(
   flags: GlobalFlags,
   libp2p: Libp2pConnections | undefined,
 ): NodeClientOptions & { tls: boolean } {
-  const credentials = flags['basic-auth'] ?? ''
-  const at = credentials.indexOf(':')
-  const user = at < 0 ? credentials : credentials.slice(0, at)
-  const password = at < 0 ? '' : credentials.slice(at + 1)
-  const transport = { verifyTls: !flags['no-check-certificate'], openLibp2p: libp2p?.open }
+  const auth = credentialsOf(flags)
+  const { account } = flags
+  // With an unset shell variable, the command would otherwise act on the whole cluster.
+  if (account === '') throw new ClientError('', '--account is empty')
+  const transport = createNodeTransport({ verifyTls: !flags['no-check-certificate'], openLibp2p: libp2p?.open })
   const log = (text: string) => process.stderr.write(`${new Date().toISOString()}\tDEBUG\tapiclient\t${text}\n`)
   return {
-    tls: flags.https || (user !== '' && !flags['force-http']),
-    ...transport,
+    tls: flags.https || (auth !== undefined && !flags['force-http']),
     timeoutMs: Math.min(Math.max(flags.timeout, 0), MAX_TIMEOUT_S) * 1000,
-    ...(flags.debug ? { transport: debugTransport(createNodeTransport(transport), log) } : {}),
-    ...(user === '' ? {} : { auth: { user, password } }),
+    transport: withinRate(flags.debug ? debugTransport(transport, log) : transport),
+    ...(auth && { auth }),
+    ...(account && { account }),
   }
 }

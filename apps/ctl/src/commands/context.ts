@@ -1,6 +1,7 @@
 import { Args } from '@cluster/cli'
 import { ClientError } from '../client-error.ts'
 import { CONTEXT_FLAGS, Contexts } from '../contexts.ts'
+import { CREDENTIAL_VARIABLES, credentialsOf } from '../credentials.ts'
 import { BaseCommand, DEFAULT_HOST, outputOf, withoutCredentials } from './base-command.ts'
 
 abstract class NamedContextCommand extends BaseCommand {
@@ -13,19 +14,22 @@ export class ContextSet extends NamedContextCommand {
   static override summary = 'Create or replace a context'
   static override description = `
 A context stores how to reach a cluster: --host and, if they are given,
---basic-auth, --secret, --https, --no-check-certificate and --force-http.
-It is saved in a file that only you can read.
+--basic-auth or --token, --account, --secret, --https, --no-check-certificate
+and --force-http. It is saved in a file that only you can read.
 
 $ ipfs-cluster-ctl context set prod --host /dns4/cluster.example/tcp/9094 --https`
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ContextSet)
     if (!this.isGiven('host') || flags.host.trim() === '') throw new ClientError('', 'a context needs --host')
-    const stored = Object.entries(flags).filter(([name, value]) => name in CONTEXT_FLAGS && value)
+    if (flags.account === '') throw new ClientError('', '--account is empty')
+    const given = this.givenCredentials(flags)
+    const auth = credentialsOf(given ?? flags)
+    const stored = Object.entries({ ...flags, ...given }).filter(([name, value]) => name in CONTEXT_FLAGS && value)
     await new Contexts().set(args.name, Object.fromEntries(stored))
-    if (flags['basic-auth'] && !this.isGiven('basic-auth'))
+    if (auth !== undefined && given === undefined)
       process.stderr.write(
-        `warning: stored CLUSTER_CREDENTIALS in "${args.name}". If they are for another cluster, unset the variable and repeat the command\n`,
+        `warning: stored ${CREDENTIAL_VARIABLES['token' in auth ? 'token' : 'basic-auth']} in "${args.name}". If it is for another cluster, unset the variable and repeat the command\n`,
       )
   }
 }

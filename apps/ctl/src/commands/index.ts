@@ -1,8 +1,13 @@
-import { completionCommand, type Program, pluginCommands } from '@cluster/cli'
+import { type CommandClass, completionCommand, type Program, pluginCommands } from '@cluster/cli'
 import { pluginHost } from '../plugin-host.ts'
 import { BaseCommand } from './base-command.ts'
+import type { Commands } from './commands.ts'
 
 const PLUGIN_COMMANDS = Object.entries(pluginCommands(pluginHost, BaseCommand.baseFlags))
+
+/** Another name for a command, which the help does not list. */
+const alias = (command: CommandClass): CommandClass =>
+  Object.assign(class extends (command as typeof Commands) {}, { hidden: true })
 
 /** A loader for each command, by id. The help runs them all, so a command imports slow dependencies only in `run`. */
 export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands'][string]>>> = {
@@ -22,6 +27,9 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'pin:rm': async () => (await import('./pin/rm.ts')).PinRm,
   'pin:update': async () => (await import('./pin/update.ts')).PinUpdate,
   'pin:ls': async () => (await import('./pin/ls.ts')).PinLs,
+  'pin:set': async () => (await import('./pin/named.ts')).PinSet,
+  'pin:get': async () => (await import('./pin/named.ts')).PinGet,
+  'pin:versions': async () => (await import('./pin/named.ts')).PinVersions,
   'pin:explain': async () => (await import('./pin/explain.ts')).PinExplain,
   'pin:import': async () => (await import('./pin/import.ts')).PinImport,
   status: async () => (await import('./status.ts')).Status,
@@ -33,6 +41,23 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   restore: async () => (await import('./restore.ts')).Restore,
   history: async () => (await import('./history.ts')).History,
   undo: async () => (await import('./undo.ts')).Undo,
+  'accounts:create': async () => (await import('./accounts.ts')).AccountsCreate,
+  'accounts:ls': async () => (await import('./accounts.ts')).AccountsLs,
+  'accounts:list': async () => alias((await import('./accounts.ts')).AccountsLs),
+  'accounts:show': async () => (await import('./accounts.ts')).AccountsShow,
+  'accounts:update': async () => (await import('./accounts.ts')).AccountsUpdate,
+  'accounts:rm': async () => (await import('./accounts.ts')).AccountsRm,
+  'accounts:remove': async () => alias((await import('./accounts.ts')).AccountsRm),
+  'tokens:create': async () => (await import('./tokens.ts')).TokensCreate,
+  'tokens:ls': async () => (await import('./tokens.ts')).TokensLs,
+  'tokens:list': async () => alias((await import('./tokens.ts')).TokensLs),
+  'tokens:revoke': async () => (await import('./tokens.ts')).TokensRevoke,
+  'tokens:rm': async () => alias((await import('./tokens.ts')).TokensRevoke),
+  'tokens:remove': async () => alias((await import('./tokens.ts')).TokensRevoke),
+  'requests:ls': async () => (await import('./requests.ts')).RequestsLs,
+  'requests:list': async () => alias((await import('./requests.ts')).RequestsLs),
+  'requests:rm': async () => (await import('./requests.ts')).RequestsRm,
+  'requests:remove': async () => alias((await import('./requests.ts')).RequestsRm),
   'config:reload': async () => (await import('./config/reload.ts')).ConfigReloadCommand,
   'context:ls': async () => (await import('./context.ts')).ContextLs,
   'context:set': async () => (await import('./context.ts')).ContextSet,

@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
-import { adviceLines, restoredText, restoreSummary, unheldWarning } from '../format/restored.ts'
+import { adviceLines, recordLines, restoredText, restoreSummary, unheldWarning } from '../format/restored.ts'
 import { printSteps, Tally } from '../steps.ts'
 import { isUnknownRoute, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
@@ -19,7 +19,8 @@ export class Restore extends BaseCommand {
   static override description = `
 This command reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe, or
 standard input ("-"), and verifies it completely first. Missing pins are added, and
-pins whose options differ are reverted.
+pins whose options differ are reverted. Accounts, tokens and pin requests are
+restored too.
 
 Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
 command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores
@@ -139,7 +140,11 @@ async function confirmRemovals(
   const hasHistory = await keepsHistory(client)
   if (removals > 0) {
     if (removals > MAX_LISTED) lines.push(`and ${removals - MAX_LISTED} more: --dry-run lists all`)
-    lines.push(restoreSummary(trailer, tally.counts, true), ...adviceLines(tally.counts))
+    lines.push(
+      restoreSummary(trailer, tally.counts, true),
+      ...recordLines(tally.records, true),
+      ...adviceLines(tally.counts),
+    )
     if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
     else if (tally.lacksUndo) lines.push('The leader keeps no history: this cannot be undone.')
     else if (options.purges)

@@ -4,10 +4,12 @@ import type { RestClient, StatusSelection } from '@cluster/rest-api/client'
 import { filterBitsOf, ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { consistentFlag, selectionFlags } from '../flags.ts'
+import { addWaitFlags, consistentFlag, selectionFlags } from '../flags.ts'
 import { statusText } from '../format/text.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
+import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
+import { waitWithProgress } from './pin/status-after.ts'
 
 const FILTERS = [
   'cluster_error',
@@ -38,7 +40,10 @@ The status of a CID may be out of date. To recheck it and retry failed pins, run
 "recover". With --local, only the contacted peer is queried.
 
 An additional line shows the size of an item if it is known, and its confirmed
-replicas if it is under-replicated.`
+replicas if it is under-replicated.
+
+With --wait, the command first waits until the given CIDs are pinned. If one
+fails, it prints the cause, and the exit code is 1.`
   static override argsUsage = '[CID1] [CID2]...'
 
   static override flags = {
@@ -53,6 +58,7 @@ replicas if it is under-replicated.`
     scarce: Flags.boolean({ description: 'deprecated: use --under-replicated' }),
     ...selectionFlags,
     ...consistentFlag,
+    ...addWaitFlags,
   }
 
   async run(): Promise<void> {
@@ -65,7 +71,9 @@ replicas if it is under-replicated.`
         '',
         '--under-replicated and --unavailable filter the whole pinset and cannot be combined with CIDs',
       )
+    if (flags.wait && cids.length === 0) throw new ClientError('', '--wait needs the CIDs to wait for')
     const { client, out } = await this.session(flags)
+    if (flags.wait) for (const cid of cids) await waitUntilPinned(client, cid, flags['wait-timeout'])
     const { local, consistent, unavailable: isUnavailable } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
     const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
@@ -75,6 +83,12 @@ replicas if it is under-replicated.`
     await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
     if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
   }
+}
+
+/** Throws PIN_NOT_FOUND instead of waiting for a CID that nobody has pinned. */
+async function waitUntilPinned(client: RestClient, cid: string, timeoutMs: number): Promise<void> {
+  const limit = pinnedLimit(await client.allocation(cid))
+  await waitWithProgress(client, { cid, target: 'pinned', limit, timeoutMs })
 }
 
 /**

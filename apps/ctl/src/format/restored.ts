@@ -2,8 +2,22 @@ import type { BackupTrailer, RestoredPin } from '@cluster/interface'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 
-export const restoredText = ({ cid, name, change, what, error }: RestoredPin): string =>
-  `${change.padEnd(6)} ${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}${error === '' ? '' : `: ERROR: ${error}`}`
+/** The kinds of steps that concern no pin of the administrator, by their key in the JSON output. */
+export type RecordKind = 'accounts' | 'tokens' | 'requests'
+export type RecordCounts = { [Kind in RecordKind]?: Record<RestoredPin['change'], number> }
+
+export function recordKindOf({ what }: RestoredPin): RecordKind | undefined {
+  if (what === 'account' || what === 'token') return `${what}s`
+  return what.startsWith('request of ') ? 'requests' : undefined
+}
+
+export function restoredText({ cid, name, change, what, error }: RestoredPin): string {
+  const subject =
+    what === 'account' || what === 'token'
+      ? `${what} ${name}`
+      : `${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}`
+  return `${change.padEnd(6)} ${subject}${error === '' ? '' : `: ERROR: ${error}`}`
+}
 
 /**
  * The number of pins with each outcome of a restore, keyed as in the JSON output. Pins counted in `under_replicated`
@@ -34,6 +48,20 @@ export function undoSummary({ add, change, keep, failed }: StepCounts, isDryRun:
     ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
+
+const RECORD_TITLES = [
+  ['accounts', 'Accounts'],
+  ['tokens', 'Tokens'],
+  ['requests', 'Pin requests'],
+] as const
+
+export const recordLines = (records: RecordCounts, isDryRun: boolean): readonly string[] =>
+  RECORD_TITLES.flatMap(([kind, title]) => {
+    const { add = 0, change = 0, remove = 0, keep = 0 } = records[kind] ?? {}
+    const done = (count: number, verb: string) => ifAny(count, `${count} ${isDryRun ? 'to be ' : ''}${verb}`)
+    const parts = [...done(add, 'added'), ...done(change, 'changed'), ...done(remove, 'removed'), ...done(keep, 'kept')]
+    return ifAny(parts.length, `${title}: ${parts.join(', ')}`)
+  })
 
 export const adviceLines = ({ expired, under_replicated: underReplicated }: StepCounts): readonly string[] => [
   ...ifAny(

@@ -7,6 +7,7 @@ import {
   type Metric,
   millisOf,
   nanosOf,
+  ownPinOf,
   type PeerAdminState,
   type PeerId,
   type PeerInfo,
@@ -15,8 +16,10 @@ import {
   type QuorumStatus,
   type Rebalance,
   type RepoGc,
+  requestersOf,
   type SizedPin,
   type SyncStatus,
+  withoutRequesters,
 } from '@cluster/interface'
 import { countOf, humanBytes, relativeTime } from './human.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
@@ -73,6 +76,13 @@ const depthLabel = (depth: number): string => {
   return depth < 0 ? 'Recursive' : `Recursive-${depth}`
 }
 
+/** "Also" means that the administrator has pinned the CID too. */
+function requestersText(pin: SizedPin): string {
+  const accounts = requestersOf(pin)
+  if (accounts.length === 0) return ''
+  return ` | ${ownPinOf(pin) === undefined ? 'Requested' : 'Also requested'} by: ${accounts.join(', ')}`
+}
+
 export function pinText(pin: SizedPin): string {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const everywhere = min === -1 && max === -1
@@ -83,8 +93,8 @@ export function pinText(pin: SizedPin): string {
   const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
-    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(pin.metadata).length > 0 ? 'yes' : 'no'} | ` +
-    `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}`
+    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(withoutRequesters(pin).metadata).length > 0 ? 'yes' : 'no'} | ` +
+    `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}${requestersText(pin)}`
   )
 }
 

@@ -3,6 +3,7 @@ import { guarded, inParallel } from './calls.ts'
 import type { Read, ReadPin } from './exported-pins.ts'
 import { mergedOptions, optionsOf } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
+import { comparable } from './requested-pins.ts'
 import { Target, type TargetClient } from './target.ts'
 
 export interface ImportDeps {
@@ -82,9 +83,9 @@ export class Importer {
 
   async #pin(progress: Progress, { at, value: pin, keepsExisting }: ReadPin): Promise<boolean> {
     const { cid, type } = pin
-    const before = await this.#target.get(cid)
+    const { theirs, ours: before } = comparable(pin, await this.#target.get(cid)) ?? {}
     const merge = keepsExisting ? () => undefined : mergedOptions
-    const options = before === undefined ? optionsOf(pin) : merge(before, pin)
+    const options = theirs && (before === undefined ? optionsOf(theirs) : merge(before, theirs))
     if (options === undefined) progress.count('unchanged')
     else if (type !== PinType.data && before === undefined) return progress.fail(at, cid, unsupportedReason(pin))
     else {

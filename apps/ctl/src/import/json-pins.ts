@@ -107,6 +107,18 @@ const isExported = (object: Fields): boolean =>
   (typeof object.type === 'string' && pinTypeOf(object.type) !== undefined) ||
   (!('type' in object || 'timestamp' in object) && ['user_allocations', 'recursive'].some((key) => key in object))
 
+const ACCOUNTS_SKIPPED =
+  'skipping the accounts, tokens and pin requests of the backup: "ipfs-cluster-ctl restore" brings them back. ' +
+  "Their content is pinned as the administrator's, unless accounts request it in this cluster"
+
+/** Whether an object is one of the lines with which the backup of a cluster with accounts starts. */
+function isAccountLine({ account, token, request, allocations: _, ...others }: Fields): boolean {
+  if (Object.keys(others).length > 0) return false
+  return (
+    (isObject(account) && 'name' in account) || [token, request].some((each) => isObject(each) && 'account' in each)
+  )
+}
+
 /** IPLD writes a CID as `{"/": CID}`. */
 const unlinked = (value: unknown): unknown => (isObject(value) && typeof value['/'] === 'string' ? value['/'] : value)
 
@@ -140,6 +152,7 @@ class JsonWalk {
   }
 
   *#object(at: string, object: Fields): Generator<Read<Pin>> {
+    if (isAccountLine(object)) return this.#layout.warn(ACCOUNTS_SKIPPED)
     if ('cid' in object && isExported(object)) return yield* this.#exported(at, object)
     const fields = fieldsIn(object)
     const isPin = fields.some((field) => keyOf(field[0]) === 'cid' || holdsCid(field))

@@ -1,4 +1,4 @@
-import type { Pin } from '@cluster/interface'
+import { type Pin, withRequesters } from '@cluster/interface'
 import { cidOf, isCidLike } from './cid-search.ts'
 import type { Read } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
@@ -54,7 +54,11 @@ function ctlPin(at: string, fields: Readonly<Record<string, string | undefined>>
     allocations: peers.split(' ').filter((peer) => peer !== '' && peer !== 'everywhere'),
     expire_at: expiry && `${expiry.replace(' ', 'T')}Z`,
   })
-  return { ...pin, isPrinted: true }
+  const [, also, names] = /\| (?:(Also) r|R)equested by: ([^|]+)/.exec(rest) ?? []
+  if (names === undefined || !('value' in pin)) return { ...pin, isPrinted: true }
+  // The text has the combined options, which must not replace those of the administrator's own pin.
+  const value = withRequesters(pin.value, names.trim().split(', '), also ? pin.value : undefined)
+  return { ...pin, value, isPrinted: true, keepsExisting: true }
 }
 
 /** Reads a line of a list, or of the output of a program. */

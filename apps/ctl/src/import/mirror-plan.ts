@@ -2,6 +2,7 @@ import { type BulkChange, type CidText, type Pin, type PinOptions, PinType, pinO
 import type { Read, ReadPin } from './exported-pins.ts'
 import { mergedOptions, optionsOf, replacement, unabridged } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
+import { comparable } from './requested-pins.ts'
 
 /** Maximum concurrent lookups in the target cluster (`TARGET_LOOKUPS`) and in the source (`SOURCE_LOOKUPS`). */
 const TARGET_LOOKUPS = 64
@@ -77,7 +78,12 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
   }
 
   /** Returns false if the pin cannot be imported. */
-  const plan = ({ at, value: pin, keepsExisting, isPrinted }: ReadPin, known: Pin | undefined): boolean => {
+  const plan = ({ at, value, keepsExisting, isPrinted }: ReadPin, held: Pin | undefined): boolean => {
+    const { theirs: pin, ours: known } = comparable(value, held) ?? {}
+    if (pin === undefined) {
+      progress.count('unchanged')
+      return true
+    }
     const earlier = pins.get(pin.cid)
     const before = earlier === undefined ? known : pinOf(pin.cid, earlier.options)
     if (before === undefined && pin.type !== PinType.data) return progress.fail(at, pin.cid, unsupportedReason(pin))

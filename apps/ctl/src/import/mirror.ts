@@ -3,6 +3,7 @@ import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
 import { NOT_RECORDED, undoHint, unheldWarning } from '../format/restored.ts'
+import { uploadWithinRate } from '../rate-limit.ts'
 import { guarded, inParallel } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
@@ -111,10 +112,11 @@ export class Mirror {
   async #applyInBulk(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
     const { client, purges, log } = this.#deps
     const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
+    const steps = uploadWithinRate(() => client.bulk(changesOf(plan), options))
     let operation: string | undefined
     let unheld = 0
     try {
-      for await (const { cid, change, error, ...step } of client.bulk(changesOf(plan), options)) {
+      for await (const { cid, change, error, ...step } of steps) {
         const planned = plan.pins.get(cid)
         if (change === 'remove' && step.what === 'no grace period') unheld++
         if (error !== '') progress.fail(planned?.at ?? THE_CLUSTER, cid, error)

@@ -1,5 +1,6 @@
 import type { Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { uploadWithinRate } from '../rate-limit.ts'
 
 interface Waiting extends PromiseWithResolvers<Pin> {
   readonly pin: Pin
@@ -35,8 +36,9 @@ export class PinBatcher {
   async #send(batch: readonly Waiting[]): Promise<void> {
     const changes = batch.map(({ pin }) => ({ type: 'pin' as const, pin }))
     const unanswered = batch.values()
+    const steps = uploadWithinRate(() => this.#client.bulk(changes, { command: 'import' }))
     try {
-      for await (const { error, code, status = 500 } of this.#client.bulk(changes, { command: 'import' })) {
+      for await (const { error, code, status = 500 } of steps) {
         const { value: waiting } = unanswered.next()
         if (error === '') waiting?.resolve(waiting.pin)
         else waiting?.reject(new RestError(status, error, code))

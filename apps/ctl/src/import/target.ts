@@ -1,4 +1,4 @@
-import { type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
+import { type CidText, ownPinOf, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
@@ -67,10 +67,13 @@ export class Target {
 
   /**
    * Yields the pins whose CID is not in `known`. Shards and cluster DAGs are omitted, because unpinning the root of the
-   * sharded content removes them too.
+   * sharded content removes them too. So are the pins that only accounts request.
    */
   async *others(known: ReadonlyMap<CidText, unknown>): AsyncGenerator<Pin> {
-    for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) if (!known.has(pin.cid)) yield pin
+    for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) {
+      const own = known.has(pin.cid) ? undefined : ownPinOf(pin)
+      if (own !== undefined) yield own
+    }
   }
 
   async #read(cid: CidText, consistent: boolean): Promise<Pin | undefined> {

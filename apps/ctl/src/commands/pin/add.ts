@@ -1,20 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import {
-  allocationsArgument,
-  eachArgument,
-  expireArgument,
-  listArgument,
-  metadataArgument,
-  modeArgument,
-  pathArgument,
-  readsList,
-} from '../../arguments.ts'
-import { pinOptionFlags, statusFlags } from '../../flags.ts'
+import { allocationsArgument, eachArgument, pathArgument, pinOptionsArgument, readsList } from '../../arguments.ts'
+import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
-import { printAfter } from './status-after.ts'
+import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinAdd extends BaseCommand {
   static override summary = 'Pin an item in the cluster'
@@ -44,22 +35,9 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
   static override argsUsage = '<CID|Path> [CID2|Path2]...'
   static override args = { path: Args.string() }
   static override flags = {
-    replication: Flags.integer({
-      char: 'r',
-      default: 0,
-      description: 'Sets a custom replication factor (overrides -rmax and -rmin)',
-    }),
+    ...pinByCidFlags,
     ...pinOptionFlags,
-    origins: Flags.string({
-      default: '',
-      description: 'Comma-separated multiaddresses, with /p2p/<id>, of IPFS peers that have the content',
-    }),
     'dry-run': Flags.boolean({ description: 'Print the resulting pin without pinning anything' }),
-    mode: Flags.string({
-      default: 'recursive',
-      helpValue: ['recursive', 'direct'],
-      description: 'Select a way to pin: recursive or direct',
-    }),
     ...statusFlags,
   }
 
@@ -68,16 +46,12 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
     const isList = readsList(argv, flags)
     const paths = isList ? [] : eachArgument(argv, pathArgument)
     const options = {
-      replicationFactorMin: flags.replication || flags['replication-min'],
-      replicationFactorMax: flags.replication || flags['replication-max'],
+      ...pinOptionsArgument(flags, this.now()),
       name: flags.name,
-      mode: modeArgument(flags.mode),
       userAllocations: allocationsArgument(flags.allocations),
-      expireAt: expireArgument(flags['expire-in'], this.now()),
-      metadata: metadataArgument(flags.metadata),
-      origins: listArgument(flags.origins),
     }
     const session = await this.session(flags)
+    if (flags.wait) await requireReadScope(session, '--wait')
     if (isList) {
       const { pinList } = await import('../../pin-list.ts')
       return pinList(session, options, { isDryRun: flags['dry-run'] })

@@ -4,6 +4,7 @@ import { errorText } from '@cluster/interface'
 import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { terminalConfirm } from '../../confirm.ts'
 import { BaseCommand } from '../base-command.ts'
+import { requireReadScope } from './status-after.ts'
 
 /**
  * Minimum delay between two passes over the source with `--follow`. After a slower pass, the delay equals the duration
@@ -86,7 +87,7 @@ is safe to interrupt: run it again to resume.`
       throw new ClientError('', `--follow cannot be used with ${dryRun ? '--dry-run' : 'a file'}`)
     if (flags.purge && !flags.mirror)
       throw new ClientError('', '--purge needs --mirror, because an import without --mirror unpins nothing')
-    const { Importer, Mirror, openSource, Progress, withLocalAllocations, Report } = await import(
+    const { Importer, Mirror, openSource, Progress, withLocalAllocations, withoutAllocations, Report } = await import(
       '../../import/index.ts'
     )
     const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
@@ -97,12 +98,17 @@ is safe to interrupt: run it again to resume.`
       mustBeComplete: flags.mirror,
     })
     if (source === undefined) throw new ClientError('', '--from must be file, cluster, kubo or service')
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const isAccount = (await requireReadScope(session, 'an import'))?.account !== undefined
     const report = new Report(out, dryRun)
     const warnOnce = (text: string) => report.log(`warning: ${text}`)
     const deps = {
       ...{ client, dryRun, isFollowing: follow, now: () => this.now() },
-      source: { pins: () => withLocalAllocations(source, client.peers(), warnOnce), has: source.has },
+      source: {
+        pins: () => (isAccount ? withoutAllocations(source) : withLocalAllocations(source, client.peers(), warnOnce)),
+        has: source.has,
+      },
     }
     const importer = flags.mirror
       ? new Mirror({

@@ -1,10 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
+import { requestersOf } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, pathArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { statusFlags } from '../../flags.ts'
+import { escapeStrings } from '../../format/escape.ts'
 import { BaseCommand } from '../base-command.ts'
-import { printAfter } from './status-after.ts'
+import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinRm extends BaseCommand {
   static override summary = 'Unpin an item from the cluster'
@@ -14,7 +16,8 @@ unpinning operations in all the IPFS nodes holding the content.
 
 When the request has succeeded, the command returns the status of the CID in the
 cluster. The CID should disappear from the list offered by "pin ls", although
-unpinning operations in the cluster may take longer or fail.
+unpinning operations in the cluster may take longer or fail. A CID that accounts
+request stays pinned for them: "requests rm" removes their requests.
 
 With - as the only argument, the command reads CIDs or paths from the standard
 input, one per line, and unpins them as one operation, which "undo" can revert.
@@ -44,10 +47,16 @@ if every line was unpinned, now or earlier according to "history".`
       throw new ClientError('', `--${listFlag} needs - as the argument, and the CIDs on the standard input`)
     const paths = eachArgument(argv, pathArgument)
     const session = await this.session(flags)
+    if (flags.wait) await requireReadScope(session, '--wait')
     const { codec } = ROUTES.unpinPath.answer
     await this.forEach(paths, async (path) => {
       const pin = await session.client.unpinPath(path)
-      await printAfter(session, pin, { codec, target: 'unpinned', defaultLimit: 0, flags })
+      const accounts = requestersOf(escapeStrings(pin))
+      if (accounts.length === 0) return printAfter(session, pin, { codec, target: 'unpinned', defaultLimit: 0, flags })
+      process.stderr.write(
+        `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')}): see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\`\n`,
+      )
+      await printAfter(session, pin, { codec, target: 'pinned', defaultLimit: 0, flags: { ...flags, wait: false } })
     })
   }
 }

@@ -1,5 +1,7 @@
 import type { Pin } from '@cluster/interface'
+import { RestError, type WhoAmI } from '@cluster/rest-api/client'
 import { type Codec, ROUTES } from '@cluster/rest-api/contract'
+import { ClientError } from '../../client-error.ts'
 import { pinText, statusText } from '../../format/text.ts'
 import { StatusLine } from '../../status-line.ts'
 import { settledStatus, type WaitOptions, waitForStatus } from '../../wait.ts'
@@ -23,8 +25,23 @@ export async function printAfter(
   const limit = flags['wait-limit'] || defaultLimit
   const options = { cid: pin.cid, target, limit, timeoutMs: flags['wait-timeout'] }
   const waited = flags.wait ? await waitWithProgress(client, options) : undefined
-  if (flags['no-status']) out.value(pin, codec, pinText)
-  else out.value(waited ?? (await settledStatus(client, options)), ROUTES.statusAll.answer.codec, statusText)
+  const status = flags['no-status']
+    ? undefined
+    : (waited ?? (await settledStatus(client, options).catch(unlessForbidden)))
+  if (status === undefined) out.value(pin, codec, pinText)
+  else out.value(status, ROUTES.statusAll.answer.codec, statusText)
+}
+
+/** A token may be allowed to write, but not to read the status. The write has succeeded all the same. */
+function unlessForbidden(err: unknown): undefined {
+  if (!(err instanceof RestError && err.code === 'SCOPE_MISSING')) throw err
+}
+
+/** Call this before a write that is useless without the reads that follow it. `what` needs these reads. */
+export async function requireReadScope({ caller }: Session, what: string): Promise<WhoAmI | undefined> {
+  const who = await caller()
+  if (who === undefined || who.isAdministrator || who.scopes.includes('read')) return who
+  throw new ClientError('', `${what} needs a token with the scope "read", so nothing was changed`)
 }
 
 /** Waits until enough peers report the target status, and shows the progress on a terminal. */

@@ -4,7 +4,7 @@ import { cidArgument, expireArgument, pathArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
-import { printAfter } from './status-after.ts'
+import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinUpdate extends BaseCommand {
   static override summary = 'Pin a new item based on an existing one'
@@ -31,6 +31,7 @@ depth, the later expiry and the higher replication factors of the two pins.
     const path = pathArgument(args.to)
     const expireAt = expireArgument(flags['expire-in'], this.now())
     const session = await this.session(flags)
+    if (flags.wait) await requireReadScope(session, '--wait')
     const pin = await session.client.pinPath(path, { pinUpdate, name: flags.name, expireAt })
     await printAfter(session, pin, {
       codec: ROUTES.pinPath.answer.codec,

@@ -1,0 +1,124 @@
+import { Args, Flags } from '@cluster/cli'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { requiredArgument } from '../arguments.ts'
+import { ClientError } from '../client-error.ts'
+import { terminalConfirm } from '../confirm.ts'
+import { accountDetailsText, accountText, removalText, whoAmIText } from '../format/accounts.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { countOf } from '../format/human.ts'
+import { quotaFlags, quotaOf } from '../quota-flags.ts'
+import { requireAccounts } from '../unknown-route.ts'
+import { BaseCommand } from './base-command.ts'
+
+const { codec } = ROUTES.account.answer
+const nameOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
+
+abstract class AccountCommand extends BaseCommand {
+  static override argsUsage = '<name>'
+  static override args = { name: Args.string() }
+  static override strict = true
+}
+
+export class AccountsCreate extends AccountCommand {
+  static override summary = 'Create an account'
+  static override description = `
+An account sees and changes only its own pins. It gets access through the tokens
+of "tokens create". Limits that are not given are unlimited.
+
+The first account ends anonymous access to all APIs of all peers, including the
+IPFS proxy. Creating it therefore needs a user from basic_auth_credentials.
+
+$ ipfs-cluster-ctl accounts create alice --max-pins 1000 --max-bytes 10GB`
+  static override flags = quotaFlags
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsCreate)
+    const name = nameOf(args.name)
+    const { client, out } = await this.session(flags)
+    const { areAccountsEnabled } = await requireAccounts(client.whoAmI())
+    out.value(await client.createAccount(name, quotaOf(flags, undefined)), codec, accountText)
+    if (!areAccountsEnabled)
+      process.stderr.write(
+        'This is the first account, so anonymous access has ended on all APIs of all peers, including the IPFS proxy. ' +
+          'Every client now needs a password or a token ("ipfs-cluster-ctl tokens create").\n',
+      )
+  }
+}
+
+export class AccountsLs extends BaseCommand {
+  static override summary = 'List the accounts with their usage and quotas'
+  static override strict = true
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(AccountsLs)
+    const { client, out } = await this.session(flags)
+    for (const account of await requireAccounts(client.accounts())) await out.item(account, codec, accountText)
+  }
+}
+
+export class AccountsShow extends AccountCommand {
+  static override summary = 'Show an account, by default your own'
+  static override description = `
+Without a name, this command works with any valid credentials, and also shows
+their scopes.
+
+$ ipfs-cluster-ctl accounts show alice
+$ IPFS_CLUSTER_TOKEN=ipfsc_... ipfs-cluster-ctl accounts show`
+  static override argsUsage = '[name]'
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsShow)
+    const { client, out } = await this.session(flags)
+    if (args.name !== undefined)
+      return out.value(await requireAccounts(client.account(nameOf(args.name))), codec, accountDetailsText)
+    out.value(await requireAccounts(client.whoAmI()), ROUTES.whoAmI.answer.codec, (who) => whoAmIText(who, this.now()))
+  }
+}
+
+export class AccountsUpdate extends AccountCommand {
+  static override summary = 'Change the quota of an account'
+  static override description = `
+Limits that are not given stay as they are.
+
+$ ipfs-cluster-ctl accounts update alice --max-bytes 50GB --max-pins unlimited`
+  static override flags = quotaFlags
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsUpdate)
+    const name = nameOf(args.name)
+    const change = quotaOf(flags, null)
+    if (Object.values(change).every((limit) => limit === undefined))
+      throw new ClientError('', `need at least one of --${Object.keys(quotaFlags).join(', --')}`)
+    const { client, out } = await this.session(flags)
+    out.value(await requireAccounts(client.setQuota(name, change)), codec, accountText)
+  }
+}
+
+export class AccountsRm extends AccountCommand {
+  static override summary = 'Remove an account and revoke its tokens'
+  static override description = `
+An account that has pin requests is removed only with --force. On a terminal,
+the command then asks for confirmation. "undo" restores the account and its
+requests, but not its tokens.
+
+$ ipfs-cluster-ctl accounts rm --force alice`
+  static override flags = {
+    force: Flags.boolean({ description: "Also remove the account's pin requests" }),
+    yes: Flags.boolean({ char: 'y', description: 'With --force: remove without asking' }),
+  }
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsRm)
+    const name = nameOf(args.name)
+    const { client, out } = await this.session(flags)
+    const confirm = flags.force && !flags.yes ? terminalConfirm() : undefined
+    if (confirm !== undefined) {
+      const { usage } = await requireAccounts(client.account(name))
+      const requests = countOf(usage.queued + usage.pinning + usage.pinned + usage.failed, 'pin request')
+      if (!(await confirm(`Remove ${escapeForTerminal(name)} with ${requests}, and revoke its tokens?`)))
+        throw new ClientError('', 'cancelled: nothing was changed')
+    }
+    const removal = await requireAccounts(client.removeAccount(name, { isForced: flags.force }))
+    out.value(removal, ROUTES.removeAccount.answer.codec, (shown) => removalText(name, shown))
+  }
+}

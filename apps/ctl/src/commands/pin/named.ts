@@ -1,0 +1,110 @@
+import { Args, Flags } from '@cluster/cli'
+import { ADMIN_ACCOUNT, type PinRequest } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
+import { ClientError } from '../../client-error.ts'
+import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
+import { requestText } from '../../format/accounts.ts'
+import { allRequests } from '../../request-pages.ts'
+import { requireAccounts } from '../../unknown-route.ts'
+import { waitForRequest } from '../../wait.ts'
+import { BaseCommand, type Session } from '../base-command.ts'
+import { requireReadScope } from './status-after.ts'
+
+const { codec } = ROUTES.request.answer
+const nameOf = (name: string | undefined): string => requiredArgument(name, 'a name')
+const { name: _, allocations: __, ...versionFlags } = pinOptionFlags
+
+export class PinSet extends BaseCommand {
+  static override summary = 'Make a CID the current version of a named pin'
+  static override description = `
+This command pins a new version under a name, for example for each deployment of
+a website. An older version is released only once --keep newer ones are pinned.
+To roll back, set the name to an older CID. Each account has its own names, and
+the administrators share theirs. Named pins need raft.
+
+$ ipfs-cluster-ctl pin set website $CID --keep 3 --wait
+$ ipfs-cluster-ctl pin get website
+$ ipfs-cluster-ctl pin versions website`
+  static override argsUsage = '<name> <CID|Path>'
+  static override args = { name: Args.string(), path: Args.string() }
+  static override strict = true
+  static override flags = {
+    keep: Flags.integer({ min: 1, description: 'Number of pinned versions to keep. Default: as before, or 1' }),
+    ...pinByCidFlags,
+    ...versionFlags,
+    ...addWaitFlags,
+    wait: Flags.boolean({ char: 'w', description: 'Wait until the new version is pinned' }),
+  }
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(PinSet)
+    const name = nameOf(args.name)
+    const path = pathArgument(args.path)
+    const options = pinOptionsArgument(flags, this.now())
+    const session = await this.session(flags)
+    const { client, out } = session
+    if (flags.wait) await requireReadScope(session, '--wait')
+    const version = await requireAccounts(client.setNamedPin(name, path, options, { keep: flags.keep }))
+    out.value(flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version, codec, requestText)
+  }
+}
+
+/** Yields the versions of a named pin, newest first. Throws ClientError if there are none. */
+async function* versionsOf({ client, caller }: Session, name: string): AsyncGenerator<PinRequest> {
+  // An administrator's search covers all accounts.
+  const account = (await caller())?.account?.name ?? ADMIN_ACCOUNT
+  let isEmpty = true
+  for await (const request of allRequests(client, { name })) {
+    if (request.account !== account || request.keep === undefined) continue
+    isEmpty = false
+    yield request
+  }
+  if (isEmpty)
+    throw new ClientError(
+      '',
+      `account "${account}" has no named pin ${JSON.stringify(name)}. Fix: create it with "pin set"`,
+    )
+}
+
+abstract class NameCommand extends BaseCommand {
+  static override argsUsage = '<name>'
+  static override args = { name: Args.string() }
+  static override strict = true
+}
+
+export class PinGet extends NameCommand {
+  static override summary = 'Print the current CID of a named pin'
+  static override description = `
+This command prints the CID of the newest version that has not failed. With
+--enc=json it prints the whole version. Errors go to standard error.
+
+$ CID=$(ipfs-cluster-ctl pin get --pinned website)`
+  static override flags = {
+    pinned: Flags.boolean({ description: 'Also skip the versions that are not pinned yet' }),
+  }
+  protected override readonly printsValue = true
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(PinGet)
+    const name = nameOf(args.name)
+    const session = await this.session(flags)
+    for await (const version of versionsOf(session, name))
+      if (flags.pinned ? version.status === 'pinned' : version.status !== 'failed')
+        return session.out.value(version, codec, ({ cid }) => cid)
+    throw new ClientError('', `no version of ${JSON.stringify(name)} is pinned: "pin versions" shows why`)
+  }
+}
+
+export class PinVersions extends NameCommand {
+  static override summary = 'List the versions of a named pin, newest first'
+  static override description = 'To remove a version, pass the ID in its first column to "requests rm".'
+  static override flags = { quiet: Flags.boolean({ char: 'q', description: 'Print only the CIDs' }) }
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(PinVersions)
+    const name = nameOf(args.name)
+    const session = await this.session(flags)
+    await session.out.stream(versionsOf(session, name), codec, flags.quiet ? ({ cid }) => cid : requestText)
+  }
+}

@@ -1,0 +1,93 @@
+import { Flags } from '@cluster/cli'
+import { millisOf, NAME_MATCHES, REQUEST_STATUSES, type RequestQuery } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import {
+  choicesArgument,
+  cidArgument,
+  eachArgument,
+  listArgument,
+  metadataArgument,
+  requiredArgument,
+  timeArgument,
+} from '../arguments.ts'
+import { requestText } from '../format/accounts.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { allRequests } from '../request-pages.ts'
+import { requireAccounts } from '../unknown-route.ts'
+import { BaseCommand } from './base-command.ts'
+
+const { codec } = ROUTES.request.answer
+
+function millisArgument(flag: string, text = ''): number | undefined {
+  const time = timeArgument(flag, text)
+  return time === undefined ? undefined : millisOf(time)
+}
+
+export class RequestsLs extends BaseCommand {
+  static override summary = 'List pin requests'
+  static override description = `
+This command lists your account's requests, newest first. An administrator gets
+those of all accounts, or of one with --account. A request must match all filters.
+
+$ ipfs-cluster-ctl requests ls --status queued,failed
+$ ipfs-cluster-ctl --account alice requests ls --name photo --match ipartial`
+  static override strict = true
+  static override flags = {
+    cid: Flags.string({ multiple: true, description: 'Only requests for these comma-separated CIDs' }),
+    name: Flags.string({ char: 'n', description: 'Only requests with this name' }),
+    match: Flags.option({ options: NAME_MATCHES })({
+      dependsOn: ['name'],
+      description: 'How to match --name: exact (the default) or partial; iexact and ipartial ignore case',
+    }),
+    status: Flags.string({
+      helpValue: [...REQUEST_STATUSES],
+      description: `Comma-separated list of statuses: ${REQUEST_STATUSES.join(', ')}`,
+    }),
+    metadata: Flags.string({ multiple: true, description: 'Only requests with this key=value. Can be repeated' }),
+    after: Flags.string({ description: 'Only requests created after this RFC 3339 time' }),
+    before: Flags.string({ description: 'Only requests created before this RFC 3339 time' }),
+    limit: Flags.integer({ min: 1, description: 'Maximum number of requests to show. Default: all' }),
+    cursor: Flags.string({ description: 'Continue a listing that --limit has ended, at the cursor that it printed' }),
+    count: Flags.boolean({ description: 'Print only the number of matching requests' }),
+  }
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(RequestsLs)
+    const { cid = [], name, match, status, cursor, limit } = flags
+    const query: RequestQuery = {
+      ...{ name, match, cursor, limit },
+      cids: cid.length === 0 ? undefined : eachArgument(listArgument(cid.join()), cidArgument),
+      statuses: status === undefined ? undefined : choicesArgument('status', status, REQUEST_STATUSES),
+      metadata: metadataArgument(flags.metadata ?? []),
+      after: millisArgument('after', flags.after),
+      before: millisArgument('before', flags.before),
+    }
+    const { client, out } = await this.session(flags)
+    if (flags.count) {
+      const { count = 0 } = await requireAccounts(client.requests({ ...query, limit: 0, withCount: true }))
+      return out.isJson ? out.json(JSON.stringify({ count })) : out.line(String(count))
+    }
+    const onMore = (next: string) =>
+      process.stderr.write(`There are more requests: continue with --cursor ${escapeForTerminal(next)}\n`)
+    await out.stream(allRequests(client, query, onMore), codec, requestText)
+  }
+}
+
+export class RequestsRm extends BaseCommand {
+  static override summary = 'Remove pin requests'
+  static override description = `
+A CID is unpinned once no request and no administrator's pin needs it. "history"
+lists the removal, and "undo" reverts it.`
+  static override argsUsage = '<ID>...'
+
+  async run(): Promise<void> {
+    const { argv, flags } = await this.parse(RequestsRm)
+    const ids = eachArgument(argv, (id) => requiredArgument(id, 'the ID of a request: "requests ls" lists them'))
+    const { client, out } = await this.session(flags)
+    await this.forEach(ids, async (id) =>
+      out.value(await requireAccounts(client.removeRequest(id)), codec, ({ cid, name }) =>
+        `removed ${id} ${cid} ${name}`.trimEnd(),
+      ),
+    )
+  }
+}

@@ -1,0 +1,59 @@
+import { type AccessToken, type Account, type AccountRemoval, nanosOf, type PinRequest } from '@cluster/interface'
+import type { WhoAmI } from '@cluster/rest-api/client'
+import { countOf, humanBytes } from './human.ts'
+import { sizeText } from './replicas.ts'
+import { localTime } from './time.ts'
+
+const timeText = (ms: number | undefined): string => (ms === undefined ? '\u221e' : localTime(nanosOf(ms)))
+const bytesText = (bytes: number): string => humanBytes(BigInt(bytes))
+const limitText = (limit: number | undefined, text: (limit: number) => string = String): string =>
+  limit === undefined ? 'unlimited' : text(limit)
+
+export const accountText = ({ name, quota, usage }: Account): string =>
+  [
+    name,
+    `Pins: ${usage.pins} of ${limitText(quota.pins)}`,
+    `Size: ${bytesText(usage.bytes)} of ${limitText(quota.bytes, bytesText)}`,
+    `Max. replication: ${limitText(quota.replication)}`,
+    `Max. rate: ${limitText(quota.rate, (rate) => `${rate}/s`)}`,
+  ].join(' | ')
+
+export function accountDetailsText(account: Account): string {
+  const { queued, pinning, pinned, failed } = account.usage
+  return [
+    accountText(account),
+    `  > Requests: ${queued} queued, ${pinning} pinning, ${pinned} pinned, ${failed} failed`,
+    `  > Created: ${timeText(account.createdAt)}`,
+  ].join('\n')
+}
+
+export const whoAmIText = ({ user, account, scopes, token, areAccountsEnabled }: WhoAmI, nowMs: number): string =>
+  [
+    account === undefined ? `${user || 'anonymous'} | Administrator` : accountDetailsText(account),
+    token === undefined ? `  > Scopes: ${scopes.join(',')}` : `  > Token: ${tokenText(token, nowMs)}`,
+    ...(areAccountsEnabled ? [] : ['  > The cluster has no accounts']),
+  ].join('\n')
+
+export const removalText = (name: string, { operation, requests, tokens }: AccountRemoval): string =>
+  `Removed ${name} with ${countOf(requests, 'pin request')}, and revoked ${countOf(tokens, 'token')}.\n` +
+  `To restore the account and its requests, but not its tokens: ipfs-cluster-ctl undo ${operation}`
+
+export function tokenText(token: AccessToken, nowMs: number): string {
+  const { id, account, label, scopes, createdAt, expiresAt, revokedAt } = token
+  const isExpired = expiresAt !== undefined && expiresAt <= nowMs
+  const state = revokedAt !== undefined ? 'REVOKED' : isExpired ? 'EXPIRED' : 'ACTIVE'
+  return `${id} | ${account} | ${label} | ${state} | Scopes: ${scopes.join(',')} | Exp: ${timeText(expiresAt)} | Created: ${timeText(createdAt)}`
+}
+
+export function requestText(request: PinRequest): string {
+  const { replicationFactorMin: min, replicationFactorMax: max, error, size, keep } = request
+  return [
+    ...[request.id, request.account, request.cid, request.name],
+    `${request.status.toUpperCase()}${error ? `: ${error}` : ''}`,
+    `Repl. Factor: ${min === -1 ? '-1' : `${min}--${max}`}`,
+    `Exp: ${timeText(request.expiresAt)}`,
+    `Created: ${timeText(request.createdAt)}`,
+    ...(size === undefined ? [] : [sizeText(size)]),
+    ...(keep === undefined ? [] : [`Keep: ${keep}`]),
+  ].join(' | ')
+}
