@@ -10,7 +10,7 @@ import { RECORDED_AUTH } from './golden-auth.ts'
 import { DIFFERENCES, EMPTY_FORMS } from './golden-differences.ts'
 import { type RawResponse, rawRequest } from './raw-request.ts'
 import { type Recording, recordedApi } from './recorded-api.ts'
-import { portOf } from './server-for-test.ts'
+import { fakeApi, portOf } from './server-for-test.ts'
 
 const recordings: Recording[] = JSON.parse(readFileSync(new URL('golden/rest.json', import.meta.url), 'utf8'))
 
@@ -21,7 +21,7 @@ const LISTEN = { http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/0', `/unix${sock
 const AUTH = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...RECORDED_AUTH }
 
 /** The fake API for the recording that is being replayed. */
-let current: ClusterApi
+let current: ClusterApi = fakeApi()
 const api = new Proxy({} as ClusterApi, { get: (_target, name) => Reflect.get(current, name) })
 const clock = new VirtualClock()
 const serverOf = (section: object): RestServer =>

@@ -16,7 +16,7 @@ function guarded() {
     const authorization = text && `Basic ${Buffer.from(text).toString('base64')}`
     const request = { method: 'GET', headers: { ...(authorization && { authorization }) }, socket: { remoteAddress } }
     // The casts are safe: the guard only reads the fields that this fake request has.
-    const identity = guard.check(request as never, () => authentication.identify(request as never, false))
+    const identity = guard.check(request as never, () => authentication.identify(request as never))
     if (identity.ok) return 200
     return identity.retryAfter === undefined ? 401 : `wait ${identity.retryAfter}`
   }

@@ -61,9 +61,7 @@ describe('the responses of this server match the document', () => {
 
     test(`${name}, when it fails`, async () => {
       const api = new Proxy(fakeApi(), {
-        get: () => () => {
-          throw new ClusterError('BUSY', { queue: 'x', limit: 1 })
-        },
+        get: (_, name) => (name === 'accounts' ? undefined : busy),
       })
       const { port } = await startServer(api, WITH_USERS)
       check(await rawRequest(port, { ...requestOf(route), headers: [...headersOf(route, '*/*'), ...USER] }))
@@ -71,6 +69,10 @@ describe('the responses of this server match the document', () => {
     })
   }
 })
+
+const busy = () => {
+  throw new ClusterError('BUSY', { queue: 'x', limit: 1 })
+}
 
 const USER: [string, string][] = [['Authorization', `Basic ${btoa('alice:secret')}`]]
 const WITH_USERS = { basic_auth_credentials: { alice: 'secret' } }

@@ -3,7 +3,12 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { type FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
-import { createIpfsProxy, defaultIpfsProxyConfig, type IpfsProxyConfig } from '../src/proxy/index.ts'
+import {
+  createIpfsProxy,
+  defaultIpfsProxyConfig,
+  type IpfsProxyConfig,
+  type IpfsProxyDeps,
+} from '../src/proxy/index.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, portOf } from './server-for-test.ts'
 
@@ -16,12 +21,13 @@ interface Seen {
 interface Settings {
   api?: FakeClusterApi
   daemon?: boolean
+  users?: IpfsProxyDeps['users']
 }
 
 /** Starts a proxy in front of a fake daemon with scripted responses. */
 export const startProxy = async (
   response: (req: IncomingMessage, res: ServerResponse) => void,
-  { api = fakeApi(), daemon: hasDaemon, ...section }: Partial<IpfsProxyConfig> & Settings = {},
+  { api = fakeApi(), daemon: hasDaemon, users, ...section }: Partial<IpfsProxyConfig> & Settings = {},
 ) => {
   const seen: Seen[] = []
   const daemon = createServer((req, res) => {
@@ -31,7 +37,7 @@ export const startProxy = async (
   await once(daemon.listen(0, '127.0.0.1'), 'listening')
   const clock = new VirtualClock()
   const proxy = createIpfsProxy(
-    { api, clock, logger: new MemoryLogger() },
+    { api, users, clock, logger: new MemoryLogger() },
     {
       ...defaultIpfsProxyConfig,
       listen_multiaddress: ['/ip4/127.0.0.1/tcp/0'],

@@ -44,9 +44,12 @@ export class Apis {
   readonly #servers = new Map<'restapi' | 'pinsvcapi', RestServer>()
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
+  /** The current users of the REST API, whom the proxy accepts too. */
+  #users: HttpSection['basic_auth_credentials']
 
   constructor(deps: ApiDeps) {
     this.#deps = deps
+    this.#users = deps.config.api.restapi?.basic_auth_credentials ?? null
   }
 
   /** The URLs of the dashboard. Empty if it is disabled. */
@@ -86,7 +89,10 @@ export class Apis {
     })
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
-      const proxy = createIpfsProxy(depsFor('ipfsproxy'), ipfsproxy, { ...options, daemon })
+      const proxy = createIpfsProxy({ ...depsFor('ipfsproxy'), users: () => this.#users }, ipfsproxy, {
+        ...options,
+        daemon,
+      })
       await startService(proxy, onStop)
       const upstream = daemon ? ipfsproxy.node_multiaddress : 'no daemon, since IPFS is embedded'
       for (const address of proxy.addresses) logger.child('ipfsproxy').info(`IPFS Proxy: ${address} -> ${upstream}`)
@@ -126,6 +132,7 @@ export class Apis {
         changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has a new certificate' })
     }
     const rest = this.#servers.get('restapi')
+    if (api.restapi && rest) this.#users = api.restapi.basic_auth_credentials
     if (changes.length > 0 && api.restapi && rest) await this.#updateDashboards(api.restapi, rest)
     return changes
   }

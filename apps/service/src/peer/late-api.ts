@@ -32,7 +32,8 @@ export function lateApi(own: Pick<ClusterApi, 'reloadConfig'> = {}): LateApi {
 const STARTING = new Proxy(
   {},
   {
-    get() {
+    get(_, name) {
+      if (name === 'accounts') return undefined
       throw new ClusterError('STARTING', {})
     },
   },

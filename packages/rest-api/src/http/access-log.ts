@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Clock, Logger } from '@cluster/interface'
+import { type Clock, type Logger, TOKEN_PREFIX } from '@cluster/interface'
 import { GoResponse } from './go-response.ts'
 import { userOf } from './request-info.ts'
 import { RotatedFile } from './rotated-file.ts'
@@ -42,10 +42,13 @@ const commonLine = (r: Finished, now: number): string =>
   `${r.host} - ${userField(r.user)} [${logTime(now)}] "${r.method} ${quoted(r.url)} ${r.protocol}" ${r.status} ${r.bytes} ` +
   `${r.seconds.toFixed(3)}\n`
 
+/** No route takes a token in its URL, but a user may put it there by mistake. */
+const ACCESS_TOKEN = new RegExp(`${TOKEN_PREFIX}[\\w-]+`, 'g')
+
 const watcher =
   (clock: Clock, finished: (request: Finished) => void) =>
   (req: IncomingMessage, res: ServerResponse): void => {
-    const url = req.url ?? ''
+    const url = (req.url ?? '').replace(ACCESS_TOKEN, `${TOKEN_PREFIX}REDACTED`)
     const host = req.socket.remoteAddress ?? '@'
     const startedAt = clock.monotonic()
     res.once('close', () =>

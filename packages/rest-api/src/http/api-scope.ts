@@ -1,25 +1,35 @@
-import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { type Clock, type ClusterApi, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Credentials, createAuthentication } from './authentication.ts'
+import type { Access } from '../contract/access.ts'
+import type { Credentials } from './authentication.ts'
+import {
+  Authorization,
+  type Caller,
+  type RouteAccess,
+  requireAccess,
+  responseOf,
+  type Verdict,
+} from './authorization.ts'
 import type { RestApiConfig } from './config.ts'
 import { type Cors, createCors } from './cors.ts'
 import { isCrossSiteWrite, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
-import { LoginGuard } from './login-guard.ts'
-import { OpenStreams } from './open-streams.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
 import { setRequestInfo } from './request-info.ts'
-import { parseTarget } from './url.ts'
+import { parseTarget, type Target } from './url.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
     /** The authenticated user, if credentials are configured. */
     clusterUser: string | undefined
+    /** Undefined until the request is authorized. */
+    clusterCaller: Caller | undefined
   }
   interface FastifyContextConfig {
-    /** The route needs no credentials. */
-    isOpen?: true
+    /** Required on the routes of an API. */
+    access?: Access
+    managesAccounts?: boolean
     /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
     isPrivate?: true
   }
@@ -42,6 +52,7 @@ export type RequestConfig = Pick<
 >
 
 export interface ScopeDeps {
+  readonly api: ClusterApi
   /** Returns the current settings. It is called for each request, so that configuration changes apply immediately. */
   readonly config: () => RequestConfig
   /** Registers a listener for changes of `config`. */
@@ -49,7 +60,7 @@ export interface ScopeDeps {
   readonly clock: Clock
   readonly logger: Logger
   /** Builds the body of an error response. */
-  readonly errorBody: (status: number, message: string) => string
+  readonly errorBody: (status: number, message: string, reply: FastifyReply) => string
   /**
    * Returns the status for a request that matches no route: 405 if the path has routes for other methods, otherwise
    * 404. `path` excludes the plugin's prefix.
@@ -63,12 +74,16 @@ export interface ScopeDeps {
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)
 
-/**
- * Whether a request needs no credentials. As in Go, the route must be marked `isOpen`, and the request path must equal
- * the route's path exactly.
- */
-const isOpen = ({ config, url }: FastifyRequest['routeOptions'], originalUrl: string): boolean =>
-  config.isOpen === true && originalUrl.split('?', 1)[0] === url
+/** As in Go, an open route needs no credentials only under its exact path. An `OPTIONS` request reaches no route. */
+function accessOf(
+  { method, originalUrl }: FastifyRequest,
+  { config, url }: FastifyRequest['routeOptions'],
+): RouteAccess {
+  if (method === 'OPTIONS') return { access: 'open' }
+  // Only a request that matches no route has no `access`.
+  const { access = 'any', managesAccounts = false } = config
+  return { access: access === 'open' && originalUrl.split('?', 1)[0] !== url ? 'any' : access, managesAccounts }
+}
 
 const passThrough = (text: string): string => text
 
@@ -91,14 +106,15 @@ const rulesOf = (config: RequestConfig) => ({
 
 const ALLOW_ORIGIN = 'access-control-allow-origin'
 
-/** Adds the fixed headers. On a private route, withdraws the CORS wildcard, which may also be one of those headers. */
+/** Adds the fixed headers. On a private route or in an account, withdraws the CORS wildcard, which may be one of them. */
 const setHeaders = (
   reply: FastifyReply,
   { fixed, cors }: ReturnType<typeof rulesOf>,
   { config }: FastifyRequest['routeOptions'],
 ): void => {
   for (const [name, values] of fixed) reply.header(name, values)
-  if (!config.isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
+  const isPrivate = config.isPrivate || reply.request.clusterCaller?.view !== undefined
+  if (!isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
   const { origin } = reply.request.headers
   if (origin !== undefined && cors.lists(origin)) reply.header(ALLOW_ORIGIN, origin)
   else reply.removeHeader(ALLOW_ORIGIN)
@@ -114,20 +130,30 @@ const rebindingError = ({ raw, clusterUser }: FastifyRequest, cors: Cors): Error
   })
 }
 
+/** Redirects a request with a non-canonical path. */
+function redirect(reply: FastifyReply, target: Target & { kind: 'redirect' }): FastifyReply {
+  const { method } = reply.request
+  // Use status 307 to redirect a write request. After a 301, most clients switch to GET, so the write would appear to
+  // succeed without being applied.
+  const status = method === 'GET' || method === 'HEAD' ? target.status : 307
+  reply.code(status).header('location', target.location)
+  if (status !== 307 || method !== 'GET') return reply.send()
+  const page = `<a href="${escapeHtml(target.location)}">Temporary Redirect</a>.\n\n`
+  return reply.type('text/html; charset=utf-8').send(page)
+}
+
 /**
  * Installs the hooks that the REST API and the pinning service share. The hooks run in the same order as in Go:
  * authentication, CORS, trailing slash removal, path normalization (docs/go/rest.md#routing). They also reject
  * cross-site write requests (CSRF).
  */
 export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials => {
-  const { config, clock, logger } = deps
-  const logins = new LoginGuard(clock, logger)
-  const authentication = createAuthentication(() => config().basic_auth_credentials, clock)
-  const streams = new OpenStreams(clock, (raw) => authentication.identify(raw, false).ok)
-  deps.onConfigChange?.(() => {
-    authentication.pruneSessions()
-    streams.check()
-  })
+  const { config, logger } = deps
+  const authorization = new Authorization({ ...deps, users: () => config().basic_auth_credentials })
+  const { credentials } = authorization
+  deps.onConfigChange?.(() => authorization.usersChanged())
+  app.addHook('onClose', async () => authorization.close())
+  app.addHook('onRoute', ({ method, url, config }) => requireAccess(`${method} ${url}`, config))
   let latest = rulesOf(config())
   const rules = () => {
     const now = config()
@@ -137,62 +163,56 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
 
   const reject = (reply: FastifyReply, status: number, message: string) => {
     setHeaders(reply, rules(), reply.request.routeOptions)
-    return sendJson(reply, status, deps.errorBody(status, message))
+    return sendJson(reply, status, deps.errorBody(status, message, reply))
   }
   const fail = (reply: FastifyReply, err: unknown) => {
     if (isClusterError(err)) reply.header(ERROR_CODE, err.code)
     return reject(reply, errorStatus(err), errorText(err))
   }
-  /** Redirects a non-canonical path, or rejects a malformed one. Returns undefined for a canonical path. */
-  const redirect = (request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined => {
-    const target = parseTarget(request.originalUrl)
-    if (target.kind === 'path') return undefined
-    if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
-    // Use status 307 to redirect a write request. After a 301, most clients switch to GET, so the write would appear to
-    // succeed without being applied.
-    const status = request.method === 'GET' || request.method === 'HEAD' ? target.status : 307
-    reply.code(status).header('location', target.location)
-    if (status !== 307 || request.method !== 'GET') return reply.send()
-    const page = `<a href="${escapeHtml(target.location)}">Temporary Redirect</a>.\n\n`
-    return reply.type('text/html; charset=utf-8').send(page)
-  }
-
-  disableBodyParsing(app)
-  app.decorateRequest('clusterUser', undefined)
-  app.addHook('onRequest', (request, reply, done) => {
-    // Read `routeOptions` only once, because fastify rebuilds it on every access.
-    const { raw, routeOptions } = request
+  /** Responds to a request that must not reach its route. Returns undefined for any other request. */
+  const intercept = (reply: FastifyReply, routeOptions: FastifyRequest['routeOptions'], verdict: Verdict) => {
+    const { request } = reply
+    const { raw } = request
     const { cors } = rules()
-    const identity = logins.check(raw, () => authentication.identify(raw, isOpen(routeOptions, request.originalUrl)))
-    if (!identity.ok) {
+    setRequestInfo(raw, { user: verdict.user, route: routeOptions.url })
+    if (!verdict.ok) {
       // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
       // misconfiguration.
       if (raw.headers.origin !== undefined) reply.headers(cors.headers(raw))
-      if (identity.retryAfter !== undefined) {
-        reply.header('retry-after', identity.retryAfter)
-        return void reject(reply, 429, identity.message)
-      }
-      // Omit the authentication challenge if a script made the request (`X-Requested-With`). A challenge would open the
-      // browser's login dialog, which the page cannot dismiss.
-      if (raw.headers['x-requested-with'] === undefined) reply.header('www-authenticate', identity.challenges)
-      return void reject(reply, 401, identity.message)
+      const { status, headers } = responseOf(verdict, raw)
+      return reject(reply.headers(headers), status, verdict.message)
     }
-    if (cors.isPreflight(raw)) return void reply.headers(cors.preflightHeaders(raw)).code(204).send()
+    request.clusterCaller = verdict
+    request.clusterUser = verdict.user
+    if (cors.isPreflight(raw))
+      return reply.headers(cors.preflightHeaders(raw, credentials.areAccountsEnabled())).code(204).send()
     reply.headers(cors.headers(raw))
     if (isCrossSiteWrite(raw) && !cors.allowsWrite(raw)) {
       const { origin = 'another site' } = raw.headers
       const allow = 'the origin is listed in cors_allowed_origins of this API'
-      return void fail(reply, new ClusterError('FOREIGN_PAGE', { origin, allow }))
+      return fail(reply, new ClusterError('FOREIGN_PAGE', { origin, allow }))
     }
-    if (redirect(request, reply) !== undefined) return
-    request.clusterUser = identity.user
-    setRequestInfo(raw, { user: identity.user, route: routeOptions.url })
+    const target = parseTarget(request.originalUrl)
+    if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
+    if (target.kind === 'redirect') return redirect(reply, target)
     setHeaders(reply, rules(), routeOptions)
     const denied = routeOptions.config.isPrivate && rebindingError(request, cors)
-    if (denied) return void fail(reply, denied)
-    // Anonymous requests are tracked too, since a reload may add the first user.
-    streams.add(reply.raw)
-    done()
+    return denied ? fail(reply, denied) : undefined
+  }
+
+  disableBodyParsing(app)
+  app.decorateRequest('clusterUser', undefined)
+  app.decorateRequest('clusterCaller', undefined)
+  app.addHook('onRequest', (request, reply, done) => {
+    // Read `routeOptions` only once, because fastify rebuilds it on every access.
+    const { routeOptions } = request
+    const proceed = (verdict: Verdict) => {
+      if (intercept(reply, routeOptions, verdict) === undefined) done()
+    }
+    const verdict = authorization.check(reply.raw, accessOf(request, routeOptions))
+    if (!(verdict instanceof Promise)) return proceed(verdict)
+    // A handler would wait in vain for the end of a request that has ended already.
+    verdict.then((late) => (reply.raw.destroyed ? undefined : proceed(late))).catch(done)
   })
   app.setErrorHandler((err, { raw }, reply) => {
     if (isUnexpected(err, reply.raw)) logger.error('request failed', { method: raw.method, path: raw.url, err })
@@ -206,12 +226,5 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
       for (const [name] of rules().fixed) reply.removeHeader(name)
       return reply.code(405).send()
     })
-  return {
-    ...authentication,
-    logout: (request) => {
-      const cookie = authentication.logout(request)
-      streams.check()
-      return cookie
-    },
-  }
+  return credentials
 }

@@ -1,25 +1,39 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { type Clock, ClusterError } from '@cluster/interface'
+import {
+  type AccessToken,
+  type AccountsApi,
+  type Clock,
+  ClusterError,
+  errorText,
+  isClusterError,
+  TOKEN_PREFIX,
+} from '@cluster/interface'
 import { issueToken, verifyToken } from './json-web-token.ts'
-import { Sessions, sessionIdOf } from './sessions.ts'
+import { type Login, Sessions, sessionIdOf } from './sessions.ts'
 
 const REALM = 'realm="Restricted IPFS Cluster API"'
 
+/** Passwords by username, or null if the API has no users. */
+export type Users = Readonly<Record<string, string>> | null
+
+export interface Refusal {
+  readonly ok: false
+  readonly message: string
+  readonly challenges: readonly string[]
+  /** Decides the status and the error code. Without it, the status is 401. */
+  readonly error?: unknown
+  /** Set if the credentials are valid, but do not allow the request. */
+  readonly user?: string | undefined
+  /** Credentials that could be guessed were supplied, but are wrong. */
+  readonly isWrong?: true
+  /** The number of seconds until a rate-limited client may retry. */
+  readonly retryAfter?: number
+}
+
 export type Identity =
-  | { readonly ok: true; readonly user: string | undefined; readonly expires?: boolean }
-  | {
-      readonly ok: false
-      readonly message: string
-      readonly challenges: readonly string[]
-      /** Credentials were supplied, but are wrong. */
-      readonly isWrong?: true
-      /**
-       * The number of seconds until the client may retry. Only set if the client is rate-limited, in which case the
-       * result says nothing about its credentials.
-       */
-      readonly retryAfter?: number
-    }
+  | { readonly ok: true; readonly user: string | undefined; readonly expires?: boolean; readonly token?: AccessToken }
+  | Refusal
 
 const ANONYMOUS: Identity = { ok: true, user: undefined }
 const NO_CREDENTIALS: Identity = {
@@ -47,8 +61,27 @@ const SESSION_ENDED: Identity = {
   challenges: INVALID_TOKEN,
 }
 
+export const refusalOf = (error: unknown): Refusal => ({
+  ok: false,
+  message: errorText(error),
+  challenges: INVALID_TOKEN,
+  error,
+  ...(isClusterError(error, 'RATE_LIMITED') && { retryAfter: Math.max(1, Math.ceil(error.data.retryAfterMs / 1_000)) }),
+})
+
 const digest = (text: string) => createHash('sha256').update(text).digest()
 const sameText = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b))
+
+function schemeAndValue(authorization = ''): readonly [scheme: string, value: string] {
+  const [, scheme = '', value = ''] = /^(\S+) +(\S.*)$/.exec(authorization.trim()) ?? []
+  return [scheme.toLowerCase(), value]
+}
+
+function accessTokenIn({ headers }: IncomingMessage): string | undefined {
+  if (!headers.authorization?.includes(TOKEN_PREFIX)) return undefined
+  const [scheme, value] = schemeAndValue(headers.authorization)
+  return scheme === 'bearer' && value.startsWith(TOKEN_PREFIX) ? value : undefined
+}
 
 /** Parses the username and password of a Basic authorization value. Returns undefined if it is malformed. */
 const basicOf = (value: string): readonly [string, string] | undefined => {
@@ -60,9 +93,10 @@ const basicOf = (value: string): readonly [string, string] | undefined => {
 
 /**
  * Issues and revokes credentials. Issuing throws UNAUTHORIZED unless the request has a password or a permanent token:
- * otherwise a session could outlive its expiry.
+ * otherwise a session could outlive its expiry. An access token can only start a session, which ends with the token.
  */
 export interface Credentials {
+  areAccountsEnabled(): boolean
   /** Whether a request has a password or a permanent token. */
   isPermanent(request: IncomingMessage): boolean
   /** Issues a permanent token for the user of a request. */
@@ -77,19 +111,16 @@ export interface Credentials {
 }
 
 export interface Authentication extends Credentials {
-  /**
-   * Authenticates a request (docs/go/rest.md#authentication). If credentials are configured, they are required for all
-   * paths, even nonexistent ones, unless `isOpen` marks the route as public.
-   */
-  identify(request: IncomingMessage, isOpen: boolean): Identity
+  /** Authenticates a request (docs/go/rest.md#authentication). With users or accounts, credentials are required. */
+  identify(request: IncomingMessage): Identity
   /** Call this after the users have changed. */
   pruneSessions(): void
 }
 
-/** `users` returns the current passwords by username, or null if the API requires no credentials. */
 export const createAuthentication = (
-  users: () => Readonly<Record<string, string>> | null,
+  users: () => Users,
   clock: Clock,
+  accounts: () => AccountsApi | undefined = () => undefined,
 ): Authentication => {
   const passwordOf = (user: string) => {
     const passwords = users() ?? {}
@@ -102,43 +133,72 @@ export const createAuthentication = (
     return token === undefined ? BAD_TOKEN : { ok: true, ...token }
   }
   const byHeader = (authorization: string): Identity => {
-    const [, scheme = '', value = ''] = /^(\S+) +(\S.*)$/.exec(authorization.trim()) ?? []
-    if (scheme.toLowerCase() === 'bearer') return byToken(value)
-    const basic = scheme.toLowerCase() === 'basic' ? basicOf(value) : undefined
+    const [scheme, value] = schemeAndValue(authorization)
+    if (scheme === 'bearer') return byToken(value)
+    const basic = scheme === 'basic' ? basicOf(value) : undefined
     if (basic === undefined) return NO_CREDENTIALS
     const [user, password] = basic
     const expected = passwordOf(user) ?? ''
     return sameText(password, expected) && user !== '' && expected !== '' ? { ok: true, user } : WRONG_CREDENTIALS
   }
+  /** A failure does not count as a failed login: these tokens cannot be guessed, and tenants may share an address. */
+  const byAccessToken = (text: string): Identity | undefined => {
+    try {
+      const token = accounts()?.authenticate(text)
+      // The name of a user cannot contain a colon.
+      return token && { ok: true, user: `${token.account}:${token.id}`, expires: true, token }
+    } catch (err) {
+      return refusalOf(err)
+    }
+  }
   const byCookie = (request: IncomingMessage): Identity => {
     const id = sessionIdOf(request)
     if (id === undefined) return NO_CREDENTIALS
-    const user = sessions.userOf(id)
-    return user === undefined ? SESSION_ENDED : { ok: true, user, expires: true }
+    const login = sessions.loginOf(id)
+    if (login === undefined) return SESSION_ENDED
+    return 'token' in login
+      ? (byAccessToken(login.token) ?? SESSION_ENDED)
+      : { ok: true, user: login.user, expires: true }
   }
-  const identify = (request: IncomingMessage, isOpen = false): Identity => {
-    const { method, headers } = request
-    if (method === 'OPTIONS' || isOpen || users() === null) return ANONYMOUS
-    return headers.authorization === undefined ? byCookie(request) : byHeader(headers.authorization)
+  const areAccountsEnabled = () => accounts()?.isEnabled === true
+  const identify = (request: IncomingMessage): Identity => {
+    // Checked first, so that a peer that has not heard of the first account yet does not take it for an administrator.
+    const token = accessTokenIn(request)
+    const identity = token === undefined ? undefined : byAccessToken(token)
+    if (identity !== undefined) return identity
+    if (users() === null && !areAccountsEnabled()) return ANONYMOUS
+    const { authorization } = request.headers
+    return authorization === undefined ? byCookie(request) : byHeader(authorization)
   }
   const permanentUserOf = (request: IncomingMessage): string | undefined => {
     const identity = identify(request)
     return identity.ok && !identity.expires ? identity.user : undefined
   }
-  const permanentLoginOf = (request: IncomingMessage): [user: string, password: string] => {
+  const permanentLoginOf = (request: IncomingMessage): { user: string; password: string } => {
     const user = permanentUserOf(request)
     const password = user === undefined ? undefined : passwordOf(user)
     if (user === undefined || !password) throw new ClusterError('UNAUTHORIZED', {})
-    return [user, password]
+    return { user, password }
+  }
+  const loginOf = (request: IncomingMessage): Login => {
+    const [token, identity] = [accessTokenIn(request), identify(request)]
+    return token !== undefined && identity.ok && identity.token ? { token } : permanentLoginOf(request)
   }
 
   return {
     identify,
+    areAccountsEnabled,
     pruneSessions: () => sessions.prune(),
     isPermanent: (request) => permanentUserOf(request) !== undefined,
-    tokenFor: (request) => issueToken(...permanentLoginOf(request)),
-    login: (request, { isEncrypted }) =>
-      `${sessions.start(request, ...permanentLoginOf(request))}${isEncrypted ? '; Secure' : ''}`,
+    tokenFor: (request) => {
+      if (accessTokenIn(request) !== undefined)
+        throw new ClusterError('ACCESS_DENIED', {
+          why: 'an access token cannot create a JWT, which would outlive it: use the password',
+        })
+      const { user, password } = permanentLoginOf(request)
+      return issueToken(user, password)
+    },
+    login: (request, { isEncrypted }) => `${sessions.start(request, loginOf(request))}${isEncrypted ? '; Secure' : ''}`,
     logout: (request) => sessions.end(request),
   }
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { ACCOUNT_HEADER } from '../contract/account-json.ts'
 import type { RestApiConfig } from './config.ts'
 
 /**
@@ -7,6 +8,8 @@ import type { RestApiConfig } from './config.ts'
  */
 const DEFAULT_METHODS = ['GET', 'POST', 'HEAD']
 const DEFAULT_HEADERS = ['accept', 'content-type', 'x-requested-with']
+/** With accounts, a listed origin may always send these, since it could not use the API otherwise. */
+const ACCOUNT_HEADERS = ['authorization', ACCOUNT_HEADER]
 
 const PLAIN_VARY = { vary: 'Origin' }
 const PREFLIGHT_VARY = { vary: 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers' }
@@ -42,7 +45,7 @@ export interface Cors {
   /** Whether an entry of `cors_allowed_origins` other than `*` matches this origin. */
   lists(origin: string): boolean
   /** The CORS headers of a preflight response. */
-  preflightHeaders(request: IncomingMessage): Headers
+  preflightHeaders(request: IncomingMessage, areAccountsEnabled: boolean): Headers
   /** The CORS headers of a response to a request that is not a preflight. */
   headers(request: IncomingMessage): Headers
 }
@@ -66,8 +69,12 @@ export const createCors = (config: CorsConfig): Cors => {
   const lists = (origin: string) => rules.some((rule) => rule(origin.toLowerCase()))
   const allowsOrigin = (origin: string) => everyOrigin || lists(origin)
   const allowsMethod = (method: string) => method === 'OPTIONS' || methods.has(method)
-  const allowsHeaders = (list: string) =>
-    headers.has('*') || list.split(',').every((name) => name.trim() === '' || headers.has(name.trim().toLowerCase()))
+  const allowsHeaders = (list: string, more: readonly string[]) =>
+    headers.has('*') ||
+    list
+      .split(',')
+      .map((name) => name.trim().toLowerCase())
+      .every((name) => name === '' || headers.has(name) || more.includes(name))
   const allowOrigin = (origin: string) => ({ 'access-control-allow-origin': everyOrigin ? '*' : origin })
 
   return {
@@ -76,11 +83,12 @@ export const createCors = (config: CorsConfig): Cors => {
       request.method === 'OPTIONS' && request.headers['access-control-request-method'] !== undefined,
     allowsWrite: ({ headers: { origin = '' }, method = '' }) =>
       origin !== '' && (lists(origin) || (everyOrigin && methods.has(method))),
-    preflightHeaders: ({ headers: sent }) => {
+    preflightHeaders: ({ headers: sent }, areAccountsEnabled) => {
       const origin = sent.origin ?? ''
       const method = (sent['access-control-request-method'] ?? '').toUpperCase()
       const wanted = sent['access-control-request-headers'] ?? ''
-      if (origin === '' || !allowsOrigin(origin) || !allowsMethod(method) || !allowsHeaders(wanted))
+      const more = areAccountsEnabled && lists(origin) ? ACCOUNT_HEADERS : []
+      if (origin === '' || !allowsOrigin(origin) || !allowsMethod(method) || !allowsHeaders(wanted, more))
         return PREFLIGHT_VARY
       const allowHeaders = wanted === '' ? {} : { 'access-control-allow-headers': wanted }
       return {

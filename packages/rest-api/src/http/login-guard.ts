@@ -13,8 +13,8 @@ const PENALTY_MS = 5_000
 const TRACKED_MAX = 10_000
 
 /**
- * Rate-limits password guessing. Credentials that were accepted before are exempt from the limit. An attacker therefore
- * cannot lock out active users, even if all requests come through one proxy.
+ * Rate-limits password guessing. Credentials that were accepted before, and access tokens, are exempt from the limit. An
+ * attacker therefore cannot lock out active users, even if all requests come through one proxy.
  */
 export class LoginGuard {
   readonly #clock: Clock
@@ -34,7 +34,8 @@ export class LoginGuard {
   /** Returns the result of `identify`, or a rate-limit rejection that does not reveal whether the login is valid. */
   check(request: IncomingMessage, identify: () => Identity): Identity {
     const identity = identify()
-    if (identity.ok ? identity.user === undefined : identity.isWrong !== true) return identity
+    if (identity.ok ? identity.user === undefined || identity.token !== undefined : identity.isWrong !== true)
+      return identity
     const { authorization } = request.headers
     // A session cookie cannot be guessed.
     if (authorization === undefined) return identity

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@cluster/interface'
 
-/** How often credentials are checked again, to notice that a session has expired. */
+/** How often credentials are checked again, to notice that a session or a token has expired. */
 const CHECK_INTERVAL_MS = 1_000
 
 /** Closes streamed responses and uploads whose credentials are no longer valid. */
@@ -9,6 +9,7 @@ export class OpenStreams {
   readonly #clock: Clock
   readonly #isAllowed: (request: IncomingMessage) => boolean
   readonly #open = new Set<ServerResponse>()
+  readonly #anonymous = new Set<ServerResponse>()
   #timer: ReturnType<Clock['schedule']> | undefined
 
   constructor(clock: Clock, isAllowed: (request: IncomingMessage) => boolean) {
@@ -16,16 +17,24 @@ export class OpenStreams {
     this.#isAllowed = isAllowed
   }
 
-  add(res: ServerResponse): void {
+  add(res: ServerResponse, isAnonymous: boolean): void {
     if (res.destroyed) return
     this.#open.add(res)
+    if (isAnonymous) this.#anonymous.add(res)
     res.once('close', () => {
       this.#open.delete(res)
+      this.#anonymous.delete(res)
       if (this.#open.size > 0) return
       this.#timer?.cancel()
       this.#timer = undefined
     })
     this.#schedule()
+  }
+
+  /** Also closes the anonymous requests that only await their response, which could show the data of accounts. */
+  closeAnonymous(): void {
+    for (const res of this.#anonymous) res.destroy()
+    this.#anonymous.clear()
   }
 
   check(): void {

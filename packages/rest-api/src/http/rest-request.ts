@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type Clock, ClusterError } from '@cluster/interface'
+import { type AccessToken, type AccountView, type Clock, ClusterError } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
+import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
 import { parseQuery, type Query } from './query.ts'
 import type { WriteParameters } from './write-parameters.ts'
@@ -11,15 +12,17 @@ const BODY_TIMEOUT_MS = 30_000
 /** The results of fastify's routing and hooks. */
 export interface RouteContext {
   readonly params?: Readonly<Record<string, string | undefined>>
-  readonly user?: string | undefined
+  readonly caller?: Caller | undefined
   readonly reply?: FastifyReply
 }
 
 /** The request as the handlers see it. All properties are computed lazily. */
-export class RestRequest {
+export class RestRequest implements Caller {
   readonly params: Readonly<Record<string, string | undefined>>
   /** The authenticated user, if credentials are configured. */
   readonly user: string | undefined
+  readonly token: AccessToken | undefined
+  readonly view: AccountView | undefined
   readonly #reply: FastifyReply | undefined
   readonly #raw: IncomingMessage
   readonly #res: ServerResponse
@@ -28,9 +31,11 @@ export class RestRequest {
   #query: Query | undefined
   #chunks: BodyChunks | undefined
 
-  constructor(res: ServerResponse, clock: Clock, { params = {}, user, reply }: RouteContext = {}) {
+  constructor(res: ServerResponse, clock: Clock, { params = {}, caller, reply }: RouteContext = {}) {
     this.params = params
-    this.user = user
+    this.user = caller?.user
+    this.token = caller?.token
+    this.view = caller?.view
     this.#reply = reply
     this.#raw = res.req
     this.#res = res

@@ -3,8 +3,9 @@ import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@cluster/interface'
 
 const SESSION_SECONDS = 12 * 60 * 60
-/** Beyond this many sessions, a login ends the oldest one. */
-const SESSIONS_MAX = 10_000
+/** Beyond this many sessions of all users, or of one access token, a login ends the oldest of them. */
+const USER_SESSIONS_MAX = 10_000
+const TOKEN_SESSIONS_MAX = 100
 
 /**
  * Browsers send a cookie to every port of its host, so the name includes the port: otherwise two peers on one host would
@@ -25,9 +26,14 @@ export const sessionIdOf = (request: IncomingMessage): string | undefined => {
     ?.slice(prefix.length)
 }
 
+/** The credentials that started a session. It is valid only as long as they are. */
+export type Login = { readonly user: string; readonly password: string } | { readonly token: string }
+
+/** Sessions with the same owner share a limit. */
+const ownerOf = (login: Login): string => ('token' in login ? login.token : '')
+
 interface Session {
-  readonly user: string
-  readonly password: string
+  readonly login: Login
   readonly expiresAt: number
 }
 
@@ -39,6 +45,7 @@ export class Sessions {
   readonly #clock: Clock
   readonly #passwordOf: (user: string) => string | undefined
   readonly #byId = new Map<string, Session>()
+  readonly #idsByOwner = new Map<string, Set<string>>()
 
   constructor(clock: Clock, passwordOf: (user: string) => string | undefined) {
     this.#clock = clock
@@ -46,33 +53,51 @@ export class Sessions {
   }
 
   /** Starts a session in place of the request's current one. Returns the `Set-Cookie` value. */
-  start(request: IncomingMessage, user: string, password: string): string {
+  start(request: IncomingMessage, login: Login): string {
     this.end(request)
-    const [oldest] = this.#byId.keys()
-    if (oldest !== undefined && this.#byId.size >= SESSIONS_MAX) this.#byId.delete(oldest)
+    const now = this.#clock.now()
+    for (const [id, { expiresAt }] of this.#byId) {
+      if (now < expiresAt) break
+      this.#delete(id)
+    }
+    const ids = this.#idsByOwner.get(ownerOf(login)) ?? new Set()
+    const [oldest = ''] = ids
+    if (ids.size >= ('token' in login ? TOKEN_SESSIONS_MAX : USER_SESSIONS_MAX)) this.#delete(oldest)
     const id = randomBytes(32).toString('base64url')
-    this.#byId.set(id, { user, password, expiresAt: this.#clock.now() + SESSION_SECONDS * 1_000 })
+    this.#idsByOwner.set(ownerOf(login), ids.add(id))
+    this.#byId.set(id, { login, expiresAt: now + SESSION_SECONDS * 1_000 })
     return cookieText(request, id, SESSION_SECONDS)
   }
 
   /** Ends the session of a request. Returns the `Set-Cookie` value that clears the cookie. */
   end(request: IncomingMessage): string {
-    this.#byId.delete(sessionIdOf(request) ?? '')
+    this.#delete(sessionIdOf(request) ?? '')
     return cookieText(request, '', 0)
   }
 
-  /** The user of a session, or undefined if it has ended. */
-  userOf(id: string): string | undefined {
+  /** The credentials of a session, or undefined if it has ended. The caller must verify an access token. */
+  loginOf(id: string): Login | undefined {
     const session = this.#byId.get(id)
     if (session === undefined) return undefined
-    if (this.#clock.now() < session.expiresAt && this.#passwordOf(session.user) === session.password)
-      return session.user
-    this.#byId.delete(id)
+    const { login, expiresAt } = session
+    if (this.#clock.now() < expiresAt && ('token' in login || this.#passwordOf(login.user) === login.password))
+      return login
+    this.#delete(id)
     return undefined
   }
 
   /** Forgets the sessions that have ended, so that adding a removed user again does not revive them. */
   prune(): void {
-    for (const id of this.#byId.keys()) this.userOf(id)
+    for (const id of this.#byId.keys()) this.loginOf(id)
+  }
+
+  #delete(id: string): void {
+    const session = this.#byId.get(id)
+    if (session === undefined) return
+    const owner = ownerOf(session.login)
+    const ids = this.#idsByOwner.get(owner)
+    ids?.delete(id)
+    if (ids?.size === 0) this.#idsByOwner.delete(owner)
+    this.#byId.delete(id)
   }
 }

@@ -1,4 +1,14 @@
-import { type CidText, ClusterError, errorText, parseTime, type StatusFilter, type UnixNanos } from '@cluster/interface'
+import {
+  type CidText,
+  ClusterError,
+  errorText,
+  millisOf,
+  NAME_MATCHES,
+  parseTime,
+  type RequestQuery,
+  type StatusFilter,
+  type UnixNanos,
+} from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
 import { goTimeError } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
@@ -19,6 +29,8 @@ export interface Filter {
    */
   readonly statuses: StatusFilter
   matches(pin: PinStatus): boolean
+  /** The same filter, for the requests of an account. */
+  readonly query: RequestQuery
 }
 
 const fail = (why: string, cause?: unknown): never => {
@@ -97,9 +109,22 @@ export const parseFilter = (query: Query): Filter => {
   const matchesName = nameFilterOf(query)
   const meta = metaFilterOf(query)
   const [before, after] = [timeOf(query, 'before'), timeOf(query, 'after')]
+  const cids = [...new Set(listOf(query, 'cid').map(cidOf))]
+  const limit = limitOf(query)
   return {
-    cids: [...new Set(listOf(query, 'cid').map(cidOf))],
-    limit: limitOf(query),
+    cids,
+    limit,
+    query: {
+      cids: cids.length === 0 ? undefined : cids,
+      name: query.get('name') || undefined,
+      match: NAME_MATCHES.find((match) => match === query.get('match')),
+      statuses: [...wanted],
+      metadata: Object.fromEntries(meta),
+      // Both bounds are exclusive, so they are rounded outwards.
+      before: before === undefined ? undefined : millisOf(before + 999_999n),
+      after: after === undefined ? undefined : millisOf(after),
+      limit,
+    },
     statuses: statusesFor(wanted),
     matches: ({ status, created = 0n, name, meta: given }) =>
       wanted.has(status) &&

@@ -90,16 +90,19 @@ const INFO =
   '{"source":"IPFS cluster API","warning1":"CID used for requestID. Conflicts possible","warning2":"experimental"}'
 
 /**
- * Encodes a pin status. The request id is the CID, since there is only one request per CID
+ * Encodes the status of an administrator's pin. The request id is the CID, since there is only one such pin per CID
  * (docs/go/pinning-service.md#requests).
  */
-export const encodePinStatus = ({ status, created, cid, name, origins, meta, delegates }: PinStatus): string => {
+export const encodePinStatus = (pin: PinStatus): string => encodeRequestStatus(pin.cid, pin, INFO)
+
+export const encodeRequestStatus = (id: string, pin: PinStatus, info: string): string => {
+  const { status, created, cid, name, origins, meta, delegates } = pin
   const entries = Object.entries(meta)
   return (
-    `{"requestid":"${cid}","status":"${status}","created":"${formatTime(created)}","pin":{"cid":"${cid}"` +
+    `{"requestid":${jsonString(id)},"status":"${status}","created":"${formatTime(created)}","pin":{"cid":"${cid}"` +
     (name === '' ? '' : `,"name":${jsonString(name)}`) +
     (origins.length === 0 ? '' : `,"origins":${jsonStrings(origins)}`) +
     (entries.length === 0 ? '' : `,"meta":${jsonMap(entries, jsonString)}`) +
-    `},"delegates":${jsonStrings(delegates)},"info":${INFO}}`
+    `},"delegates":${jsonStrings(delegates)},"info":${info}}`
   )
 }

@@ -1,19 +1,23 @@
 import { jsonString } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
+import type { Access } from '../contract/access.ts'
 import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
+import { ERROR_CODE } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { routeTable, unmatchedStatus } from '../http/unmatched.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
+import { type AccountHandler, accountError, forAccount } from './account-requests.ts'
 import { BODY_LIMIT } from './pin-body.ts'
 import { add, get, type Handler, list, remove, replace, serviceError } from './requests.ts'
 
-interface Route {
+export interface Route {
   readonly method: 'GET' | 'POST' | 'DELETE'
   readonly path: string
+  readonly access: Access
   readonly handler: Handler
-  /** The route needs no credentials. */
-  readonly isOpen?: true
+  /** Replaces `handler` in an account. */
+  readonly inAccount?: AccountHandler
 }
 
 /** The Pinning Services API specification defines no query parameters for requests that change data. */
@@ -22,14 +26,14 @@ const NO_PARAMETERS = new WriteParameters([])
 const health: Handler = async () => ({ status: 204, text: '' })
 
 /** All routes, in the order of Go's router (docs/go/pinning-service.md#requests). */
-const routesOf = (token: Handler): readonly Route[] => [
-  { method: 'GET', path: '/pins', handler: list },
-  { method: 'POST', path: '/pins', handler: add },
-  { method: 'GET', path: '/pins/:id', handler: get },
-  { method: 'POST', path: '/pins/:id', handler: replace },
-  { method: 'DELETE', path: '/pins/:id', handler: remove },
-  { method: 'POST', path: '/token', handler: token },
-  { method: 'GET', path: '/health', handler: health, isOpen: true },
+export const routesOf = (token: Handler): readonly Route[] => [
+  { method: 'GET', path: '/pins', access: 'read', handler: list, inAccount: forAccount.list },
+  { method: 'POST', path: '/pins', access: 'pin', handler: add, inAccount: forAccount.add },
+  { method: 'GET', path: '/pins/:id', access: 'read', handler: get, inAccount: forAccount.get },
+  { method: 'POST', path: '/pins/:id', access: 'pin and unpin', handler: replace, inAccount: forAccount.replace },
+  { method: 'DELETE', path: '/pins/:id', access: 'unpin', handler: remove, inAccount: forAccount.remove },
+  { method: 'POST', path: '/token', access: 'admin', handler: token },
+  { method: 'GET', path: '/health', access: 'open', handler: health },
 ]
 
 /** The IPFS Pinning Services API of a cluster, as a fastify plugin. */
@@ -38,24 +42,34 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
   const token: Handler = async ({ raw }) => ({ status: 200, text: `{"token":${jsonString(tokenFor(raw))}}` })
   const routes = routesOf(token)
   const table = routeTable(routes)
-  const { tokenFor } = prepareScope(app, {
+  const { tokenFor, areAccountsEnabled } = prepareScope(app, {
     ...others,
+    api,
     clock,
-    errorBody: (_status, message) => `${serviceError(message)}\n`,
+    errorBody: (status, message, reply): string => {
+      const { clusterCaller: caller } = reply.request
+      // Administrators get Go's errors, as in a cluster without accounts.
+      const isForAccount = caller === undefined ? areAccountsEnabled() : caller.view !== undefined
+      const code = reply.getHeader(ERROR_CODE)?.toString()
+      return `${isForAccount ? accountError(status, message, code) : serviceError(message)}\n`
+    },
     unmatchedStatus: (method, path) => unmatchedStatus(method, path, table),
   })
-  for (const { method, path: url, handler, isOpen } of routes)
+  for (const { method, path: url, access, handler, inAccount } of routes)
     app.route<{ Params: { id?: string } }>({
       method,
       url,
       exposeHeadRoute: false,
-      ...(isOpen && { config: { isOpen } }),
-      handler: async ({ params, clusterUser: user }, reply) => {
-        const request = new RestRequest(reply.raw, clock, { params, user })
+      config: { access },
+      handler: async ({ params, clusterCaller: caller }, reply) => {
+        const request = new RestRequest(reply.raw, clock, { params, caller })
         if (method !== 'GET') request.checkQuery(NO_PARAMETERS)
         if (method === 'DELETE' && request.hasBody)
           NO_PARAMETERS.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
-        const { status, text } = await handler(request, api, clock)
+        const { view } = request
+        const { status, text } = await (view && inAccount
+          ? inAccount(request, view.requests)
+          : handler(request, view ?? api, clock))
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },
     })

@@ -115,7 +115,7 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
 export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise<void> => {
   const { parameters, res } = exchange
   const { clock } = deps
-  const request = new RestRequest(res, clock)
+  const request = new RestRequest(res, clock, { caller: exchange.requester })
   const boundary = withErrorPrefix('error reading request: ', () => boundaryOf(request.header('content-type')))
   const query = toClusterQuery(parameters, await importDefaultsOf(exchange, deps))
   const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock))

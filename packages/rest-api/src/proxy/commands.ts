@@ -7,6 +7,7 @@ import {
   defaultPinOptions,
   errorText,
   isClusterError,
+  jsonString,
 } from '@cluster/interface'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
@@ -92,6 +93,9 @@ export const pinAdd: Command = (exchange, { api, clock, limit }) => {
   } as const
   return forEachPath(exchange, clock, async (path) => (await api.pinPath(path, options, limit)).cid)
 }
+
+/** Handles `version` for an account, because Kubo's command line asks for it before every command. */
+export const version: Command = async (exchange, { api }) => exchange.json(`{"Version":${jsonString(api.version())}}`)
 
 export const pinRemove: Command = (exchange, { api, clock, limit }) => {
   const isAny = exchange.parameters.is('recursive', true)

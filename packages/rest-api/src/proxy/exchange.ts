@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { errorText, isClusterError, jsonString, type Requester } from '@cluster/interface'
+import { type ErrorCode, errorText, isClusterError, jsonString, type Requester } from '@cluster/interface'
 import { errorStatus } from '../http/error-status.ts'
+import { userOf } from '../http/request-info.ts'
 import type { Parameters } from './parameters.ts'
 
 /** An error body in Kubo's format (docs/go/ipfs-proxy.md#errors). */
@@ -39,9 +40,8 @@ export class Exchange {
     return control.signal
   }
 
-  /** The proxy has no authentication, so the requester is only known by address. */
   get requester(): Requester {
-    return { user: undefined, address: this.req.socket.remoteAddress }
+    return { user: userOf(this.req), address: this.req.socket.remoteAddress }
   }
 
   headers(): string[] {
@@ -55,13 +55,15 @@ export class Exchange {
   }
 
   /**
-   * Sends an error. The status is 500, as in Kubo, except for invalid parameters, unsupported requests and cross-site
-   * writes.
+   * Sends an error. The status is 500, as in Kubo, except for invalid parameters, and unsupported or forbidden
+   * requests.
    */
   fail(err: unknown, status = this.parameters.hasRejected(err) ? 400 : ownStatus(err)): void {
     this.json(ipfsError(errorText(err)), status)
   }
 }
 
+const WITH_OWN_STATUS: readonly ErrorCode[] = ['NO_IPFS_DAEMON', 'FOREIGN_PAGE', 'SCOPE_MISSING']
+
 const ownStatus = (err: unknown): number =>
-  isClusterError(err, 'NO_IPFS_DAEMON') || isClusterError(err, 'FOREIGN_PAGE') ? errorStatus(err) : 500
+  isClusterError(err) && WITH_OWN_STATUS.includes(err.code) ? errorStatus(err) : 500

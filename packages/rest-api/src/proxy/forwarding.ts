@@ -1,4 +1,6 @@
 import type { IncomingMessage } from 'node:http'
+import { ACCOUNT_HEADER } from '../contract/account-json.ts'
+import { userOf } from '../http/request-info.ts'
 
 /** Hop-by-hop headers, which must not be forwarded (RFC 9110, section 7.6.1). */
 const HOP_BY_HOP = new Set([
@@ -31,6 +33,12 @@ const endToEnd = ({ rawHeaders, headers }: IncomingMessage, dropped: readonly st
   return kept
 }
 
+/** Browsers send the session cookie of the REST API to every port of its host. */
+const CREDENTIALS = ['authorization', 'cookie', ACCOUNT_HEADER]
+
+/** Whether the request's credentials are meant for the daemon. Those that the proxy has accepted are not. */
+export const forwardsCredentials = (req: IncomingMessage): boolean => userOf(req) === undefined
+
 export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
 
@@ -42,7 +50,7 @@ export const requestHeaders = (req: IncomingMessage): string[] => {
   const { 'transfer-encoding': encoding, 'content-length': length } = req.headers
   // `Content-Length` must survive even if the client lists it in `Connection`. Otherwise the daemon would parse the
   // body of a GET as the next request (request smuggling).
-  const headers = endToEnd(req, ['x-forwarded-for', 'content-length'])
+  const headers = endToEnd(req, ['x-forwarded-for', 'content-length', ...(forwardsCredentials(req) ? [] : CREDENTIALS)])
   if (req.headers.host === undefined) headers.push('Host', 'localhost')
   if (chain.length > 0) headers.push('X-Forwarded-For', chain.join(', '))
   if (encoding !== undefined) headers.push('Transfer-Encoding', 'chunked')

@@ -2,18 +2,22 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { ClusterApi } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
+import type { Access } from '../contract/access.ts'
+import type { Refusal, Users } from '../http/authentication.ts'
+import { Authorization, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
 import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
 import { decodePercent } from '../http/query.ts'
+import { setRequestInfo } from '../http/request-info.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
 import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
-import { pinAdd, pinRemove, pinUpdate } from './commands.ts'
+import { pinAdd, pinRemove, pinUpdate, version } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
-import { type CommandRequest, Exchange } from './exchange.ts'
+import { type CommandRequest, Exchange, ipfsError } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
@@ -26,11 +30,14 @@ import { repoGc, repoStat } from './repo.ts'
 import { timeoutOf } from './timeout.ts'
 
 interface Intercepted {
+  readonly access: Access
   readonly run: (exchange: Exchange, deps: ImportSettingsDeps) => Promise<void>
   /** The argument may also be in the path: `/COMMAND/{arg}`. */
   readonly argument?: true
   /** The command is only intercepted with `pin=true`. */
   readonly pinning?: true
+  /** The command is only intercepted for accounts. The daemon answers administrators. */
+  readonly accountsOnly?: true
   /** Maps short parameter names to long ones. */
   readonly short: ReadonlyMap<string, string>
   /**
@@ -47,32 +54,54 @@ const METHODS = new Set(['POST', 'GET', 'PUT'])
 const short = (names: Readonly<Record<string, string>> = {}): ReadonlyMap<string, string> =>
   new Map(Object.entries({ enc: 'encoding', L: 'local', ...names }))
 
-/** The commands that the cluster intercepts (docs/go/ipfs-proxy.md#commands). All others go to the daemon. */
+/** All other requests go to the daemon, which knows no accounts. */
+const PASS_THROUGH: Access = 'admin'
+
+/** The commands that the cluster intercepts (docs/go/ipfs-proxy.md#commands). */
 export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Intercepted>([
   [
     'pin/add',
     {
+      access: 'pin',
       run: pinAdd,
       argument: true,
       short: short({ r: 'recursive', n: 'name' }),
       writes: namesOf(['recursive', 'name', 'type', 'offline']),
     },
   ],
-  ['pin/rm', { run: pinRemove, argument: true, short: short({ r: 'recursive' }), writes: namesOf(['recursive']) }],
+  [
+    'pin/rm',
+    {
+      access: 'unpin',
+      run: pinRemove,
+      argument: true,
+      short: short({ r: 'recursive' }),
+      writes: namesOf(['recursive']),
+    },
+  ],
   [
     'pin/ls',
-    { run: pinList, argument: true, short: short({ t: 'type', q: 'quiet', n: 'name', s: 'stream' }), writes: 'reads' },
+    {
+      access: 'read',
+      run: pinList,
+      argument: true,
+      short: short({ t: 'type', q: 'quiet', n: 'name', s: 'stream' }),
+      writes: 'reads',
+    },
   ],
-  ['pin/update', { run: pinUpdate, short: short(), writes: namesOf(['unpin', 'offline']) }],
-  ['add', { run: add, short: short(ADD_SHORT_NAMES), writes: namesOf(ADD_PARAMETERS) }],
-  ['repo/stat', { run: repoStat, short: short({ s: 'size-only', H: 'human' }), writes: 'reads' }],
-  ['repo/gc', { run: repoGc, short: short({ q: 'quiet' }), writes: namesOf([]) }],
-  ['block/put', { run: blockPut, pinning: true, short: short({ f: 'format' }), writes: namesOf(['pin']) }],
-  ['dag/put', { run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
+  ['pin/update', { access: 'admin', run: pinUpdate, short: short(), writes: namesOf(['unpin', 'offline']) }],
+  ['add', { access: 'add', run: add, short: short(ADD_SHORT_NAMES), writes: namesOf(ADD_PARAMETERS) }],
+  ['repo/stat', { access: 'admin', run: repoStat, short: short({ s: 'size-only', H: 'human' }), writes: 'reads' }],
+  ['repo/gc', { access: 'admin', run: repoGc, short: short({ q: 'quiet' }), writes: namesOf([]) }],
+  [
+    'block/put',
+    { access: 'admin', run: blockPut, pinning: true, short: short({ f: 'format' }), writes: namesOf(['pin']) },
+  ],
+  ['dag/put', { access: 'admin', run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
+  ['version', { access: 'any', run: version, accountsOnly: true, short: short(), writes: 'reads' }],
 ])
 
-interface Match extends CommandRequest {
-  readonly run: Intercepted['run']
+interface Match extends CommandRequest, Pick<Intercepted, 'access' | 'run' | 'accountsOnly'> {
   readonly path: string
 }
 
@@ -82,8 +111,8 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
   const decoded = decodePercent(encoded)
   if (!METHODS.has(method) || !decoded?.startsWith(PREFIX)) return undefined
   const command = decoded.slice(PREFIX.length)
-  const match = ({ run, short, writes }: Intercepted, arg?: string): Match => ({
-    run,
+  const match = ({ short, writes, ...others }: Intercepted, arg?: string): Match => ({
+    ...others,
     path: encoded,
     arg,
     parameters: new Parameters(search.join('?'), short, writes === 'reads' ? undefined : writes),
@@ -101,7 +130,7 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
 }
 
 /** The read-only commands. */
-const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat])
+const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat, version])
 
 const failWithoutDaemon: Intercepted['run'] = async () => {
   throw new ClusterError('NO_IPFS_DAEMON', {})
@@ -111,6 +140,12 @@ const checkEncoding = (parameters: Parameters): void => {
   const encoding = parameters.text('encoding') || 'json'
   if (encoding !== 'json')
     parameters.reject('encoding', `cannot be ${JSON.stringify(encoding)}: the cluster only supports json`)
+}
+
+/** The response has none of the daemon's headers, because a refused request must not reach the daemon. */
+function refuse(res: ServerResponse, refusal: Refusal): void {
+  const { status, headers } = responseOf(refusal, res.req)
+  res.writeHead(status, { ...headers, 'Content-Type': 'application/json' }).end(ipfsError(refusal.message))
 }
 
 export interface ProxyHandler {
@@ -124,12 +159,16 @@ export const createProxyHandler = (
   config: IpfsProxyConfig,
   endpoint: Endpoint | undefined,
 ): ProxyHandler => {
-  const { api, clock, logger } = deps
+  const { clock, logger } = deps
+  for (const [name, command] of INTERCEPTED) requireAccess(name, command)
+  // As in Go, the proxy is open to everybody unless the cluster has accounts.
+  const users = () => (deps.api.accounts?.isEnabled ? (deps.users?.() ?? null) : null)
+  const authorization = new Authorization({ ...deps, users })
   const node = endpoint === undefined ? noIpfsNode : createIpfsNode(endpoint)
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
-  const respond = async (req: IncomingMessage, res: ServerResponse, match: Match): Promise<void> => {
+  const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, api: ClusterApi): Promise<void> => {
     const own = ['Content-Type', 'application/json', 'Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
@@ -159,28 +198,37 @@ export const createProxyHandler = (
     }
   }
 
-  const handle = (req: IncomingMessage, res: ServerResponse): void => {
+  const serve = async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
     const target = originForm(req.url ?? '/')
     const clean = cleanedTarget(target)
-    if (clean !== undefined) {
-      res.writeHead(301, ['Location', clean, 'Content-Length', '0'])
-      res.end()
-      return
-    }
-    const fallback =
-      endpoint === undefined
-        ? { run: failWithoutDaemon, path: target, arg: undefined, parameters: new Parameters('') }
-        : undefined
-    const match = matchOf(req, target) ?? fallback
-    const done = match === undefined ? passThrough(req, res) : respond(req, res, match)
-    done.catch((err: unknown) => {
-      logger.error('request failed', { path: req.url, err })
-      res.destroy()
-    })
+    const found = clean === undefined ? matchOf(req, target) : undefined
+    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH })
+    setRequestInfo(req, { user: verdict.user, route: undefined })
+    if (res.destroyed) return
+    if (!verdict.ok) return refuse(res, verdict)
+    if (clean !== undefined) return void res.writeHead(301, ['Location', clean, 'Content-Length', '0']).end()
+    const { view } = verdict
+    if (found !== undefined && (view !== undefined || !found.accountsOnly))
+      return respond(req, res, found, view ?? deps.api)
+    if (endpoint !== undefined) return passThrough(req, res)
+    const missing = { access: PASS_THROUGH, run: failWithoutDaemon, path: target, arg: undefined }
+    return respond(req, res, { ...missing, parameters: new Parameters('') }, deps.api)
   }
-  return { handle, close: () => node.close() }
+  return {
+    handle: (req, res) =>
+      void serve(req, res).catch((err: unknown) => {
+        logger.error('request failed', { path: req.url, err })
+        res.destroy()
+      }),
+    close: () => {
+      authorization.close()
+      node.close()
+    },
+  }
 }
 
 export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ClusterApi
+  /** The administrators' passwords by username. They are required only once the cluster has accounts. */
+  readonly users?: (() => Users) | undefined
 }

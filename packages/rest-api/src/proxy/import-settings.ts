@@ -2,6 +2,7 @@ import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { asObject } from '../contract/json-values.ts'
 import type { Query } from '../http/query.ts'
 import type { Exchange } from './exchange.ts'
+import { forwardsCredentials } from './forwarding.ts'
 import { textOf } from './pass-through.ts'
 import type { PutDeps } from './put.ts'
 
@@ -38,7 +39,7 @@ async function settingsOf({ disconnected, res }: Exchange, { node, clock, logger
   try {
     const { authorization } = res.req.headers
     const headers = ['Host', 'localhost', 'Content-Length', '0']
-    if (authorization !== undefined) headers.push('Authorization', authorization)
+    if (authorization !== undefined && forwardsCredentials(res.req)) headers.push('Authorization', authorization)
     const signal = AbortSignal.any([limit.signal, disconnected])
     const response = await node.request({ method: 'POST', path: '/api/v0/config?arg=Import', headers, signal })
     const text = await textOf(response)

@@ -3,9 +3,11 @@ import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
 import { disableBodyParsing } from '../http/raw-bodies.ts'
 import { defaultIpfsProxyConfig, type IpfsProxyConfig } from './config.ts'
 import { endpointOf } from './endpoint.ts'
-import { createProxyHandler } from './handler.ts'
+import { createProxyHandler, type IpfsProxyDeps } from './handler.ts'
 
-export interface IpfsProxyPluginOptions extends Pick<ApiOptions, 'cluster' | 'logger' | 'clock'> {
+export interface IpfsProxyPluginOptions
+  extends Pick<ApiOptions, 'cluster' | 'logger' | 'clock'>,
+    Pick<IpfsProxyDeps, 'users'> {
   /** The proxy settings, with the keys of `api.ipfsproxy` in service.json. */
   readonly config?: Partial<IpfsProxyConfig>
   /** False if there is no daemon. Commands that would be forwarded then fail with 501. */
@@ -17,7 +19,7 @@ export const ipfsProxy: FastifyPluginAsync<IpfsProxyPluginOptions> = async (app,
   const { api, clock, logger } = withDefaults(app, { ...options, config: {} })
   const config = { ...defaultIpfsProxyConfig, ...options.config }
   const endpoint = options.daemon === false ? undefined : endpointOf(config)
-  const handler = createProxyHandler({ api, clock, logger }, config, endpoint)
+  const handler = createProxyHandler({ api, clock, logger, users: options.users }, config, endpoint)
   app.addHook('onClose', async () => handler.close())
   disableBodyParsing(app)
   app.all('/*', (request, reply) => {

@@ -1,4 +1,5 @@
 import {
+  type AccessToken,
   type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
@@ -12,10 +13,13 @@ import {
   type RequestApi,
   SCOPES,
   TOKEN_PREFIX,
+  type TokenOptions,
 } from '@cluster/interface'
 import type * as z from 'zod'
 import type { BODY_SCHEMAS } from '../contract/account-schemas.ts'
 import { KEEP, NAMED_CID, NAMED_PATH, REMOVE_REQUESTS, TOKENS_ACCOUNT } from '../contract/parameters.ts'
+import type { Credentials } from '../http/authentication.ts'
+import { isAdministrator } from '../http/authorization.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
@@ -65,6 +69,16 @@ type ManagementRoute =
 
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 
+/** Keeps an access token from extending its own life through a new one (docs/security.md#when-access-ends). */
+function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOptions, creator: AccessToken): void {
+  const denied = (why: string) => new ClusterError('ACCESS_DENIED', { why })
+  if (scopes.includes('admin')) throw denied('an access token cannot create one with the scope "admin": use a password')
+  if (creator.expiresAt !== undefined && expiresAt > creator.expiresAt)
+    throw denied(
+      `the new token would outlive the one that creates it: let it expire by ${new Date(creator.expiresAt).toISOString()}`,
+    )
+}
+
 /** Handlers with which administrators manage accounts and tokens. */
 export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute> {
   const accounts = (): AccountsApi => api.accounts ?? unsupported()
@@ -82,9 +96,11 @@ export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute
       accounts().remove(nameOf(request), { isForced: parseBoolean(request.query, REMOVE_REQUESTS), by: request }),
     tokens: ({ query, signal }) => accounts().tokens(query.get(TOKENS_ACCOUNT.name) || undefined, { signal }),
     createToken: async (request) => {
-      const { expires_at: expiry, ...token } = await bodyOf(request, 'TokenOptions')
+      const { expires_at: expiry, ...others } = await bodyOf(request, 'TokenOptions')
+      const token = { ...others, expiresAt: expiry ? Date.parse(expiry) : undefined }
+      if (request.token !== undefined) requireWeaker(token, request.token)
       request.setHeader('cache-control', 'no-store')
-      return accounts().createToken({ ...token, expiresAt: expiry ? Date.parse(expiry) : undefined }, { by: request })
+      return accounts().createToken(token, { by: request })
     },
     revokeToken: (request) => {
       const { id = '' } = request.params
@@ -110,6 +126,7 @@ export function requestHandlers(
   api: ClusterApi,
   view: AccountView | undefined,
   clock: Clock,
+  credentials: Credentials,
 ): Pick<Handlers, 'whoAmI' | 'requests' | 'request' | 'removeRequest' | 'setNamedPin'> {
   const requestsOf = (account: string): RequestApi => api.viewOf?.(account, SCOPES).requests ?? unsupported()
   /** Runs `act` in the account that owns the request with the id in the path. */
@@ -127,11 +144,12 @@ export function requestHandlers(
     throw new ClusterError('REQUEST_NOT_FOUND', { id })
   }
   return {
-    whoAmI: async ({ user = '', signal }) => ({
+    whoAmI: async ({ user = '', token, signal }) => ({
       user,
-      isAdministrator: true,
-      areAccountsEnabled: api.accounts?.isEnabled === true,
-      scopes: SCOPES,
+      isAdministrator: isAdministrator({ token }),
+      areAccountsEnabled: credentials.areAccountsEnabled(),
+      scopes: token === undefined || isAdministrator({ token }) ? SCOPES : token.scopes,
+      token,
       account: await view?.requests.account({ signal }),
     }),
     requests: ({ query, signal }) => {

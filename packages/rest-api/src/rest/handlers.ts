@@ -243,7 +243,7 @@ export const createHandlers = (
     },
     ...protectedPeerHandlers(api, peerOf),
     ...accountHandlers(api),
-    ...requestHandlers(api, view, clock),
+    ...requestHandlers(api, view, clock, credentials),
     ...invitationHandlers(api, credentials),
     login: (request) => request.setHeader('set-cookie', login(request.raw, request)),
     logout: (request) => request.setHeader('set-cookie', logout(request.raw)),

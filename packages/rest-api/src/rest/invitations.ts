@@ -1,4 +1,3 @@
-import type { IncomingMessage } from 'node:http'
 import { type ClusterApi, ClusterError, type InviteOptions, isInvitationId, parseGoDuration } from '@cluster/interface'
 import { INVITE_ADDRESSES, TTL, USES } from '../contract/parameters.ts'
 import type { Credentials } from '../http/authentication.ts'
@@ -19,8 +18,10 @@ function optionsOf({ query }: RestRequest): InviteOptions {
 }
 
 /** A token yields the cluster secret, so access to the API is not enough (docs/security.md#who-can-create-a-token). */
-function refusalOf(raw: IncomingMessage, user: string | undefined, credentials: Credentials): string | undefined {
+function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials): string | undefined {
   if (isCrossSite(raw)) return 'another website cannot create a join token, whatever the CORS settings allow'
+  if (token !== undefined)
+    return 'an access token cannot create a join token, since the cluster secret would outlive it: use the password'
   if (user !== undefined)
     return credentials.isPermanent(raw) ? undefined : 'a session cannot create a join token: use the password'
   if (isFromThisMachine(raw)) return undefined
@@ -36,7 +37,7 @@ export function invitationHandlers(
   }
   return {
     invite: (request) => {
-      const why = refusalOf(request.raw, request.user, credentials)
+      const why = refusalOf(request, credentials)
       if (why !== undefined) throw new ClusterError('ACCESS_DENIED', { why })
       request.setHeader('cache-control', 'no-store')
       return api.invite?.({ ...optionsOf(request), by: request }) ?? unsupported()

@@ -1,3 +1,4 @@
+import type { AccountView } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
 import { createAdd } from '../add/add.ts'
 import { prepareScope } from '../http/api-scope.ts'
@@ -6,7 +7,7 @@ import { errorBody } from '../http/raw-response.ts'
 import { unmatchedStatus } from '../http/unmatched.ts'
 import { createHandlers } from './handlers.ts'
 import { logLevelHandlers } from './log-levels.ts'
-import { addRoutes } from './router.ts'
+import { type AllHandlers, addRoutes } from './router.ts'
 
 /**
  * The REST API of a cluster as a fastify plugin: `app.register(restApi, { cluster, prefix: '/cluster' })`. The
@@ -15,15 +16,22 @@ import { addRoutes } from './router.ts'
  */
 export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const { api, clock, logger, ...others } = withDefaults(app, options)
-  const credentials = prepareScope(app, { ...others, clock, logger, errorBody, unmatchedStatus })
+  const credentials = prepareScope(app, { ...others, api, clock, logger, errorBody, unmatchedStatus })
   const ending = new AbortController()
   // Abort endless responses, such as change feeds, on shutdown. They would keep the server from closing.
   app.addHook('preClose', async () => ending.abort())
-  addRoutes(app, {
-    handlers: { ...createHandlers(api, clock, credentials), ...logLevelHandlers(logger.levels) },
-    add: createAdd({ api, clock }),
-    clock,
-    logger,
-    ended: ending.signal,
+  const create = (view?: AccountView): AllHandlers => ({
+    ...createHandlers(view ?? api, clock, credentials, view),
+    ...logLevelHandlers(view === undefined ? logger.levels : undefined),
+    add: createAdd({ api: view ?? api, clock }),
   })
+  const ofCluster = create()
+  const ofViews = new WeakMap<AccountView, AllHandlers>()
+  const handlersOf = (view: AccountView | undefined): AllHandlers => {
+    if (view === undefined) return ofCluster
+    const handlers = ofViews.get(view) ?? create(view)
+    ofViews.set(view, handlers)
+    return handlers
+  }
+  addRoutes(app, { handlersOf, clock, logger, ended: ending.signal })
 }

@@ -1,4 +1,4 @@
-import type { Clock, Logger, StateChange } from '@cluster/interface'
+import type { AccountView, Clock, Logger, StateChange } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Route } from '../contract/route.ts'
 import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
@@ -12,9 +12,11 @@ import { type Download, sendDownload } from './download.ts'
 import { sendEvents } from './events.ts'
 import type { Handlers } from './handler-types.ts'
 
+export type AllHandlers = Handlers & { readonly add: Responder }
+
 export interface RouteDeps {
-  readonly handlers: Handlers
-  readonly add: (request: RestRequest, reply: FastifyReply) => Promise<unknown>
+  /** The handlers for an account's view or, without one, for the whole cluster. */
+  readonly handlersOf: (view: AccountView | undefined) => AllHandlers
   readonly clock: Clock
   readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
@@ -56,10 +58,10 @@ const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
 type Responder = (request: RestRequest, reply: FastifyReply) => Promise<unknown>
 
 const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): Responder => {
-  const { add, clock, ended } = deps
+  const { handlersOf, clock, ended } = deps
   switch (answer.kind) {
     case 'add':
-      return add
+      return (request, reply) => handlersOf(request.view).add(request, reply)
     case 'stream':
       return (request, reply) => {
         // The cast is safe: the handler of a `stream` route yields arrays of items.
@@ -98,6 +100,17 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): R
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath, ROUTES.setNamedPin])
 const BODY_LIMIT = 64 * 1024
 
+const MANAGE_ACCOUNTS: ReadonlySet<Route> = new Set([
+  ROUTES.accounts,
+  ROUTES.account,
+  ROUTES.createAccount,
+  ROUTES.setQuota,
+  ROUTES.removeAccount,
+  ROUTES.tokens,
+  ROUTES.createToken,
+  ROUTES.revokeToken,
+])
+
 /** The routes that other websites must not read, although the default CORS settings let them read the pinset. */
 const PRIVATE: ReadonlySet<Route> = new Set([
   ROUTES.file,
@@ -112,14 +125,7 @@ const PRIVATE: ReadonlySet<Route> = new Set([
   ROUTES.invite,
   ROUTES.invitations,
   ROUTES.whoAmI,
-  ROUTES.accounts,
-  ROUTES.account,
-  ROUTES.createAccount,
-  ROUTES.setQuota,
-  ROUTES.removeAccount,
-  ROUTES.tokens,
-  ROUTES.createToken,
-  ROUTES.revokeToken,
+  ...MANAGE_ACCOUNTS,
   ROUTES.requests,
   ROUTES.request,
 ])
@@ -140,7 +146,11 @@ const withValidation = (route: Route, respond: Responder): Responder => {
 const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, fixed?: Params): RestRequest => {
   // Path parameters and wildcards are always strings.
   const params = request.params as Params
-  const context = { params: fixed === undefined ? params : { ...params, ...fixed }, user: request.clusterUser, reply }
+  const context = {
+    params: fixed === undefined ? params : { ...params, ...fixed },
+    caller: request.clusterCaller,
+    reply,
+  }
   return new RestRequest(reply.raw, clock, context)
 }
 
@@ -148,13 +158,16 @@ const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, f
 export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
     // The casts are safe: `Handlers` has a handler for each route name.
-    const respond = withValidation(route, responderOf(route, deps.handlers[name as keyof Handlers] as AnyHandler, deps))
+    const handler: AnyHandler = (request, signal) =>
+      (deps.handlersOf(request.view)[name as keyof Handlers] as AnyHandler)(request, signal)
+    const respond = withValidation(route, responderOf(route, handler, deps))
+    const managesAccounts = MANAGE_ACCOUNTS.has(route)
     for (const [url, fixed] of patternsOf(route)) {
       app.route({
         method: route.method,
         url,
         exposeHeadRoute: route.answer.kind === 'file',
-        config: { ...(route.access === 'open' && { isOpen: true }), ...(PRIVATE.has(route) && { isPrivate: true }) },
+        config: { access: route.access, managesAccounts, ...(PRIVATE.has(route) && { isPrivate: true }) },
         handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),
       })
     }

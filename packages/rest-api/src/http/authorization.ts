@@ -1,0 +1,184 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import {
+  type AccessToken,
+  type AccountView,
+  ADMIN_ACCOUNT,
+  type Clock,
+  type ClusterApi,
+  ClusterError,
+  isClusterError,
+  type Logger,
+  SCOPES,
+} from '@cluster/interface'
+import { type Access, missingScope } from '../contract/access.ts'
+import { ACCOUNT_HEADER } from '../contract/account-json.ts'
+import {
+  type Authentication,
+  type Credentials,
+  createAuthentication,
+  type Identity,
+  type Refusal,
+  refusalOf,
+  type Users,
+} from './authentication.ts'
+import { sharedCatchUp } from './catch-up.ts'
+import { errorStatus } from './error-status.ts'
+import { LoginGuard } from './login-guard.ts'
+import { OpenStreams } from './open-streams.ts'
+import { ERROR_CODE } from './raw-response.ts'
+
+/** Who makes a request that is allowed. */
+export interface Caller {
+  /** The name for logs and the history. Undefined if the request needs no credentials. */
+  readonly user: string | undefined
+  readonly token?: AccessToken | undefined
+  /** If set, the request must be served from this view, and never from the cluster's own API. */
+  readonly view?: AccountView | undefined
+}
+
+export type Verdict = ({ readonly ok: true } & Caller) | Refusal
+
+/** What a route declares about its callers. */
+export interface RouteAccess {
+  readonly access: Access
+  /** The route manages accounts, so it makes no difference in which one an administrator acts. */
+  readonly managesAccounts?: boolean
+}
+
+/** Throws unless a route declares who may call it. */
+export function requireAccess(route: string, { access }: Partial<RouteAccess> = {}): void {
+  if (access === undefined) throw new TypeError(`${route} declares no scope: set its \`access\` in the route table`)
+}
+
+export interface AuthorizationDeps {
+  readonly api: ClusterApi
+  readonly users: () => Users
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+const isUnknownToken = (identity: Identity): boolean =>
+  !identity.ok && isClusterError(identity.error, 'TOKEN_INVALID') && identity.error.data.why === 'unknown'
+
+export const isAdministrator = ({ token }: Pick<Caller, 'token'>): boolean => token?.scopes.includes('admin') ?? true
+
+const selectedAccount = ({ headers }: IncomingMessage): string | undefined => headers[ACCOUNT_HEADER]?.toString()
+
+const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', { why })
+
+/**
+ * Decides who may make a request, for all three APIs (docs/security.md#access-tokens). It also closes a request whose
+ * credentials become invalid.
+ */
+export class Authorization {
+  readonly credentials: Credentials
+  /** Stops watching the accounts. */
+  readonly close: () => void
+  readonly #api: ClusterApi
+  readonly #authentication: Authentication
+  readonly #logins: LoginGuard
+  readonly #streams: OpenStreams
+  readonly #catchUp: () => Promise<void>
+
+  constructor({ api, users, clock, logger }: AuthorizationDeps) {
+    const authentication = createAuthentication(users, clock, () => api.accounts)
+    const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
+    this.#api = api
+    this.#authentication = authentication
+    this.#logins = new LoginGuard(clock, logger)
+    this.#streams = streams
+    this.#catchUp = sharedCatchUp(clock, async (signal) => api.accounts?.catchUp({ signal }))
+    const onChange = () => {
+      if (authentication.areAccountsEnabled()) streams.closeAnonymous()
+      streams.check()
+    }
+    this.close = api.accounts?.onChange(onChange) ?? (() => {})
+    this.credentials = {
+      ...authentication,
+      logout: (request) => {
+        const cookie = authentication.logout(request)
+        streams.check()
+        return cookie
+      },
+    }
+  }
+
+  usersChanged(): void {
+    this.#authentication.pruneSessions()
+    this.#streams.check()
+  }
+
+  /** Returns a promise, which never rejects, only if the verdict needs a lookup. Most requests do not. */
+  check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
+    if (route.access === 'open') return { ok: true, user: undefined }
+    const identity = this.#identify(res.req)
+    const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
+    return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
+  }
+
+  #identify(raw: IncomingMessage): Identity {
+    return this.#logins.check(raw, () => this.#authentication.identify(raw))
+  }
+
+  async #checkAfterLookup(res: ServerResponse, route: RouteAccess, first: Identity): Promise<Verdict> {
+    // An unknown token may have been created on another peer a moment ago.
+    if (!first.ok) await this.#catchUp()
+    const identity = this.#identify(res.req)
+    const account = selectedAccount(res.req) ?? ADMIN_ACCOUNT
+    try {
+      if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT) await this.#api.accounts?.get(account)
+    } catch (err) {
+      return refusalOf(err)
+    }
+    // The credentials may have ended in the meantime.
+    return this.#decide(res, route, this.#identify(res.req))
+  }
+
+  #decide(res: ServerResponse, route: RouteAccess, identity: Identity): Verdict {
+    if (!identity.ok) return identity
+    const { user, token } = identity
+    try {
+      const view = this.#viewFor(token, selectedAccount(res.req), route)
+      // Anonymous requests are tracked too, since a reload may add the first user.
+      this.#streams.add(res, user === undefined)
+      return { ok: true, user, token, view }
+    } catch (err) {
+      return { ...refusalOf(err), user }
+    }
+  }
+
+  /** Returns undefined if the request acts on the whole cluster. Throws if it is not allowed. */
+  #viewFor(token: AccessToken | undefined, selected: string | undefined, route: RouteAccess): AccountView | undefined {
+    if (token === undefined || isAdministrator({ token })) {
+      if (selected === undefined || route.managesAccounts) return undefined
+      if (route.access !== 'admin') return this.#viewOf({ account: selected, scopes: SCOPES })
+      throw denied(
+        `this request concerns the whole cluster, not the account ${JSON.stringify(selected)}: select no account`,
+      )
+    }
+    this.#api.accounts?.throttle(token.account)
+    if (selected !== undefined && selected !== token.account)
+      throw denied('only administrators can act in another account')
+    const scope = missingScope(route.access, token.scopes)
+    if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
+    return this.#viewOf(token)
+  }
+
+  #viewOf({ account, scopes }: Pick<AccessToken, 'account' | 'scopes'>): AccountView {
+    const view = this.#api.viewOf?.(account, scopes)
+    if (view !== undefined) return view
+    throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'this peer does not support accounts' })
+  }
+}
+
+/** The status and headers of the response to a refused request. */
+export function responseOf({ error, retryAfter, challenges }: Refusal, { headers: sent }: IncomingMessage) {
+  const status = retryAfter !== undefined ? 429 : error === undefined ? 401 : errorStatus(error)
+  const headers: Record<string, string | string[]> = {}
+  if (isClusterError(error)) headers[ERROR_CODE] = error.code
+  if (retryAfter !== undefined) headers['retry-after'] = String(retryAfter)
+  // Omit the authentication challenge if a script made the request (`X-Requested-With`). A challenge would open the
+  // browser's login dialog, which the page cannot dismiss.
+  if (status === 401 && sent['x-requested-with'] === undefined) headers['www-authenticate'] = [...challenges]
+  return { status, headers }
+}
