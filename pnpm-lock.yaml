@@ -127,6 +127,9 @@ importers:
         specifier: 5.1.0
         version: 5.1.0(bare-events@2.9.2)
     devDependencies:
+      '@cluster/accounts':
+        specifier: workspace:*
+        version: link:../../packages/accounts
       '@cluster/cli':
         specifier: workspace:*
         version: link:../../packages/cli
@@ -237,6 +240,15 @@ importers:
         version: 5.12.8
 
   examples/service-plugin-addresses: {}
+
+  packages/accounts:
+    dependencies:
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
 
   packages/bitswap:
     dependencies:
@@ -368,6 +380,9 @@ importers:
 
   packages/consensus-raft:
     dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
@@ -405,6 +420,9 @@ importers:
 
   packages/core:
     dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
       '@cluster/connector-kit':
         specifier: workspace:^
         version: link:../connector-kit

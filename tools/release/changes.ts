@@ -27,6 +27,7 @@ const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[]
       'consensus-raft',
       'consensus-crdt',
       'pinset',
+      'accounts',
       'ipfs-connector',
       'kubo-connector',
       'host',

@@ -1,9 +1,9 @@
 import type { ErrorCode } from './errors.ts'
 import type { CidText } from './pin.ts'
 
-/** The last line of a backup, `{"backup":{…}}`, with its metadata. All preceding lines are pins. */
+/** The last line of a backup, `{"backup":{…}}`, with its metadata. The preceding lines are accounts, if any, and pins. */
 export interface BackupTrailer {
-  readonly format: typeof BACKUP_FORMAT
+  readonly format: typeof BACKUP_FORMAT | typeof BACKUP_FORMAT_WITH_ACCOUNTS
   /** The cluster ID; `null` if Go peers bootstrapped the cluster. */
   readonly cluster: string | null
   /** The index of the last log entry that the backup includes. */
@@ -16,18 +16,28 @@ export interface BackupTrailer {
 }
 
 export const BACKUP_FORMAT = 1
+/** Only a backup with accounts has this format, so that earlier releases can read all others. */
+export const BACKUP_FORMAT_WITH_ACCOUNTS = 2
+
+/** Whether a line of a backup or an export is an account, a token or a pin request. */
+export const isAccountLine = (line: unknown): line is object =>
+  typeof line === 'object' &&
+  line !== null &&
+  !('cid' in line) &&
+  ['account', 'token', 'request'].includes(Object.keys(line)[0] ?? '') &&
+  typeof Object.values(line)[0] === 'object'
 
 /** Parses a trailer. Returns undefined for a pin line. Throws if a newer version wrote the backup. */
 export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
   if (typeof line !== 'object' || line === null || !('backup' in line)) return undefined
   const trailer = line.backup as Partial<Record<keyof BackupTrailer, unknown>> | null // each key is checked below
   const { format, cluster, index, pins, time, sha256 } = trailer ?? {}
-  if (typeof format === 'number' && format > BACKUP_FORMAT)
+  if (typeof format === 'number' && format > BACKUP_FORMAT_WITH_ACCOUNTS)
     throw new TypeError(
-      `unsupported format ${format} (this version reads format ${BACKUP_FORMAT}): use the version that wrote it`,
+      `unsupported format ${format} (this version reads formats up to ${BACKUP_FORMAT_WITH_ACCOUNTS}): use the version that wrote it`,
     )
   if (
-    format !== BACKUP_FORMAT ||
+    (format !== BACKUP_FORMAT && format !== BACKUP_FORMAT_WITH_ACCOUNTS) ||
     (cluster !== null && typeof cluster !== 'string') ||
     typeof index !== 'number' ||
     typeof pins !== 'number' ||

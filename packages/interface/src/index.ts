@@ -42,9 +42,11 @@ export { addressTypoHint, isLoopback } from './address-text.ts'
 export type { AdminApi, DrainOptions } from './admin.ts'
 export {
   BACKUP_FORMAT,
+  BACKUP_FORMAT_WITH_ACCOUNTS,
   type BackupTrailer,
   type BulkOptions,
   backupTrailerOf,
+  isAccountLine,
   type RestoredPin,
   type RestoreOptions,
 } from './backup.ts'

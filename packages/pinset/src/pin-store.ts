@@ -342,7 +342,8 @@ export class PinStore implements Pinset {
     const use = this.#current
     const release = use.acquire()
     try {
-      await this.#watch.verifyIntact(use.level)
+      // Unlike a missing pin, a row that a scan misses deletes nothing, so the files are not verified first.
+      this.#watch.throwIfDamaged()
       yield* scanRows(use.level, range)
     } catch (err) {
       range.signal?.throwIfAborted()

@@ -1,4 +1,13 @@
-import { backupTrailerOf, ClusterError, errorText, ObjectReader, type Pin, storedPinJson } from '@cluster/interface'
+import {
+  backupTrailerOf,
+  ClusterError,
+  errorText,
+  isAccountLine,
+  ObjectReader,
+  ownPinOf,
+  type Pin,
+  storedPinJson,
+} from '@cluster/interface'
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
 import { parsePinLine, pinFromJson } from './read-pin-json.ts'
 
@@ -11,6 +20,8 @@ export interface PinTextOptions {
   readonly overrides?: PinOverrides
   /** Reject pins that are too large to be replicated, backed up or unpinned. */
   readonly limitsSize?: boolean
+  /** Also yields the lines of accounts, as JSON, for `accountLineOf`. By default they are skipped. */
+  readonly withAccounts?: boolean
 }
 
 /**
@@ -28,6 +39,9 @@ function checkSize({ metadata }: Pin, { length }: Uint8Array): void {
       `the pin has ${length} bytes and ${keys} metadata keys, but the maximum is ${RECORD_MAX} bytes and ${METADATA_KEYS_MAX} keys: shorten its metadata`,
     )
 }
+
+const overridden = (pin: Pin, overrides: PinOverrides = {}): Pin =>
+  Object.keys(overrides).length === 0 ? pin : { ...(ownPinOf(pin) ?? pin), ...overrides }
 
 /**
  * Incrementally parses pins from JSON objects, one per line or in any other layout, and skips a backup's trailer line.
@@ -54,12 +68,16 @@ export class PinTextReader {
   }
 
   #records(): readonly Uint8Array[] {
-    const { file, overrides, limitsSize } = this.#options
+    const { file, overrides, limitsSize, withAccounts } = this.#options
     const records: Uint8Array[] = []
     try {
       for (let value = this.#objects.next(); value !== undefined; value = this.#objects.next()) {
         if (backupTrailerOf(value) !== undefined) continue
-        const pin = { ...pinFromJson(value), ...overrides }
+        if (isAccountLine(value)) {
+          if (withAccounts) records.push(Buffer.from(JSON.stringify(value)))
+          continue
+        }
+        const pin = overridden(pinFromJson(value), overrides)
         const record = encodePinRecord(pin)
         if (limitsSize) checkSize(pin, record)
         records.push(record)
@@ -71,6 +89,10 @@ export class PinTextReader {
     return records
   }
 }
+
+/** The account, token or request in a record from `PinTextReader`. Undefined for a pin, which never starts with `{`. */
+export const accountLineOf = (record: Uint8Array): unknown =>
+  record[0] === 0x7b ? JSON.parse(Buffer.from(record).toString()) : undefined
 
 /** Formats records as JSON lines, which `PinTextReader` can read. */
 export const pinLines = (records: readonly Uint8Array[]): string =>

@@ -23,9 +23,8 @@ export const rowRecord = ([key, value]: Row): Uint8Array => Buffer.concat([rowKe
 
 /** The key and value under which a record from `rowRecord` is stored. Undefined for a pin record. */
 export function splitRowRecord(record: Uint8Array): readonly [Uint8Array, Uint8Array] | undefined {
-  if (record[0] !== PREFIX) return undefined
-  const end = record.indexOf(NEWLINE)
-  return [record.subarray(0, end), record.subarray(end + 1)]
+  const end = record[0] === PREFIX ? record.indexOf(NEWLINE) : -1
+  return end < 0 ? undefined : [record.subarray(0, end), record.subarray(end + 1)]
 }
 
 export async function* scanRows(level: Level, range: RowRange, view: View = {}): AsyncGenerator<readonly Row[]> {

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import {
   BACKUP_FORMAT,
+  BACKUP_FORMAT_WITH_ACCOUNTS,
   type BackupTrailer,
   backupTrailerOf,
   ClusterError,
@@ -17,6 +18,8 @@ const TRAILER_MAX = 64 * 1024
  * cannot be part of a value, because JSON escapes CR and LF.
  */
 const FOREIGN_LINE_ENDS = /\r[\r\n]*|\n[\r\n]+/g
+/** A chunk of lines holds either accounts or pins. */
+const ACCOUNT_LINES = /^\{"(account|token|request)":/
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
 /**
@@ -29,12 +32,14 @@ export async function* withTrailer(
 ): AsyncGenerator<string> {
   const hash = createHash('sha256')
   let pins = 0
+  let format: BackupTrailer['format'] = BACKUP_FORMAT
   for await (const text of lines) {
     hash.update(text)
-    for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
+    if (ACCOUNT_LINES.test(text)) format = BACKUP_FORMAT_WITH_ACCOUNTS
+    else for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
     yield text
   }
-  const backup: BackupTrailer = { format: BACKUP_FORMAT, ...trailer, pins, sha256: hash.digest('hex') }
+  const backup: BackupTrailer = { format, ...trailer, pins, sha256: hash.digest('hex') }
   yield `${JSON.stringify({ backup })}\n`
 }
 

@@ -1,0 +1,113 @@
+import { ADMIN_ACCOUNT, QUOTA_NAMES } from '@cluster/interface'
+import type { Command, CommandOf, Outcome } from './commands.ts'
+import { KEYS } from './keys.ts'
+import type { StoredAccount } from './records.ts'
+import { putRequest, removeRequest, reportRequest } from './request-commands.ts'
+import { writeFormer } from './request-store.ts'
+import type { Transaction } from './transaction.ts'
+
+/**
+ * Applies the command of the log entry at `index`. The result depends only on the state and the command, and applying a
+ * command again right away changes nothing more.
+ */
+export function applyCommand(tx: Transaction, index: number, command: Command): Outcome {
+  tx.index = index
+  tx.operation = 'operation' in command ? command.operation : undefined
+  if (!tx.tables.isInUse) tx.set(KEYS.inUse, true)
+  switch (command.type) {
+    case 'account':
+      return putAccount(tx, command)
+    case 'quota':
+      return withAccount(tx, command.name, (account) => setQuota(tx, account, command))
+    case 'close':
+      return withAccount(tx, command.name, (account) => closeAccount(tx, account, command))
+    case 'drop':
+      return dropAccount(tx, command)
+    case 'token':
+      return putToken(tx, command)
+    case 'revoke':
+      return revokeToken(tx, command)
+    case 'members':
+      tx.set(KEYS.members, command.members)
+      return {}
+    case 'put':
+      return putRequest(tx, command)
+    case 'remove':
+      return removeRequest(tx, command)
+    case 'report':
+      return reportRequest(tx, command)
+    case 'forget':
+      writeFormer(tx, command.account, command.index)
+      return {}
+  }
+}
+
+const notFound = (account: string): Outcome => ({ refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account } } })
+
+function withAccount(tx: Transaction, name: string, apply: (account: StoredAccount) => Outcome): Outcome {
+  const account = tx.tables.account(name)
+  return account === undefined ? notFound(name) : apply(account)
+}
+
+function putAccount(tx: Transaction, { account, isRestore }: CommandOf<'account'>): Outcome {
+  const { name, createdAt, quota } = account
+  const stored = tx.tables.account(name)
+  if (name === ADMIN_ACCOUNT || (stored !== undefined && !isRestore && stored.createdAt !== createdAt))
+    return { refusal: { code: 'ACCOUNT_EXISTS', data: { account: name } } }
+  if (stored !== undefined && !isRestore) return {}
+  if (!tx.tables.isEnabled) tx.set(KEYS.enabled, true)
+  const written: StoredAccount = {
+    name,
+    createdAt: stored?.createdAt ?? createdAt,
+    quota,
+    since: stored?.since ?? tx.index,
+  }
+  tx.set(KEYS.account(name), written)
+  return {}
+}
+
+function setQuota(tx: Transaction, account: StoredAccount, { change }: CommandOf<'quota'>): Outcome {
+  const quota = { ...account.quota }
+  for (const name of QUOTA_NAMES) if (change[name] !== undefined) quota[name] = change[name] ?? undefined
+  tx.set(KEYS.account(account.name), { ...account, quota })
+  return {}
+}
+
+function notEmpty(tx: Transaction, account: string): Outcome | undefined {
+  const { pins } = tx.tables.usage(account)
+  return pins === 0 ? undefined : { refusal: { code: 'ACCOUNT_NOT_EMPTY', data: { account, pins } } }
+}
+
+function closeAccount(tx: Transaction, account: StoredAccount, { isForced }: CommandOf<'close'>): Outcome {
+  const refused = isForced ? undefined : notEmpty(tx, account.name)
+  if (refused === undefined) tx.set(KEYS.account(account.name), { ...account, isClosed: true })
+  return refused ?? {}
+}
+
+function dropAccount(tx: Transaction, { name, operation }: CommandOf<'drop'>): Outcome {
+  const stored = tx.tables.account(name)
+  if (!stored?.isClosed) return {}
+  const refused = notEmpty(tx, name)
+  if (refused !== undefined) return refused
+  const account = { name, createdAt: stored.createdAt, quota: stored.quota }
+  writeFormer(tx, name, tx.index, { operation, change: 'unpin', account })
+  tx.set(KEYS.account(name), undefined)
+  return { isRecorded: true }
+}
+
+function putToken(tx: Transaction, { token, isRestore }: CommandOf<'token'>): Outcome {
+  const account = tx.tables.account(token.account)
+  const isOrphan = account === undefined || account.isClosed
+  if (isOrphan && !(isRestore && token.revokedAt !== undefined)) return notFound(token.account)
+  const stored = tx.tables.token(token.id)
+  tx.set(KEYS.token(token.id), { ...(stored ?? token), revokedAt: stored?.revokedAt ?? token.revokedAt })
+  return {}
+}
+
+function revokeToken(tx: Transaction, { id, at }: CommandOf<'revoke'>): Outcome {
+  const token = tx.tables.token(id)
+  if (token === undefined) return { refusal: { code: 'TOKEN_NOT_FOUND', data: { id } } }
+  // The record stays, so that restoring a backup cannot revive the token.
+  tx.set(KEYS.token(id), { ...token, revokedAt: token.revokedAt ?? at })
+  return {}
+}

@@ -1,0 +1,102 @@
+import type { ErrorCode, ErrorData } from '@cluster/interface'
+import { cidToBytes, multiaddrToBytes, peerToBytes } from '@cluster/interface/forms'
+import * as z from 'zod'
+import {
+  accountName,
+  accountRecord,
+  quota,
+  recordId,
+  requestRecord,
+  requestStatus,
+  type StoredRequest,
+  time,
+  tokenRecord,
+} from './records.ts'
+
+const operation = z.string().regex(/^[0-9a-f]{12} [ -~]*$/)
+const peers = z.array(z.string()).readonly()
+const limits = quota.shape
+const target = { account: accountName, id: recordId }
+
+/** Every command changes at most one pin, because the pinset's history has one entry per log entry. */
+const command = z.discriminatedUnion('type', [
+  /** With `isRestore`, an existing account gets the quota of the record. */
+  z.object({ type: z.literal('account'), account: accountRecord, isRestore: z.boolean().optional() }),
+  z.object({
+    type: z.literal('quota'),
+    name: accountName,
+    change: z.object({
+      pins: limits.pins.nullable(),
+      bytes: limits.bytes.nullable(),
+      replication: limits.replication.nullable(),
+      rate: limits.rate.nullable(),
+    }),
+  }),
+  /** Refuses new requests and tokens, so that the account can be emptied. */
+  z.object({ type: z.literal('close'), name: accountName, isForced: z.boolean() }),
+  z.object({ type: z.literal('drop'), name: accountName, operation }),
+  /** With `isRestore`, the account need not exist. A revoked token stays revoked. */
+  z.object({ type: z.literal('token'), token: tokenRecord, isRestore: z.boolean().optional() }),
+  z.object({ type: z.literal('revoke'), id: recordId, at: time }),
+  /** Lists the peers that hold a pin for all peers. They become its allocations when it gets a bounded factor. */
+  z.object({ type: z.literal('members'), members: peers }),
+  z.object({
+    type: z.literal('put'),
+    request: requestRecord,
+    /**
+     * What to do if the ID exists. `create` keeps the request, `update` overwrites it, and `extend` does so without
+     * lowering its replication, depth or expiry. `restore` also tries to keep the given `createdAt`.
+     */
+    how: z.enum(['create', 'update', 'extend', 'restore']),
+    replaces: recordId.optional(),
+    ignoresQuota: z.boolean().optional(),
+    /** Peers to allocate, in addition to those of an existing pin. */
+    allocations: peers,
+    operation: operation.optional(),
+  }),
+  z.object({
+    type: z.literal('remove'),
+    ...target,
+    /** Conditions for a removal that the leader has decided on. */
+    ifRetired: z.boolean().optional(),
+    ifExpiresAt: time.optional(),
+    operation,
+  }),
+  /** What the leader has observed. It is ignored unless the request still has this mode and minimum. */
+  z.object({
+    type: z.literal('report'),
+    ...target,
+    ...requestRecord.pick({ mode: true, replicationFactorMin: true, size: true }).shape,
+    status: requestStatus,
+    error: z.string().optional(),
+    /** The failure is final, so the content is no longer held. */
+    releases: z.boolean().optional(),
+  }),
+  /** Drops a history entry. */
+  z.object({ type: z.literal('forget'), account: accountName, index: z.int().nonnegative() }),
+])
+
+export type Command = z.infer<typeof command>
+export type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>
+
+/** Throws if the command is invalid, or would produce a pin that cannot be stored. */
+export function parseCommand(value: unknown): Command {
+  const parsed = command.parse(value)
+  if (parsed.type === 'members') parsed.members.forEach(peerToBytes)
+  if (parsed.type !== 'put') return parsed
+  cidToBytes(parsed.request.cid)
+  parsed.request.origins.forEach(multiaddrToBytes)
+  parsed.allocations.forEach(peerToBytes)
+  return parsed
+}
+
+export type Refusal = { readonly [C in ErrorCode]: { readonly code: C; readonly data: ErrorData<C> } }[ErrorCode]
+
+/** A command that is refused changes nothing. */
+export interface Outcome {
+  readonly refusal?: Refusal | undefined
+  /** The request that was written or removed. */
+  readonly request?: StoredRequest | undefined
+  /** Whether the command added a history entry. */
+  readonly isRecorded?: boolean | undefined
+}

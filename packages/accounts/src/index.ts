@@ -1,0 +1,48 @@
+/**
+ * The accounts, tokens, pin requests and quotas of a cluster, as a deterministic state machine over ordered rows.
+ *
+ * @example
+ * ```ts
+ * import { applyCommand, Transaction } from '@cluster/accounts'
+ *
+ * const tx = new Transaction({ rows: new Map(), getSync: () => undefined })
+ * applyCommand(tx, 1, { type: 'account', account: { name: 'alice', createdAt: Date.now(), quota: { pins: 10 } } })
+ * console.log(tx.tables.account('alice')?.quota.pins) // 10
+ * ```
+ */
+
+export { applyCommand } from './apply.ts'
+export { accountLines, type BackupLine, linesOfWrites, parseBackupLine, restoreCommandOf } from './backup.ts'
+export { higher, writeOwnPin } from './combine.ts'
+export { type Command, type CommandOf, type Outcome, parseCommand, type Refusal } from './commands.ts'
+export { subjectOfKey } from './keys.ts'
+export { matchesQuery, queryRequests, type StoredPage } from './query.ts'
+export {
+  ACCOUNT_NAME,
+  type AccountRecord,
+  type Former,
+  isHolding,
+  isListed,
+  isPending,
+  KEEP_MAX,
+  type RequestRecord,
+  type StoredAccount,
+  type StoredRequest,
+  TIME_MAX,
+  type TokenRecord,
+} from './records.ts'
+export { differingOptions } from './request-commands.ts'
+export {
+  expiredRequests,
+  type FormerEntry,
+  namesWithHistory,
+  ownerNames,
+  pendingRequests,
+  requestsByCid,
+  scanAccounts,
+  scanHistory,
+  scanRequests,
+  scanTokens,
+} from './scans.ts'
+export { type Need, type StoredUsage, Tables } from './tables.ts'
+export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'

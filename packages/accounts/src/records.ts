@@ -1,0 +1,108 @@
+import { PIN_MODES, REQUEST_STATUSES, SCOPES } from '@cluster/interface'
+import * as z from 'zod'
+
+/** Names appear in keys, URLs and metric labels. E-mail addresses are valid. */
+export const ACCOUNT_NAME = /^[A-Za-z0-9][A-Za-z0-9._@+-]{0,127}$/
+/** Times are stored in keys with 12 hexadecimal digits. */
+export const TIME_MAX = 2 ** 48 - 1
+export const KEEP_MAX = 100
+
+export const accountName = z.string().regex(ACCOUNT_NAME)
+export const recordId = z.string().regex(/^[0-9a-f]{12,32}$/)
+export const time = z.int().min(0).max(TIME_MAX)
+const count = z.int().nonnegative()
+const factor = z.int32().min(-1)
+
+export const quota = z.object({
+  pins: count.optional(),
+  bytes: count.optional(),
+  replication: z.int32().positive().optional(),
+  rate: z.number().positive().optional(),
+})
+
+export const accountRecord = z.object({ name: accountName, createdAt: time, quota })
+export type AccountRecord = z.infer<typeof accountRecord>
+
+export interface StoredAccount extends AccountRecord {
+  /** The log index of its creation. Earlier history and events belong to a former account with this name. */
+  readonly since: number
+  /** Set while the account is being removed. */
+  readonly isClosed?: true | undefined
+}
+
+export const tokenRecord = z.object({
+  id: recordId,
+  account: accountName,
+  label: z.string(),
+  scopes: z.array(z.enum(SCOPES)).readonly(),
+  createdAt: time,
+  expiresAt: time.optional(),
+  revokedAt: time.optional(),
+  /** SHA-256 of the token. A slow hash would add nothing, since a token has 256 random bits. */
+  hash: z.string().regex(/^[0-9a-f]{64}$/),
+})
+export type TokenRecord = z.infer<typeof tokenRecord>
+
+/** What an account has asked for. */
+export const requestRecord = z.object({
+  id: recordId,
+  account: accountName,
+  cid: z.string(),
+  name: z.string(),
+  // `z.record` would drop the key `__proto__`.
+  metadata: z.custom<Readonly<Record<string, string>>>(
+    (value) =>
+      typeof value === 'object' &&
+      value !== null &&
+      !Array.isArray(value) &&
+      Object.values(value).every((text) => typeof text === 'string'),
+  ),
+  origins: z.array(z.string()).readonly(),
+  mode: z.enum(PIN_MODES),
+  replicationFactorMin: factor,
+  replicationFactorMax: factor,
+  createdAt: time,
+  expiresAt: time.optional(),
+  keep: z.int().min(1).max(KEEP_MAX).optional(),
+  size: count.optional(),
+  /** The size is settled, so the request can no longer fail for exceeding the quota. */
+  isSizeFinal: z.literal(true).optional(),
+})
+export type RequestRecord = z.infer<typeof requestRecord>
+
+export const requestStatus = z.enum(REQUEST_STATUSES)
+
+export interface StoredRequest extends RequestRecord {
+  readonly status: z.infer<typeof requestStatus>
+  readonly error?: string | undefined
+  /**
+   * Undefined for an ordinary request. `replaced`: held, but not listed, until its replacement is pinned. `retired`: no
+   * longer needed, and about to be removed. `released`: listed as failed, but holds nothing.
+   */
+  readonly state?: 'replaced' | 'retired' | 'released' | undefined
+  /** The ID of the request that this one replaces. */
+  readonly replaces?: string | undefined
+  readonly replacedBy?: string | undefined
+}
+
+export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
+export const isHolding = ({ state }: StoredRequest): boolean => state !== 'released'
+/** Whether the leader has something to do for a request: to watch it until it is pinned, or to remove it. */
+export const isPending = ({ state, status }: StoredRequest): boolean =>
+  state === 'retired' || (state !== 'released' && status !== 'pinned')
+
+/** Leaves out what the cluster has found out or decided about a request. */
+export function recordOf(request: StoredRequest): RequestRecord {
+  const { status: _s, error: _e, state: _t, replaces: _r, replacedBy: _b, ...record } = request
+  return record
+}
+
+/** An entry of an account's history: what one log entry removed or overwrote. */
+export type Former = {
+  /** The operation, in the format of the pinset's history. Its first word is the operation ID. */
+  readonly operation: string
+  readonly change: 'unpin' | 'overwrite'
+} & (
+  | { readonly request: RequestRecord; readonly allocations: readonly string[]; readonly account?: undefined }
+  | { readonly account: AccountRecord; readonly request?: undefined }
+)

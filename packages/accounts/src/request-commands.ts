@@ -1,0 +1,202 @@
+import { isDeepStrictEqual } from 'node:util'
+import { ADMIN_ACCOUNT, ERRORS, PinType, type Quota } from '@cluster/interface'
+import { higher } from './combine.ts'
+import type { CommandOf, Outcome, Refusal } from './commands.ts'
+import { isHolding, isListed, KEEP_MAX, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
+import { recordRequest, writeRequest } from './request-store.ts'
+import type { Tables } from './tables.ts'
+import type { Transaction } from './transaction.ts'
+
+/** Beyond this many versions of a name, the oldest that never got pinned are retired. */
+const VERSIONS_MAX = 2 * KEEP_MAX
+
+export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome {
+  const { tables } = tx
+  const { request: wanted, how, replaces, allocations } = command
+  const { account: name } = wanted
+  const account = tables.account(name)
+  if (name !== ADMIN_ACCOUNT && (account === undefined || account.isClosed))
+    return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account: name } } }
+  const before = tables.request(name, wanted.id)
+  if (before !== undefined && how === 'create') return { request: before }
+  if (before !== undefined && (before.cid !== wanted.cid || (wanted.keep !== undefined && before.name !== wanted.name)))
+    return { refusal: { code: 'BAD_REQUEST', data: { why: `request ${wanted.id} is for other content` } } }
+  const replaced = replaces === undefined ? undefined : tables.request(name, replaces)
+  if (replaces !== undefined && (replaced === undefined || !isListed(replaced)))
+    return { refusal: { code: 'REQUEST_NOT_FOUND', data: { id: replaces } } }
+
+  const asked = { ...(before && how === 'extend' ? extended(before, wanted) : wanted) }
+  asked.createdAt = createdAtOf(tables, command, before)
+  const after = withProgress(tx, asked, before, replaces ?? before?.replaces)
+  const refusal = command.ignoresQuota ? undefined : quotaRefusal(tables, account?.quota ?? {}, before, after)
+  if (refusal !== undefined) return { refusal }
+
+  const isRecorded = before !== undefined && differs(before, after) && recordRequest(tx, 'overwrite', before)
+  if (replaced !== undefined)
+    writeRequest(
+      tx,
+      replaced,
+      isHolding(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
+    )
+  writeRequest(tx, before, after, { allocations, time: wanted.createdAt })
+  settleOlder(tx, after)
+  return { request: after, isRecorded }
+}
+
+export function removeRequest(tx: Transaction, command: CommandOf<'remove'>): Outcome {
+  const { account, id, ifRetired, ifExpiresAt } = command
+  const request = tx.tables.request(account, id)
+  if (request === undefined || (ifRetired && request.state !== 'retired')) return {}
+  if (ifExpiresAt !== undefined && request.expiresAt !== ifExpiresAt) return {}
+  const isRecorded = recordRequest(tx, 'unpin', request)
+  writeRequest(tx, request, undefined)
+  // An expiry is no decision about the replaced request, so that one is listed again.
+  setReplaced(tx, request, ifExpiresAt === undefined ? 'retired' : undefined)
+  return { request, isRecorded }
+}
+
+export function reportRequest(tx: Transaction, command: CommandOf<'report'>): Outcome {
+  const { account, id, mode, replicationFactorMin, status, error } = command
+  const before = tx.tables.request(account, id)
+  if (before?.mode !== mode || before.replicationFactorMin !== replicationFactorMin) return {}
+  if (before.status === 'pinned' || !isHolding(before) || before.state === 'retired') return {}
+  const size = before.isSizeFinal || command.size === undefined ? before.size : Math.max(before.size ?? 0, command.size)
+  const reported: StoredRequest = { ...before, status, error, size, ...(status === 'pinned' && { isSizeFinal: true }) }
+  const refusal = bytesRefusal(tx.tables, tx.tables.account(account)?.quota ?? {}, before, reported)
+  const why = refusal ? ERRORS.QUOTA_EXCEEDED.text(refusal.data) : command.releases ? error : undefined
+  const after = why === undefined ? reported : released(before, why)
+  writeRequest(tx, before, after)
+  settleOlder(tx, after)
+  return { request: after }
+}
+
+/** Whether the options that a user controls differ. */
+export const differs = (a: RequestRecord, b: RequestRecord): boolean => differingOptions(a, b).length > 0
+
+const OPTIONS: readonly (readonly [string, (request: RequestRecord) => unknown])[] = [
+  ['name', ({ name }) => name],
+  ['mode', ({ mode }) => mode],
+  ['replication', ({ replicationFactorMin: min, replicationFactorMax: max }) => [min, max]],
+  ['expiry', ({ expiresAt }) => expiresAt],
+  ['metadata', ({ metadata }) => metadata],
+  ['origins', ({ origins }) => origins],
+]
+
+export const differingOptions = (a: RequestRecord, b: RequestRecord): readonly string[] =>
+  OPTIONS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([name]) => name)
+
+/** A token that may not unpin must not be able to shorten or weaken a request either. */
+const extended = (before: RequestRecord, wanted: RequestRecord): RequestRecord => ({
+  ...wanted,
+  mode: before.mode === 'recursive' ? before.mode : wanted.mode,
+  replicationFactorMin: higher(before.replicationFactorMin, wanted.replicationFactorMin),
+  replicationFactorMax: higher(before.replicationFactorMax, wanted.replicationFactorMax),
+  expiresAt: before.expiresAt && wanted.expiresAt && Math.max(before.expiresAt, wanted.expiresAt),
+})
+
+/** Clients paginate by creation time, so it must be unique, and later than all that they may have seen. */
+function createdAtOf(tables: Tables, { request, how }: CommandOf<'put'>, before: StoredRequest | undefined): number {
+  const { account, name, createdAt, keep } = request
+  // Setting a name to an older version makes that version the newest.
+  const isRollback = keep !== undefined && how !== 'restore' && tables.versions(account, name)[0] !== before?.createdAt
+  if (before !== undefined && !isRollback) return before.createdAt
+  if (how === 'restore' && tables.requestAt(account, createdAt) === undefined) return createdAt
+  let free = Math.min(Math.max(createdAt, tables.usage(account).latest + 1), TIME_MAX)
+  while (tables.requestAt(account, free) !== undefined) free--
+  return free
+}
+
+/** Keeps what is known about the content of an earlier request, unless more is asked for now. */
+function withProgress(
+  tx: Transaction,
+  asked: RequestRecord,
+  before: StoredRequest | undefined,
+  replaces: string | undefined,
+): StoredRequest {
+  const request: StoredRequest = { ...asked, replaces, status: 'queued' }
+  const { type } = tx.pin(asked.cid) ?? {}
+  // Such a pin is not recursive, and cannot be combined with a request.
+  if (type === PinType.shard || type === PinType.clusterDag) return released(request, 'this CID cannot be pinned')
+  if (before === undefined || !isHolding(before) || before.mode !== asked.mode) return request
+  const { size, isSizeFinal } = asked.isSizeFinal && !before.isSizeFinal ? asked : before
+  const min = before.replicationFactorMin
+  const isPinned = before.status === 'pinned' && higher(min, asked.replicationFactorMin) === min
+  return { ...request, size, isSizeFinal, status: isPinned ? 'pinned' : 'queued' }
+}
+
+const released = (request: StoredRequest, error: string): StoredRequest => ({
+  ...request,
+  status: 'failed',
+  state: 'released',
+  error,
+  size: undefined,
+  isSizeFinal: undefined,
+})
+
+/** A released request holds nothing, but a retired one would. So a released one is removed on the spot. */
+const retired = (request: StoredRequest): StoredRequest | undefined =>
+  isHolding(request) ? { ...request, state: 'retired' } : undefined
+
+/** Only growth is refused, so that an account over a lowered quota can still change and remove its requests. */
+function quotaRefusal(
+  tables: Tables,
+  quota: Quota,
+  before: StoredRequest | undefined,
+  after: StoredRequest,
+): Refusal | undefined {
+  const exceeded = (name: 'pins' | 'bytes' | 'replication', limit: number, needed: number): Refusal => ({
+    code: 'QUOTA_EXCEEDED',
+    data: { quota: name, limit, needed },
+  })
+  const { pins, bytes } = tables.usage(after.account)
+  const max = after.replicationFactorMax
+  const { replication } = quota
+  if (replication !== undefined && higher(replication, max) !== replication && max !== before?.replicationFactorMax)
+    return exceeded('replication', replication, max)
+  if (before === undefined && quota.pins !== undefined && pins >= quota.pins)
+    return exceeded('pins', quota.pins, pins + 1)
+  // Content of unknown size takes at least one byte.
+  const isUnsized = after.size === undefined && (before === undefined || !isHolding(before))
+  if (isUnsized && quota.bytes !== undefined && bytes >= quota.bytes) return exceeded('bytes', quota.bytes, bytes + 1)
+  return bytesRefusal(tables, quota, before, after)
+}
+
+function bytesRefusal(
+  tables: Tables,
+  { bytes: limit }: Quota,
+  before: StoredRequest | undefined,
+  after: StoredRequest,
+): Extract<Refusal, { code: 'QUOTA_EXCEEDED' }> | undefined {
+  const growth = (after.size ?? 0) - (before?.size ?? 0)
+  const needed = tables.usage(after.account).bytes + growth
+  return limit !== undefined && growth > 0 && needed > limit
+    ? { code: 'QUOTA_EXCEEDED', data: { quota: 'bytes', limit, needed } }
+    : undefined
+}
+
+/** Decides about the requests that `request` replaces, after its status may have changed. */
+function settleOlder(tx: Transaction, request: StoredRequest): void {
+  if (request.status === 'pinned') setReplaced(tx, request, 'retired')
+  if (request.state === 'released') setReplaced(tx, request, undefined)
+  if (request.keep !== undefined) retireVersions(tx, request)
+}
+
+/** Retires or relists the request that waits for this one. Its own predecessor follows when it is removed. */
+function setReplaced(tx: Transaction, { account, id, replaces }: StoredRequest, state: 'retired' | undefined): void {
+  const replaced = replaces === undefined ? undefined : tx.tables.request(account, replaces)
+  if (replaced?.state === 'replaced' && replaced.replacedBy === id) writeRequest(tx, replaced, { ...replaced, state })
+}
+
+/** Only pinned versions count, so that failed deployments never displace a good one. */
+function retireVersions(tx: Transaction, { account, name }: StoredRequest): void {
+  const versions = tx.tables.versions(account, name).flatMap((at) => tx.tables.requestAt(account, at) ?? [])
+  const keep = versions[0]?.keep ?? 1
+  let newerPinned = 0
+  let newerOthers = 0
+  for (const version of versions) {
+    const isPinned = version.status === 'pinned'
+    if (newerPinned >= keep || (!isPinned && ++newerOthers > VERSIONS_MAX - keep))
+      writeRequest(tx, version, retired(version))
+    else if (isPinned) newerPinned++
+  }
+}

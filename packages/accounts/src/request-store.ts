@@ -1,0 +1,74 @@
+import { type Placing, updateHold } from './combine.ts'
+import { indexKeysOf, KEYS, requestKey } from './keys.ts'
+import { type Former, isHolding, isListed, recordOf, type StoredRequest } from './records.ts'
+import type { Transaction } from './transaction.ts'
+
+type Maybe = StoredRequest | undefined
+
+/**
+ * The only place that writes a request. It keeps the indexes, the usage and the pin in step. `placing` is set if the
+ * account has just asked for the request, and rewrites the pin even if nothing changes, so that peers retry it.
+ */
+export function writeRequest(tx: Transaction, before: Maybe, after: Maybe, placing?: Placing): void {
+  const subject = after ?? before
+  if (subject === undefined) return
+  const hasMoved = before?.createdAt !== after?.createdAt
+  if (before !== undefined && hasMoved) tx.set(requestKey(before), undefined, before)
+  if (after !== undefined) tx.set(requestKey(after), after, hasMoved ? undefined : before)
+  if (hasMoved) tx.set(KEYS.id(subject.account, subject.id), after?.createdAt)
+
+  const stale = new Set(before && indexKeysOf(before))
+  for (const key of after ? indexKeysOf(after) : []) if (!stale.delete(key)) tx.setIndex(key, true)
+  for (const key of stale) tx.setIndex(key, false)
+
+  updateUsage(tx, subject.account, before, after)
+  updateVersions(tx, subject, before, after)
+  const [held, holds] = [before, after].map((request) => (request && isHolding(request) ? request : undefined))
+  if ((held === undefined) !== (holds === undefined) || (placing && holds))
+    updateHold(tx, subject.cid, { before: held, after: holds }, placing)
+}
+
+function updateUsage(tx: Transaction, account: string, before: Maybe, after: Maybe): void {
+  const usage = { ...tx.tables.usage(account) }
+  const count = (request: Maybe, sign: 1 | -1) => {
+    if (request === undefined) return
+    usage.pins += sign
+    usage.bytes += sign * (request.size ?? 0)
+    if (isListed(request)) usage[request.status] += sign
+  }
+  count(before, -1)
+  count(after, 1)
+  usage.latest = Math.max(usage.latest, after?.createdAt ?? 0)
+  tx.set(KEYS.usage(account), usage)
+}
+
+function updateVersions(tx: Transaction, { account, name }: StoredRequest, before: Maybe, after: Maybe): void {
+  const [was, is] = [before, after].map((request) =>
+    request?.keep !== undefined && isListed(request) ? request.createdAt : undefined,
+  )
+  if (was === is) return
+  const others = tx.tables.versions(account, name).filter((createdAt) => createdAt !== was)
+  const versions = is === undefined ? others : [...others, is].sort((a, b) => b - a)
+  tx.set(KEYS.versions(account, name), versions.length === 0 ? undefined : versions)
+}
+
+/** Adds the history entry of the current log entry. Call this before the change. Returns false without an operation. */
+export function recordRequest(tx: Transaction, change: Former['change'], request: StoredRequest): boolean {
+  const { operation } = tx
+  if (operation === undefined) return false
+  const allocations = tx.pin(request.cid)?.allocations ?? []
+  // Restored as a version, a request that its name has outgrown would be retired again at once.
+  const former = recordOf(request.state === 'retired' ? { ...request, keep: undefined } : request)
+  writeFormer(tx, request.account, tx.index, { operation, change, request: former, allocations })
+  return true
+}
+
+/** Adds a history entry or, without `former`, drops it. */
+export function writeFormer(tx: Transaction, account: string, index: number, former?: Former): void {
+  const { operation } = former ?? tx.tables.former(account, index) ?? {}
+  if (operation === undefined) return
+  tx.set(KEYS.history(account, index), former)
+  tx.setIndex(KEYS.operation(operation.slice(0, 12), account, index), former !== undefined)
+  const usage = tx.tables.usage(account)
+  tx.set(KEYS.usage(account), { ...usage, history: usage.history + (former === undefined ? -1 : 1) })
+}

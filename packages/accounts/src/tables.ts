@@ -1,0 +1,78 @@
+import type { CidText, PeerId, Rows, Usage } from '@cluster/interface'
+import { KEYS, requestKey } from './keys.ts'
+import type { Former, StoredAccount, StoredRequest, TokenRecord } from './records.ts'
+
+export interface StoredUsage extends Usage {
+  /** The `createdAt` of the newest request so far. */
+  readonly latest: number
+  /** The number of history entries. */
+  readonly history: number
+}
+
+/** For one CID: how many requests of an account ask for the same replication and depth. The latest come first. */
+export type Need = readonly [account: string, min: number, max: number, depth: number, requests: number]
+
+const NO_USAGE: StoredUsage = { pins: 0, bytes: 0, queued: 0, pinning: 0, pinned: 0, failed: 0, latest: 0, history: 0 }
+
+/** Typed lookups of rows. Only the state machine writes rows, so they are not validated again. */
+export class Tables {
+  readonly #rows: Pick<Rows, 'get'>
+
+  constructor(rows: Pick<Rows, 'get'>) {
+    this.#rows = rows
+  }
+
+  /** Whether the log has held a command, which only some peers understand. */
+  get isInUse(): boolean {
+    return this.#rows.get(KEYS.inUse) !== undefined
+  }
+
+  /** Whether an account has ever been created. */
+  get isEnabled(): boolean {
+    return this.#rows.get(KEYS.enabled) !== undefined
+  }
+
+  /** The members when a command last listed them. */
+  get members(): readonly PeerId[] {
+    return this.#read(KEYS.members) ?? []
+  }
+
+  account(name: string): StoredAccount | undefined {
+    return this.#read(KEYS.account(name))
+  }
+
+  token(id: string): TokenRecord | undefined {
+    return this.#read(KEYS.token(id))
+  }
+
+  usage(account: string): StoredUsage {
+    return this.#read(KEYS.usage(account)) ?? NO_USAGE
+  }
+
+  request(account: string, id: string): StoredRequest | undefined {
+    const createdAt = this.#read<number>(KEYS.id(account, id))
+    return createdAt === undefined ? undefined : this.requestAt(account, createdAt)
+  }
+
+  requestAt(account: string, createdAt: number): StoredRequest | undefined {
+    return this.#read(requestKey({ account, createdAt }))
+  }
+
+  needs(cid: CidText): readonly Need[] {
+    return this.#read(KEYS.needs(cid)) ?? []
+  }
+
+  /** The `createdAt` of each version of a named pin, newest first. */
+  versions(account: string, name: string): readonly number[] {
+    return this.#read(KEYS.versions(account, name)) ?? []
+  }
+
+  former(account: string, index: number): Former | undefined {
+    return this.#read(KEYS.history(account, index))
+  }
+
+  #read<T>(key: string): T | undefined {
+    const text = this.#rows.get(key)
+    return text === undefined ? undefined : JSON.parse(text)
+  }
+}

@@ -1,0 +1,262 @@
+import { ownPinOf, type Pin, pinOf, REQUEST_STATUSES, type RequestQuery, requestersOf } from '@cluster/interface'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import {
+  accountLines,
+  type Command,
+  higher,
+  isHolding,
+  isListed,
+  matchesQuery,
+  parseBackupLine,
+  parseCommand,
+  queryRequests,
+  restoreCommandOf,
+  type StoredRequest,
+} from '../src/index.ts'
+import { indexKeysOf } from '../src/keys.ts'
+import { State } from './state.ts'
+
+const CIDS = ['bafkqaalb', 'bafkqaalc', 'bafkqaald'] as const
+const PEER = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
+const ACCOUNTS = ['alice', 'alice2'] as const
+const QUOTA = { pins: 5, bytes: 20 }
+const operation = '0123456789ab pin 1 0 '
+
+const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 2 })
+const account = fc.constantFrom(...ACCOUNTS)
+const cid = fc.constantFrom(...CIDS)
+const slot = fc.nat(8)
+const idOf = (n: number) => `${n}`.repeat(12)
+const id = slot.map(idOf)
+const factor = fc.constantFrom(-1, 1, 2)
+const name = fc.constantFrom('', 'site', 'SITE', 'other site')
+const metadata = fc.constantFrom<Record<string, string>>(
+  {},
+  { k: 'v' },
+  { k: 'w', l: 'v' },
+  JSON.parse('{"__proto__":"v"}'),
+)
+const mode = fc.constantFrom('recursive', 'direct')
+const time = fc.integer({ min: 1, max: 30 })
+
+const put = fc
+  .record({
+    account,
+    slot,
+    name,
+    metadata,
+    mode,
+    factor,
+    createdAt: time,
+    expiresAt: maybe(time),
+    keep: fc.constantFrom(1, 2),
+    size: maybe(fc.nat(12)),
+    how: fc.constantFrom('create', 'update', 'extend', 'restore'),
+    replaces: maybe(id),
+  })
+  .map(({ slot, factor, how, replaces, keep, ...rest }): Command => {
+    const factors = { replicationFactorMin: factor, replicationFactorMax: factor }
+    const version = slot < 3 ? { name: 'versions', keep } : {}
+    const request = { ...rest, ...factors, ...version, id: idOf(slot), cid: CIDS[slot % 3] ?? '', origins: [] }
+    return {
+      type: 'put',
+      how,
+      request,
+      allocations: [PEER],
+      operation,
+      replaces: how === 'create' ? replaces : undefined,
+    }
+  })
+
+type Action = Command | { type: 'own'; cid: string; pin: Pin | undefined } | { type: 'reallocate'; cid: string }
+const action = fc.oneof(
+  { arbitrary: put, weight: 3 },
+  fc.record({ type: fc.constant('remove'), account, id, operation: fc.constant(operation) }),
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      type: fc.constant('report'),
+      account,
+      id,
+      mode,
+      replicationFactorMin: factor,
+      status: fc.constantFrom(...REQUEST_STATUSES),
+      size: maybe(fc.nat(12)),
+    }),
+  },
+  fc.tuple(cid, maybe(fc.record({ factor, mode }))).map(([cid, own]): Action => {
+    const options = own && {
+      name: 'own',
+      mode: own.mode,
+      replicationFactorMin: own.factor,
+      replicationFactorMax: own.factor,
+    }
+    return { type: 'own', cid, pin: own && { ...pinOf(cid, options), allocations: own.factor < 0 ? [] : [PEER] } }
+  }),
+  fc.record({ type: fc.constant('reallocate'), cid }),
+)
+const actions = fc.array<Action>(action, { maxLength: 60, size: 'max' })
+
+const requestsIn = ({ stored }: State): StoredRequest[] =>
+  [...stored].flatMap(([key, value]) => (key.startsWith('r ') ? JSON.parse(value) : []))
+
+/** Runs the actions, and calls `check` after each with the pins that the administrator has asked for. */
+function run(all: readonly Action[], check: (state: State, own: ReadonlyMap<string, Pin>) => void = () => {}): State {
+  const state = new State()
+  const own = new Map<string, Pin>()
+  /** Combined pins as the reconciler has read them. Only a write of the own pin makes the leader refuse them. */
+  const read = new Map<string, Pin>()
+  state.apply({ type: 'members', members: [PEER] })
+  for (const name of ACCOUNTS) state.apply({ type: 'account', account: { name, createdAt: 1, quota: QUOTA } })
+  for (const next of all) {
+    if (next.type === 'own') {
+      state.write(next.cid, next.pin)
+      read.delete(next.cid)
+      next.pin === undefined ? own.delete(next.cid) : own.set(next.cid, next.pin)
+    } else if (next.type === 'reallocate') {
+      const [stale, current] = [read.get(next.cid), state.getSync(next.cid)]
+      if (stale !== undefined) state.write(next.cid, stale)
+      else if (current !== undefined) read.set(next.cid, current)
+    } else state.apply(next)
+    check(state, own)
+  }
+  return state
+}
+
+it('a CID is pinned exactly while something needs it, with the highest replication and depth', () => {
+  const check = (state: State, own: ReadonlyMap<string, Pin>) => {
+    for (const cid of CIDS) {
+      const requests = requestsIn(state).filter((request) => request.cid === cid && isHolding(request))
+      const needs = [...requests, ...(own.has(cid) ? [own.get(cid) as Pin] : [])]
+      const pin = state.getSync(cid)
+      expect(pin !== undefined).toBe(needs.length > 0)
+      if (pin === undefined) continue
+      expect(pin.replicationFactorMax).toBe(needs.map((need) => need.replicationFactorMax).reduce(higher))
+      expect(pin.mode).toBe(needs.some((need) => need.mode === 'recursive') ? 'recursive' : 'direct')
+      expect(pin.allocations).toEqual(pin.replicationFactorMax < 0 ? [] : [PEER])
+      expect(new Set(requestersOf(pin))).toEqual(new Set(requests.map((request) => request.account)))
+      const { allocations: _, timestamp: __, ...wanted } = own.get(cid) ?? pin
+      if (own.has(cid)) expect(ownPinOf(pin)).toMatchObject(wanted)
+      else expect(ownPinOf(pin)).toBeUndefined()
+    }
+  }
+  fc.assert(fc.property(actions, (all) => void run(all, check)))
+})
+
+it('usage and indexes match the requests, and quotas are never exceeded', () => {
+  const check = (state: State) => {
+    const requests = requestsIn(state)
+    const indexed = [...state.stored.keys()].filter((key) => /^[snmcwe] /.test(key))
+    expect(indexed.sort()).toEqual(requests.flatMap(indexKeysOf).sort())
+    for (const name of ACCOUNTS) {
+      const own = requests.filter((request) => request.account === name)
+      const usage = state.tables.usage(name)
+      expect([usage.pins, usage.bytes]).toEqual([own.length, own.reduce((sum, { size = 0 }) => sum + size, 0)])
+      for (const status of REQUEST_STATUSES)
+        expect(usage[status]).toBe(own.filter((request) => isListed(request) && request.status === status).length)
+      expect(usage.pins <= QUOTA.pins && usage.bytes <= QUOTA.bytes).toBe(true)
+    }
+  }
+  fc.assert(fc.property(actions, (all) => void run(all, check)))
+})
+
+it('applying a command twice, as a retry does, changes no request or pin', () => {
+  fc.assert(
+    fc.property(actions, (all) => {
+      const [once, twice] = [
+        run(all),
+        run(all.flatMap((each): Action[] => (each.type === 'reallocate' ? [each] : [each, each]))),
+      ]
+      expect(new Set(requestsIn(twice))).toEqual(new Set(requestsIn(once)))
+      expect([...twice.pins.keys()].sort()).toEqual([...once.pins.keys()].sort())
+    }),
+  )
+})
+
+const query: fc.Arbitrary<RequestQuery> = fc.record(
+  {
+    cids: fc.subarray([...CIDS]),
+    name,
+    match: fc.constantFrom('exact', 'iexact', 'partial', 'ipartial'),
+    statuses: fc.subarray([...REQUEST_STATUSES]),
+    metadata,
+    before: time,
+    after: time,
+  },
+  { requiredKeys: [] },
+)
+
+it('the pages of a query are the matching requests, in order, with their count', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      actions,
+      fc.array(query, { minLength: 8 }),
+      fc.integer({ min: 1, max: 4 }),
+      async (all, queries, limit) => {
+        const state = run(all)
+        for (const wanted of queries) {
+          const expected = requestsIn(state)
+            .filter((request) => matchesQuery(request, wanted))
+            .sort((a, b) => (a.account === b.account ? b.createdAt - a.createdAt : a.account < b.account ? -1 : 1))
+          const found: StoredRequest[] = []
+          let cursor: string | undefined
+          do {
+            const page = await queryRequests(state.rows, ACCOUNTS, { ...wanted, limit, cursor, withCount: true })
+            expect(page.count).toBe(expected.length - found.length)
+            found.push(...page.requests)
+            cursor = page.next
+          } while (cursor !== undefined)
+          expect(found).toEqual(expected)
+        }
+      },
+    ),
+  )
+})
+
+it.each<RequestQuery>([{}, { statuses: ['queued'] }, { name: 'none' }, { name: 'n7' }, { metadata: { k: 'none' } }])(
+  'the query %j reads no more rows than it returns, plus one',
+  async (wanted) => {
+    const state = new State()
+    const options = { cid: CIDS[0], metadata: {}, origins: [], replicationFactorMin: -1, replicationFactorMax: -1 }
+    for (let i = 0; i < 200; i++) {
+      const request = { ...options, account: 'admin', id: `${i}`.padStart(12, '0'), name: `n${i}`, createdAt: 1 }
+      state.apply({ type: 'put', how: 'create', allocations: [], request: { ...request, mode: 'recursive' } })
+    }
+    const { requests } = await queryRequests(state.rows, ['admin'], { ...wanted, limit: 10, withCount: true })
+    expect(state.scanned).toBeLessThanOrEqual(requests.length + 1)
+  },
+)
+
+it('a backup restores every request that is still needed', async () => {
+  await fc.assert(
+    fc.asyncProperty(actions, async (all) => {
+      const linesOf = async (state: State) =>
+        (await Array.fromAsync(accountLines({ rows: state.rows, pin: (cid) => state.getSync(cid) })))
+          .join('')
+          .split('\n')
+          .flatMap((line) => (line === '' ? [] : parseBackupLine(JSON.parse(line))))
+      const lines = await linesOf(run(all))
+      const restored = new State()
+      for (const line of lines) expect(restored.apply(restoreCommandOf(line)).refusal).toBeUndefined()
+      const withoutPeers = (line: object) => ({ ...line, allocations: undefined })
+      expect((await linesOf(restored)).map(withoutPeers)).toEqual(lines.map(withoutPeers))
+    }),
+  )
+})
+
+it('a command with any field replaced is either rejected when it is parsed, or applies without an error', () => {
+  const fields = ['id', 'account', 'cid', 'name', 'metadata', 'origins', 'createdAt', 'expiresAt', 'keep', 'size']
+  fc.assert(
+    fc.property(put, fc.constantFrom(...fields), fc.jsonValue(), (command, field, value) => {
+      const changed = { ...command, request: { ...('request' in command && command.request), [field]: value } }
+      let parsed: Command
+      try {
+        parsed = parseCommand(changed)
+      } catch (err) {
+        return void expect(err).toBeInstanceOf(Error)
+      }
+      expect([...run([parsed]).stored.keys()].join('')).toMatch(/^[ -~]+$/)
+    }),
+  )
+})
