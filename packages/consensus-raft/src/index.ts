@@ -27,8 +27,9 @@ export {
   raftInit,
   raftSection,
 } from './config/section.ts'
+export { importRecords, withoutAccounts } from './log/import-records.ts'
 export { decodeLogOp, encodeLogOp, type LogOp } from './log/log-op.ts'
-export { withLogTail } from './log/log-tail.ts'
+export { linesWithLogTail } from './log/log-tail.ts'
 export { type ApplyOutcome, PinState } from './log/pin-state.ts'
 export { teeToSnapshot } from './log/snapshot-format.ts'
 export { RaftProvider } from './provider.ts'

@@ -11,6 +11,13 @@ export interface RaftRemote {
   logUnpin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   /** Resolves to the log index of the last entry, or to undefined if the leader is a Go peer or an earlier release. */
   logEntries(leader: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
+  /** Without these two, the cluster cannot have accounts. */
+  logCommands?(
+    leader: PeerId,
+    commands: readonly string[],
+    options?: AbortOptions,
+  ): Promise<{ readonly index: number; readonly outcomes: readonly string[] }>
+  accountSupport?(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
   addPeer(leader: PeerId, added: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(leader: PeerId, removed: PeerId, options?: AbortOptions): Promise<void>
   readIndex(leader: PeerId, options?: AbortOptions): Promise<number>

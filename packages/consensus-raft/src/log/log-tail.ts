@@ -1,32 +1,63 @@
-import type { CidText, Logger } from '@cluster/interface'
-import { encodePinRecord, keyOfRecord } from '@cluster/pinset'
-import { type Entry, EntryType, type Index } from '@cluster/raft'
+import { accountLines, applyCommand, linesOfWrites, Transaction, writeOwnPin } from '@cluster/accounts'
+import type { AbortOptions, CidText, Logger } from '@cluster/interface'
+import { encodePinRecord, exportPins, keyOfRecord } from '@cluster/pinset'
+import { type Entry, EntryType } from '@cluster/raft'
+import { decodeAccountCommand, isAccountCommand } from './account-command.ts'
 import { decodeLogOp } from './log-op.ts'
+import type { PinState } from './pin-state.ts'
 
 /**
- * Merges the stored pins with the pins in the log entries after `applied`, in the byte order of the CIDs. Unpins in
- * those entries are ignored, because a peer without a leader cannot know whether they are committed. An export must
- * contain every acknowledged pin, whereas an extra pin is harmless.
+ * Yields the lines of an export: the state, together with what the log entries after it add. Removals in those entries
+ * are ignored, because a peer without a leader cannot know whether they are committed. An export must contain every
+ * acknowledged pin, whereas an extra pin is harmless. The state must not change meanwhile.
  */
-export async function* withLogTail(
-  stored: AsyncIterable<readonly Uint8Array[]>,
-  applied: Index,
+export async function* linesWithLogTail(
+  state: PinState,
   entries: readonly Entry[],
   logger: Logger,
-): AsyncGenerator<readonly Uint8Array[]> {
-  const pins = new Map<CidText, Uint8Array>()
-  for (const { index, type, data } of entries) {
-    if (index <= applied || type !== EntryType.command) continue
-    try {
-      const { type: operation, pin } = decodeLogOp(data)
-      if (operation === 'pin') pins.set(pin.cid, encodePinRecord(pin))
-    } catch (err) {
-      // Skip an entry that cannot be decoded, as the pinset does when it applies the log.
-      logger.warn('ignoring a log entry that is not a valid pin or unpin', { index, err })
-    }
+  options: AbortOptions = {},
+): AsyncGenerator<string> {
+  const view = await state.view()
+  try {
+    const tx = new Transaction(state)
+    for (const entry of entries)
+      if (entry.index > view.index && entry.type === EntryType.command) add(tx, entry, logger)
+    if (view.accounts !== undefined) yield* accountLines(view.accounts, options)
+    yield linesOfWrites(tx)
+    const pins = new Map<CidText, Uint8Array>()
+    for (const { cid, pin } of tx.pinUpdates) if (pin !== undefined) pins.set(cid, encodePinRecord(pin))
+    yield* exportPins(merge(view.records(options), [...pins.values()].sort(byKey)))
+  } finally {
+    await view.close()
   }
-  if (pins.size === 0) return yield* stored
-  const tail = [...pins.values()].sort(byKey)
+}
+
+const ADDITIONS: ReadonlySet<string> = new Set(['account', 'quota', 'token', 'revoke', 'members', 'put'])
+
+function add(tx: Transaction, { index, data }: Entry, logger: Logger): void {
+  let decoded: ReturnType<typeof decodeAccountCommand | typeof decodeLogOp>
+  try {
+    decoded = isAccountCommand(data) ? decodeAccountCommand(data) : decodeLogOp(data)
+  } catch (err) {
+    // Skip an entry that cannot be decoded, as the pinset does when it applies the log.
+    logger.warn('ignoring a log entry that is not a valid pin or unpin', { index, err })
+    return
+  }
+  if (!('pin' in decoded)) {
+    if (ADDITIONS.has(decoded.type)) applyCommand(tx, index, decoded)
+  } else if (decoded.type === 'pin') {
+    const { pin } = decoded
+    if (tx.tables.isInUse) writeOwnPin(tx, { index, cid: pin.cid, pin, operation: undefined })
+    else tx.setPin(pin.cid, pin)
+  }
+}
+
+/** Merges two sorted lists of pin records. */
+async function* merge(
+  stored: AsyncIterable<readonly Uint8Array[]>,
+  tail: readonly Uint8Array[],
+): AsyncGenerator<readonly Uint8Array[]> {
+  if (tail.length === 0) return yield* stored
   let at = 0
   for await (const records of stored) {
     const merged: Uint8Array[] = []

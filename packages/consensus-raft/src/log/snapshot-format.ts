@@ -1,7 +1,7 @@
-import { ClusterError, errorText } from '@cluster/interface'
+import { ClusterError, errorText, type PinsetView } from '@cluster/interface'
 import { cidFromBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
 import { MsgpackError, Reader, Writer } from '@cluster/msgpack'
-import { decodePinRecord, encodePinRecord, keyOfRecord } from '@cluster/pinset'
+import { ALL_ROWS, decodePinRecord, encodePinRecord, keyOfRecord, rowRecord, splitRowRecord } from '@cluster/pinset'
 
 /** Approximate chunk size in bytes. */
 const CHUNK = 256 * 1024
@@ -14,6 +14,12 @@ const ENTRY_MAX = 16 * 1024 * 1024
  * with millions of keys would be slow to decode, since an incomplete entry is parsed again whenever a chunk arrives.
  */
 const KEYS_MAX = 16
+
+/** The pins of a view, followed by its rows. */
+export async function* snapshotRecords(view: PinsetView): AsyncGenerator<readonly Uint8Array[]> {
+  yield* view.records()
+  for await (const rows of view.accounts?.rows.scan(ALL_ROWS) ?? []) yield rows.map(rowRecord)
+}
 
 /** Encodes a pinset snapshot in Go's format (docs/go/raft.md#snapshots): a plain sequence of msgpack maps. */
 export async function* encodeSnapshot(records: AsyncIterable<readonly Uint8Array[]>): AsyncGenerator<Uint8Array> {
@@ -42,6 +48,13 @@ export async function* teeToSnapshot(
 }
 
 const writeEntry = (out: Writer, record: Uint8Array): void => {
+  // Only a cluster with accounts has rows. Earlier releases reject such an entry, since it lacks `k` and `v`.
+  if (splitRowRecord(record) !== undefined) {
+    out.mapHeader(1)
+    out.text('r')
+    out.bytes(record)
+    return
+  }
   out.mapHeader(2)
   out.text('k')
   out.bytes(snapshotKey(keyOfRecord(record)))
@@ -92,6 +105,7 @@ const readEntry = (reader: Reader): Uint8Array => {
   if (keys > KEYS_MAX) throw new RangeError(`an entry has too many keys: ${keys}`)
   for (let left = keys; left > 0; left--) {
     const name = reader.text()
+    if (name === 'r' && keys === 1) return checkedRow(reader.bytes())
     if (name === 'k') key = fromSnapshotKey(reader.text())
     else if (name === 'v') value = reader.bytes()
     else reader.skip()
@@ -100,6 +114,11 @@ const readEntry = (reader: Reader): Uint8Array => {
   // Decode the record, to reject it now if it is unreadable. Then encode it again, so that every peer stores identical
   // bytes.
   return encodePinRecord(decodePinRecord(value, cidFromBytes(key)))
+}
+
+const checkedRow = (record: Uint8Array): Uint8Array => {
+  if (splitRowRecord(record) === undefined) throw new TypeError('an entry is not a row')
+  return record
 }
 
 const damaged = (offset: number, why: string, cause?: unknown): ClusterError =>

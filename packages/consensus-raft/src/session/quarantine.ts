@@ -1,7 +1,7 @@
 import { type Clock, divergedError, type Logger, type PinsetDivergence, type Timer } from '@cluster/interface'
-import { backupText } from '@cluster/pinset'
 import type { RaftNode } from '@cluster/raft'
-import { withLogTail } from '../log/log-tail.ts'
+import { withTrailer } from '@cluster/runtime/backup'
+import { linesWithLogTail } from '../log/log-tail.ts'
 import type { PinState } from '../log/pin-state.ts'
 import type { Membership } from './membership.ts'
 import type { TransportGate } from './transport-gate.ts'
@@ -24,7 +24,7 @@ export interface QuarantineDeps {
    * to be detected again after a restart.
    */
   readonly quarantine?: QuarantineStore | undefined
-  readonly state: Pick<PinState, 'view' | 'appliedIndex'>
+  readonly state: PinState
   readonly raft: Pick<RaftNode, 'entriesAfter'>
   readonly raftGate: TransportGate
   readonly membership: Pick<Membership, 'stop'>
@@ -111,10 +111,8 @@ export class Quarantine {
     const backup = async function* (signal: AbortSignal) {
       // Include the raft log entries that are not applied yet. After a crash, an acknowledged pin may exist only in
       // those entries.
-      const tail = raft.entriesAfter(state.appliedIndex())
-      const view = await state.view()
-      const records = () => withLogTail(view.records({ signal }), view.index, tail, logger)
-      yield* backupText({ ...view, records }, facts, { signal })
+      const index = state.appliedIndex()
+      yield* withTrailer(linesWithLogTail(state, raft.entriesAfter(index), logger, { signal }), { ...facts, index })
     }
     const saved = { ...divergence, file: await quarantine.savePins(backup(this.#stop.signal), facts.time) }
     await quarantine.write(saved)

@@ -1,3 +1,4 @@
+import type { Outcome } from '@cluster/accounts'
 import type { LogOptions } from '@cluster/interface'
 import {
   type AbortOptions,
@@ -21,9 +22,11 @@ import {
 import { hasNeeds } from '@cluster/pinset'
 import type { ConfChange, RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
+import { encodeAccountCommand } from '../log/account-command.ts'
 import { checkLogOp, encodeLogOp, type LogOp } from '../log/log-op.ts'
 import type { ApplyOutcome, PinState } from '../log/pin-state.ts'
 import type { RaftRemote } from '../remote.ts'
+import { AccountSupport } from './account-support.ts'
 import { Autopilot, type AutopilotDeps } from './autopilot.ts'
 import { ownReadIndex, readBarrier } from './consistent-read.ts'
 import { LatestWrites } from './latest-writes.ts'
@@ -35,8 +38,8 @@ import { whileLeader } from './while-leader.ts'
 export interface RaftConsensusDeps extends AutopilotDeps {
   readonly raft: RaftNode
   readonly membership: Membership
-  readonly state: Pick<PinState, 'get' | 'onChange'>
-  readonly remote: Pick<RaftRemote, 'logPin' | 'logUnpin' | 'logEntries' | 'addPeer' | 'rmPeer' | 'readIndex'>
+  readonly state: Pick<PinState, 'get' | 'onChange' | 'rows'>
+  readonly remote: Omit<RaftRemote, 'id' | 'clusterId' | 'peerAdd' | 'comparePinset'>
   readonly clock: Clock
   readonly logger: Logger
   readonly tracing?: Tracing | undefined
@@ -55,6 +58,8 @@ type ForwardedOptions = LogOptions & { readonly from?: PeerId }
 
 /** The `Consensus.*` methods that only the leader serves. */
 export type LeaderService = Required<Omit<ConsensusService, 'comparePinset'>>
+
+type Committed = Awaited<ReturnType<LeaderService['logCommands']>>
 
 /** An idempotent write: `local` runs if this peer is the leader, `forward` otherwise. */
 interface Write {
@@ -84,6 +89,7 @@ export class RaftConsensus implements Consensus {
   readonly #deps: RaftConsensusDeps
   readonly #autopilot: Autopilot
   readonly #partWrites: PartWrites
+  readonly #accountSupport: AccountSupport
   readonly #latest: LatestWrites
   readonly #readYourWrites: ReadYourWrites
   readonly asLeader: LeaderService
@@ -92,6 +98,7 @@ export class RaftConsensus implements Consensus {
     this.#deps = deps
     this.#autopilot = new Autopilot(deps)
     this.#partWrites = new PartWrites(deps.raft, deps.state)
+    this.#accountSupport = new AccountSupport(deps)
     this.#latest = new LatestWrites(deps.raft)
     this.#readYourWrites = new ReadYourWrites(deps.state, deps.clock)
     this.asLeader = {
@@ -101,6 +108,11 @@ export class RaftConsensus implements Consensus {
         const index = await this.#proposeAll(entries, options)
         deps.raft.announceCommit(options.from)
         return index
+      },
+      logCommands: async (commands, options = {}) => {
+        const committed = await this.#proposeCommands(commands, options)
+        deps.raft.announceCommit(options.from)
+        return committed
       },
       addPeer: (peer, options) => this.#admit(peer, options),
       rmPeer: (peer, options) => this.#expel(peer, options),
@@ -121,7 +133,7 @@ export class RaftConsensus implements Consensus {
    * which Go peers and earlier releases can apply.
    */
   async logBatch(writes: readonly BatchedWrite[], options: WriteOptions = {}): Promise<boolean> {
-    const { raft, remote, clock, waitForLeaderMs } = this.#deps
+    const { remote } = this.#deps
     if (writes.length === 0) return true
     const entries = entriesOf(writes, options.operation)
     if (entries === undefined) return false
@@ -143,16 +155,28 @@ export class RaftConsensus implements Consensus {
     // An earlier leader may have committed the batch.
     if (index === undefined && attempts > 1) throw new ClusterError('UNKNOWN_OUTCOME', {})
     if (index === undefined) return false
-    const deadline = new Deadline(clock, waitForLeaderMs, options)
-    try {
-      await raft.waitApplied(index, deadline)
-    } catch (err) {
-      // The caller plans its next batch from this peer's pinset, so it must not go on.
-      throw new ClusterError('UNKNOWN_OUTCOME', {}, { cause: err })
-    } finally {
-      deadline.end()
-    }
+    await this.#whenApplied(index, options)
     return true
+  }
+
+  /** Implements `AccountLog.commit`. */
+  async logCommands(commands: readonly string[], options: AbortOptions = {}): Promise<readonly string[]> {
+    const { remote } = this.#deps
+    let committed: Committed = { index: 0, outcomes: [] }
+    const write: Write = {
+      retriable: ['BUSY'],
+      local: async (call) => {
+        committed = await this.#proposeCommands(commands, call)
+      },
+      forward: async (leader, call) => {
+        if (remote.logCommands === undefined)
+          throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'RPC for that' })
+        committed = await remote.logCommands(leader, commands, call)
+      },
+    }
+    await this.#step('raft: accounts', undefined, () => this.#write(write, options))
+    await this.#whenApplied(committed.index, options)
+    return committed.outcomes
   }
 
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
@@ -198,6 +222,18 @@ export class RaftConsensus implements Consensus {
     this.#autopilot.stop()
     this.#readYourWrites.stop()
     this.#deps.membership.stop()
+  }
+
+  async #whenApplied(index: number, options: AbortOptions): Promise<void> {
+    const { raft, clock, waitForLeaderMs } = this.#deps
+    if (raft.appliedIndex >= index) return
+    using deadline = new Deadline(clock, waitForLeaderMs, options)
+    try {
+      await raft.waitApplied(index, deadline)
+    } catch (err) {
+      // The caller plans its next write from this peer's pinset, so it must not go on.
+      throw new ClusterError('UNKNOWN_OUTCOME', {}, { cause: err })
+    }
   }
 
   #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: WriteOptions | undefined): Promise<void> {
@@ -377,9 +413,20 @@ export class RaftConsensus implements Consensus {
     return index
   }
 
+  async #proposeCommands(commands: readonly string[], options: AbortOptions): Promise<Committed> {
+    const { raft, clock, onCommit } = this.#deps
+    const from = clock.monotonic()
+    const propose = () => raft.propose(commands.map(encodeAccountCommand), options)
+    // The cast is safe: see `#propose`.
+    const results = (await this.#accountSupport.proposing(propose, options)) as readonly ApplyOutcome[]
+    onCommit?.(clock.monotonic() - from)
+    return { index: results.at(-1)?.index ?? 0, outcomes: results.map((result) => JSON.stringify(outcomeOf(result))) }
+  }
+
   /** Adds the peer as a non-voter. `Autopilot` decides whether it gets a vote. */
   async #admit(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    await this.#change({ type: 'add-non-voter', id: peer }, (isMember) => isMember, options)
+    const admit = () => this.#change({ type: 'add-non-voter', id: peer }, (isMember) => isMember, options)
+    await this.#accountSupport.admitting(peer, admit, options)
   }
 
   async #expel(peer: PeerId, options: AbortOptions = {}): Promise<void> {
@@ -410,6 +457,11 @@ export class RaftConsensus implements Consensus {
     }
   }
 }
+
+const outcomeOf = (result: ApplyOutcome): Outcome =>
+  result.type === 'account'
+    ? result.outcome
+    : { refusal: { code: 'BAD_REQUEST', data: { why: result.type === 'ignored' ? result.why : 'not a command' } } }
 
 const retriableFor = ({ retriable = [] }: Write): readonly ErrorCode[] => [...NOT_DONE, ...MAYBE_DONE, ...retriable]
 

@@ -1,4 +1,5 @@
 import type { AbortOptions, CidText, Clock, StateChange } from '@cluster/interface'
+import { requestersOf } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import type { PinState } from '../log/pin-state.ts'
 
@@ -54,6 +55,8 @@ export class ReadYourWrites {
     for (const change of changes) {
       if (change.type === 'replaced') for (const key of this.#waiting.keys()) this.#notify(key)
       else this.#notify(`${change.type} ${change.type === 'pin' ? change.pin.cid : change.cid}`)
+      // An unpin leaves the CID pinned if accounts request it.
+      if (change.type === 'pin' && requestersOf(change.pin).length > 0) this.#notify(`unpin ${change.pin.cid}`)
     }
   }
 

@@ -159,6 +159,11 @@ function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, compone
     logUnpin: (pin, options) => consensus.logUnpin(pin, options),
     logBatch: (writes, options) => consensus.logBatch(writes, options),
     conditionalWrites: consensus,
+    accountLog: {
+      rows: state.rows,
+      onRows: (listener) => state.onRows(listener),
+      commit: (commands, options) => consensus.logCommands(commands, options),
+    },
     readBarrier: (options) => consensus.readBarrier(options),
     status: () => ({
       ...membership.status(),

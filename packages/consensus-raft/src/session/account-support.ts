@@ -1,0 +1,81 @@
+import { Tables } from '@cluster/accounts'
+import { type AbortOptions, type Clock, ClusterError, errorText, type PeerId, type Rows } from '@cluster/interface'
+import type { RaftNode } from '@cluster/raft'
+import { within } from '@cluster/runtime'
+import { isAccountCommand } from '../log/account-command.ts'
+import type { RaftRemote } from '../remote.ts'
+
+const PROBE_TIMEOUT_MS = 5_000
+
+export interface AccountSupportDeps {
+  readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
+  readonly state: { readonly rows: Rows }
+  readonly remote: Pick<RaftRemote, 'accountSupport'>
+  readonly clock: Clock
+}
+
+/**
+ * Ensures, on the leader, that account commands and peers that cannot apply them never meet in one log. A Go peer would
+ * stop applying the log, and an earlier release would skip the commands.
+ */
+export class AccountSupport {
+  readonly #deps: AccountSupportDeps
+  readonly #tables: Tables
+  /** The peers that are being added without a check, and the number of first commands that are being proposed. */
+  readonly #entering: PeerId[] = []
+  #starting = 0
+
+  constructor(deps: AccountSupportDeps) {
+    this.#deps = deps
+    this.#tables = new Tables(deps.state.rows)
+  }
+
+  /** Runs `propose`, the first time only if all members support accounts. Throws ACCOUNTS_UNSUPPORTED. */
+  async proposing<T>(propose: () => Promise<T>, options: AbortOptions): Promise<T> {
+    if (this.#tables.isInUse) return propose()
+    this.#starting++
+    try {
+      const { configuration, committedConfiguration } = this.#deps.raft.status()
+      const members = [...configuration.servers, ...committedConfiguration.servers].map(({ id }) => id)
+      const faults = await Promise.all(
+        [...new Set([...members, ...this.#entering])].map((peer) =>
+          this.#faultOf(peer, options).catch((err: unknown) => {
+            options.signal?.throwIfAborted()
+            return `${peer} cannot be asked (${errorText(err)})`
+          }),
+        ),
+      )
+      const why = faults.filter((fault) => fault !== undefined).join('; ')
+      if (why !== '')
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      return await propose()
+    } finally {
+      this.#starting--
+    }
+  }
+
+  /** Runs `admit`, with accounts only if the peer supports them. Throws ACCOUNTS_UNSUPPORTED, PEER_UNREACHABLE. */
+  async admitting(peer: PeerId, admit: () => Promise<void>, options: AbortOptions): Promise<void> {
+    const { raft } = this.#deps
+    this.#entering.push(peer)
+    try {
+      const isInLog = () => raft.entriesAfter(raft.appliedIndex).some(({ data }) => isAccountCommand(data))
+      const fault = (this.#tables.isInUse || this.#starting > 0 || isInLog()) && (await this.#faultOf(peer, options))
+      if (fault)
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+          why: `this cluster uses accounts or named pins, but ${fault}`,
+        })
+      await admit()
+    } finally {
+      this.#entering.splice(this.#entering.indexOf(peer), 1)
+    }
+  }
+
+  async #faultOf(peer: PeerId, options: AbortOptions): Promise<string | undefined> {
+    const { raft, remote, clock } = this.#deps
+    if (peer === raft.id) return undefined
+    const support = await within(clock, PROBE_TIMEOUT_MS, options, async (to) => remote.accountSupport?.(peer, to))
+    if (support === 'supported') return undefined
+    return `${peer} ${support === 'go' ? 'is a Go peer' : 'runs an earlier release'}`
+  }
+}

@@ -1,0 +1,49 @@
+import { VirtualClock } from '@cluster/testkit'
+import { expect, it, vi } from 'vitest'
+import { encodeAccountCommand } from '../../src/log/account-command.ts'
+import { AccountSupport, type AccountSupportDeps } from '../../src/session/account-support.ts'
+
+/** The name of each peer says what it runs. */
+function leaderOf(members: readonly string[], { isInUse = false, log = [] as readonly Uint8Array[] } = {}) {
+  const configuration = { servers: ['self', ...members].map((id) => ({ id })) }
+  const raft = {
+    id: 'self',
+    appliedIndex: 0,
+    status: () => ({ configuration, committedConfiguration: configuration }),
+    entriesAfter: () => log.map((data) => ({ data })),
+  }
+  return new AccountSupport({
+    raft,
+    state: { rows: { get: () => (isInUse ? 'true' : undefined) } },
+    remote: { accountSupport: async (peer: string) => peer },
+    clock: new VirtualClock(),
+  } as unknown as AccountSupportDeps)
+}
+
+it('refuses the first command, and names each member that could not apply it', async () => {
+  const propose = vi.fn()
+  await expect(leaderOf(['supported', 'go', 'earlier']).proposing(propose, {})).rejects.toThrow(
+    'go is a Go peer; earlier runs an earlier release',
+  )
+  expect(propose).not.toHaveBeenCalled()
+})
+
+it.each([
+  ['applied', { isInUse: true }],
+  ['only in the log', { log: [encodeAccountCommand('{}')] }],
+])('refuses a peer that could not apply a command that is %s', async (_, state) => {
+  const admit = vi.fn()
+  await expect(leaderOf([], state).admitting('go', admit, {})).rejects.toMatchObject({ code: 'ACCOUNTS_UNSUPPORTED' })
+  await leaderOf([], state).admitting('supported', admit, {})
+  expect(admit).toHaveBeenCalledOnce()
+})
+
+it('lets only the earlier of a first command and the join of a Go peer succeed', async () => {
+  const never = () => new Promise<void>(() => {})
+  const joining = leaderOf([])
+  void joining.admitting('go', never, {})
+  await expect(joining.proposing(never, {})).rejects.toThrow('is a Go peer')
+  const starting = leaderOf([])
+  void starting.proposing(never, {})
+  await expect(starting.admitting('go', never, {})).rejects.toThrow('is a Go peer')
+})
