@@ -23,10 +23,12 @@ export {
   DEFAULT_MAX_VOTERS,
   decodeLogOp,
   encodeLogOp,
+  importRecords,
   initialVoters,
   type JoinIntent,
   type LogOp,
   type LogStatusHandler,
+  linesWithLogTail,
   Membership,
   PinState,
   peerIdKey,
@@ -40,12 +42,13 @@ export {
   teeToSnapshot,
   typedPeerId,
   type Waiting,
-  withLogTail,
+  withoutAccounts,
 } from '@cluster/consensus-raft'
 export type { LogOptions, StateListener } from '@cluster/interface'
 export { divergedError, type PinsetPoint } from '@cluster/interface'
 export type { PinStoreOptions as PinStateOptions, StateStores } from '@cluster/pinset'
 export {
+  accountLineOf,
   ChangeFeed,
   type Difference,
   decodePinRecord,

@@ -56,6 +56,10 @@ export function logBulkChange({ logger }: Deps, command: string, fields: object,
   logger.info(text, { command, ...fields, ...requesterOf(options) })
 }
 
+export function logAccountChange({ logger }: Deps, text: string, fields: object, options: ChangeOptions): void {
+  logger.info(`accounts: ${text}`, { ...fields, ...requesterOf(options) })
+}
+
 export function logPurge({ logger }: Deps, operation: string | undefined, options: ChangeOptions): void {
   logger.info('history: ending the undo grace period, so that removed content can be garbage-collected', {
     operation: operation ?? 'all',

@@ -3,7 +3,6 @@ import type {
   AddedOutput,
   AddOptions,
   AddSource,
-  ChangeOptions,
   CidText,
   ContentDag,
   ContentEntry,
@@ -18,7 +17,7 @@ import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable } from '../common/consensus.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
-import { add, addCar } from './adder/add.ts'
+import { add, addCar, type UploadOptions } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
 import { AUDIT_INTERVAL_MS, Auditor, type AuditorDeps } from './auditor.ts'
 import { collectGarbage, collectLocalGarbage, type GcDeps } from './gc.ts'
@@ -46,11 +45,11 @@ export class ContentService {
     this.auditor = new Loop({ name: 'verify', intervalMs: AUDIT_INTERVAL_MS, clock, logger, run })
   }
 
-  add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
+  add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
     return add(this.#deps, sources, addOptions, options)
   }
 
-  addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
+  addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
     return addCar(this.#deps, car, addOptions, options)
   }
 

@@ -1,5 +1,5 @@
 import type { PinWrite } from '@cluster/interface'
-import { type CidText, millisOf, type Pin } from '@cluster/interface'
+import { type CidText, millisOf, ownPinOf, type Pin } from '@cluster/interface'
 import { decodePinRecord, differingKeys } from '@cluster/pinset'
 import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
@@ -50,18 +50,23 @@ export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decode
  */
 export function entryOf(write: PinWrite, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
-  if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
+  const tagged = parseOperation(write.operation ?? '')
+  const former = ownPinOf(decodePinRecord(record, cid))
+  const own = pin && ownPinOf(pin)
+  // Requests have their own history. The end of the last one is recorded here only to start a grace period.
+  if (former === undefined && (pin !== undefined || !tagged?.hasGrace)) return undefined
+  if (former !== undefined && own !== undefined && differingKeys(own, former).length === 0) return undefined
   // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
   // entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the change itself.
-  const operation = parseOperation(write.operation ?? '') ?? {
+  const operation = tagged ?? {
     id:
       term === 0
         ? operationId(bufferOf(record).toString('base64'), `${pin?.timestamp}`)
         : operationId(term, index, cid),
-    command: pin === undefined ? 'unpin' : 'pin',
+    command: own === undefined ? 'unpin' : 'pin',
     user: '',
     time: pin?.timestamp === undefined ? now : Math.max(Math.round(millisOf(pin.timestamp)), 0),
     hasGrace: false,
   }
-  return { index, change: pin === undefined ? 'unpin' : 'overwrite', operation, recordedAt: now, record }
+  return { index, change: own === undefined ? 'unpin' : 'overwrite', operation, recordedAt: now, record }
 }

@@ -93,12 +93,14 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const tasks: Startable[] = []
   const stopWork = async () => {
     changes.stop()
+    await services.accounts.stop()
     // The caller of `startTasks` gets the error of a failed start.
     await starting.catch(() => undefined)
     await Promise.all(tasks.splice(0).map((task) => task.stop()))
   }
   const stop = async () => {
     changes.stop()
+    await services.accounts.stop()
     await session.stop()
     unsubscribe()
     // Ignore a failure to start here, since the caller of `startTasks` already gets that error.

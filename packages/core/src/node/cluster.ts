@@ -1,5 +1,7 @@
 import type {
   AbortOptions,
+  AccountsApi,
+  AccountView,
   AddedOutput,
   AddOptions,
   AddSource,
@@ -41,6 +43,7 @@ import type {
   RepoStat,
   RestoredPin,
   RestoreOptions,
+  Scope,
   SizedPin,
   Startable,
   StateAge,
@@ -58,10 +61,12 @@ type Api = Required<ClusterApi>
 
 /** The API of a cluster peer: a facade, which passes each call to the service of its capability. */
 export class Cluster implements ClusterApi, Startable {
+  readonly accounts: AccountsApi
   readonly #services: Services
   readonly #tasks: Tasks
 
   constructor(services: Services, tasks: Tasks) {
+    this.accounts = services.accounts.api
     this.#services = services
     this.#tasks = tasks
   }
@@ -83,6 +88,10 @@ export class Cluster implements ClusterApi, Startable {
   /** Publishes this peer's metrics immediately. Called when another peer has no current metrics from this peer. */
   publishMetrics(): void {
     this.#services.monitoring.push.now()
+  }
+
+  viewOf(account: string, scopes: readonly Scope[]): AccountView {
+    return this.#services.accounts.viewOf(account, scopes)
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
@@ -228,13 +237,14 @@ export class Cluster implements ClusterApi, Startable {
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]> {
-    return this.#services.pins.restore(backup, options)
+    return this.#services.pins.restore(backup, options, this.#services.accounts.restore)
   }
 
   readonly bulk: Api['bulk'] = (changes, options) => this.#services.pins.bulk(changes, options)
   readonly history: Api['history'] = (options) => this.#services.undo.list(options)
   readonly operations: Api['operations'] = (options) => this.#services.undo.operations(options)
-  readonly undo: Api['undo'] = (operation, options) => this.#services.pins.undo(operation, options)
+  readonly undo: Api['undo'] = (operation, options) =>
+    this.#services.pins.undo(operation, options, this.#services.accounts.undo)
   readonly purge: Api['purge'] = (options) => this.#services.undo.purge(options)
 
   status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {

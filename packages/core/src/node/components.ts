@@ -81,6 +81,7 @@ export class Components {
   readonly peerSet: PeerSet
   readonly state: StateReader
   readonly view: (options: AbortOptions) => Promise<PinsetView>
+  readonly whenReadable: (options: AbortOptions) => Promise<void>
   readonly changes: ChangeFeed
   readonly history: History
   readonly adminStates: AdminStates
@@ -125,6 +126,7 @@ export class Components {
     this.consensus = session
     this.peerSet = session.peers
     this.state = new GatedState(session.pinset, gate)
+    this.whenReadable = (options) => gate.pass(options)
     this.view = async (options) => {
       await gate.pass(options)
       return session.pinset.view()

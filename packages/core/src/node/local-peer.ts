@@ -93,6 +93,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       onlyFollows(deps)
         ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
         : content.collectHere(options),
+    progress: (questions, options) => services.accounts.progress.report(questions, options),
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),

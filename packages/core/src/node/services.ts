@@ -1,3 +1,4 @@
+import { AccountService } from '../accounts/index.ts'
 import { ContentService } from '../content/index.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
@@ -18,6 +19,7 @@ export interface Services {
   readonly status: StatusService
   readonly pins: PinService
   readonly content: ContentService
+  readonly accounts: AccountService
 }
 
 export function servicesOf(components: Components): Services {
@@ -34,5 +36,16 @@ export function servicesOf(components: Components): Services {
   const status = new StatusService({ ...components, monitoring, placement })
   const pins = new PinService({ ...components, undo, placement, status })
   const content: ContentService = new ContentService({ ...components, placement, pins })
-  return { peers, invitations: new InvitationService(components), monitoring, undo, placement, status, pins, content }
+  const accounts = new AccountService({ ...components, peers, undo, placement, status, pins, content })
+  return {
+    accounts,
+    peers,
+    invitations: new InvitationService(components),
+    monitoring,
+    undo,
+    placement,
+    status,
+    pins,
+    content,
+  }
 }

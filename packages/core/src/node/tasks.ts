@@ -37,7 +37,7 @@ export class Tasks implements Startable {
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: TasksDeps, { monitoring, status, placement, pins, content, undo }: Services) {
+  constructor(deps: TasksDeps, { monitoring, status, placement, pins, content, undo, accounts }: Services) {
     const { settings, clock, logger, tracker, replicas } = deps
     this.#deps = deps
     this.#push = monitoring.push
@@ -66,6 +66,7 @@ export class Tasks implements Startable {
       ...this.#timed.map(({ task }) => task),
       content.auditor,
       undo.maintenance,
+      ...accounts.tasks,
       this.#reconciler,
       this.#health,
     ]

@@ -1,4 +1,8 @@
 /** Reads and changes of the pinset. */
 
-export { PinService } from './service.ts'
+export type { AccountRestore, AccountSteps, AccountUndo, StepOptions } from './bulk/account-steps.ts'
+export type { Plan, Step } from './bulk/plan.ts'
+export { isPastForMajority } from './expiry/expiry.ts'
+export { assertIsContent } from './pin.ts'
+export { PinService, type PinsDeps } from './service.ts'
 export { PartPins } from './shards/part-pins.ts'

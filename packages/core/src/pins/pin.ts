@@ -6,12 +6,14 @@ import {
   isClusterError,
   isCommonCid,
   modeOfDepth,
+  ownPinOf,
   type PeerId,
   PIN_TYPE_NAMES,
   type Pin,
   PinType,
   successorOf,
   type WriteOptions,
+  withoutRequesters,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { assertWritable, catchUp } from '../common/consensus.ts'
@@ -61,8 +63,9 @@ export async function planPin(
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await catchUp(deps, options)
-  const existing = await deps.state.get(request.cid)
-  const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
+  const stored = await deps.state.get(request.cid)
+  const existing = stored && ownPinOf(stored)
+  const wanted = from === undefined ? withoutRequesters(request) : await updatedPin(deps, from, request, existing)
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
@@ -73,7 +76,7 @@ export async function planPin(
   const members = new Set(deps.peerSet.storagePeers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
-  const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
+  const before = preset.length > 0 ? preset : (stored?.allocations ?? [])
   const size = await (options.size ?? deps.capacity.sizes.peek(pin, options))
   const allocations = await deps.placement.allocate(pin, before, { ...options, size }).catch((err: unknown) => {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
@@ -111,8 +114,12 @@ const isKey = (cid: CidText): boolean => {
   return version === 1 && codec === LIBP2P_KEY
 }
 
+export function assertIsContent(cid: CidText): void {
+  if (isKey(cid)) throw refuse(`${cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
+}
+
 function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undefined): Pin {
-  if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
+  assertIsContent(pin.cid)
   if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
   if (existing !== undefined && existing.type !== pin.type)
     throw refuse(
@@ -168,6 +175,12 @@ export async function storedPin(deps: WriteDeps, cid: CidText, options: AbortOpt
   return pin
 }
 
+/** The administrator's own pin of a CID, without what accounts have requested. */
+export async function ownPin(state: WriteDeps['state'], cid: CidText): Promise<Pin | undefined> {
+  const pin = await state.get(cid)
+  return pin && ownPinOf(pin)
+}
+
 /**
  * Builds the new pin for a pin update by copying the options of the old pin `from`, which stays pinned
  * (docs/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
@@ -175,7 +188,7 @@ export async function storedPin(deps: WriteDeps, cid: CidText, options: AbortOpt
  */
 async function updatedPin(deps: WriteDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
   const { state, clock } = deps
-  const old = await state.get(from)
+  const old = await ownPin(state, from)
   if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
   if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
   const expires = request.expireAt !== undefined && request.expireAt > now(clock)

@@ -2,6 +2,8 @@ import {
   type AbortOptions,
   type ChangeOptions,
   type CidText,
+  ClusterError,
+  ownPinOf,
   type Pin,
   PinType,
   successorOf,
@@ -11,7 +13,7 @@ import { assertWritable, catchUp, readModifyWrite } from '../common/consensus.ts
 import { logUnpinned } from '../common/log-lines.ts'
 import { asOperation } from '../history/operation.ts'
 import type { ExpiryDeps, WriteDeps } from './deps.ts'
-import { pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
+import { ownPin, pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
 import { automaticUnpin, unpinRoot } from './unpin.ts'
 
 /**
@@ -28,11 +30,12 @@ export async function replacePin(
   assertWritable(deps)
   // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
   await catchUp(deps, options)
-  const old = await storedPin(deps, from, options)
+  const old = ownPinOf(await storedPin(deps, from, options))
+  if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
   // Sharded content cannot be replaced: its root represents the pins of many shards.
   if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
   const requested = withFactors(deps, request)
-  const existing = await state.get(request.cid)
+  const existing = await ownPin(state, request.cid)
   const more = {
     ...requested,
     ...strongerOptionsOf({ ...old, maxDepth: requested.maxDepth, expireAt: requested.expireAt }, requested),
@@ -78,7 +81,7 @@ export async function unpinReplaced(deps: ExpiryDeps, replaced: readonly Pin[], 
 }
 
 async function isHeld(deps: ExpiryDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
-  const pin = await deps.state.get(cid)
+  const pin = await ownPin(deps.state, cid)
   return pin !== undefined && deps.status.isHeld(pin, options)
 }
 
@@ -103,13 +106,13 @@ async function settle(deps: WriteDeps, pin: Pin, canUnpin: boolean, options: Abo
     const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
     await unpinRoot(deps, pin, automaticUnpin(deps, 'replace', { ...options, isWanted }))
     logUnpinned(deps, pin, { why: `replaced by ${by}` })
-  } else if ((await state.get(by)) === undefined) {
+  } else if ((await ownPin(state, by)) === undefined) {
     await readModifyWrite(
       deps,
       'logPin',
       async (to) => {
         const stored = await marked(to)
-        return stored && (await state.get(by)) === undefined ? withSuccessor(stored, undefined) : undefined
+        return stored && (await ownPin(state, by)) === undefined ? withSuccessor(stored, undefined) : undefined
       },
       options,
     )

@@ -1,12 +1,15 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type BulkLine,
   type ChangeOptions,
   type CidText,
   type ClusterApi,
   ClusterError,
   type Pin,
   type PinListOptions,
+  type RestoredPin,
+  type RestoreOptions,
   type SizedPin,
   type StateChange,
 } from '@cluster/interface'
@@ -14,6 +17,7 @@ import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
 import type { StatusService } from '../status/index.ts'
+import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
 import { applyChanges } from './bulk/changes.ts'
 import { backupOf, restorePins } from './bulk/restore.ts'
 import { undoOperation } from './bulk/undo.ts'
@@ -113,7 +117,28 @@ export class PinService {
     return backupOf(this.#deps, options)
   }
 
-  readonly restore: Api['restore'] = (backup, options) => restorePins(this.#deps, backup, options)
-  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#deps, changes, options)
-  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#deps, operation, options)
+  restore(
+    backup: AsyncIterable<Uint8Array>,
+    options: (RestoreOptions & ChangeOptions) | undefined,
+    accounts: AccountRestore,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return restorePins(this.#deps, backup, options, accounts)
+  }
+
+  /** With `accounts`, the changes apply to an account's requests instead of the administrator's pins. */
+  bulk(
+    changes: AsyncIterable<BulkLine>,
+    options?: Parameters<Api['bulk']>[1],
+    accounts?: AccountSteps,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return applyChanges(this.#deps, changes, options, accounts)
+  }
+
+  undo(
+    operation: string,
+    options: Parameters<Api['undo']>[1],
+    accounts: AccountUndo,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return undoOperation(this.#deps, operation, options, accounts)
+  }
 }

@@ -4,8 +4,10 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  ownPinOf,
   type Pin,
   PinType,
+  requestersOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
@@ -26,10 +28,18 @@ const DAG_TIMEOUT_MS = 60_000
 /** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
 export async function unpinCid(deps: WriteDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   assertWritable(deps)
-  const pin = await storedPin(deps, cid, options)
+  const pin = await removablePin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
   logUnpinned(deps, pin, options)
   return pin
+}
+
+async function removablePin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
+  const pin = await storedPin(deps, cid, options)
+  if (requestersOf(pin).length === 0) return pin
+  // The administrator's own pin may have been added a moment ago through another peer.
+  await catchUp(deps, options)
+  return storedPin(deps, cid, options)
 }
 
 export interface UnpinOptions extends WriteOptions {
@@ -37,8 +47,14 @@ export interface UnpinOptions extends WriteOptions {
   readonly isWanted?: (options: AbortOptions) => Promise<boolean>
 }
 
-/** Throws PIN_INVALID for a shard or cluster DAG node, which is unpinned only together with its root. */
-export function assertIsRoot(pin: Pin): void {
+/**
+ * Throws PIN_INVALID for a shard or cluster DAG node, which is unpinned only together with its root. Throws PIN_REQUESTED
+ * if there is nothing to remove but what accounts need: they alone hold the pin, or they rely on its shards.
+ */
+export function assertRemovable(pin: Pin): void {
+  const accounts = [...requestersOf(pin)]
+  if (accounts.length > 0 && ownPinOf(pin)?.type !== PinType.data)
+    throw new ClusterError('PIN_REQUESTED', { cid: pin.cid, accounts })
   if (!isPart(pin)) return
   const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
   throw new ClusterError('PIN_INVALID', { why: `cannot unpin ${what} directly. Unpin content root CID instead` })
@@ -49,7 +65,7 @@ export function assertIsRoot(pin: Pin): void {
  * root, so the root must still exist if the unpin is interrupted.
  */
 export async function unpinRoot(deps: WriteDeps, pin: Pin, options: UnpinOptions): Promise<void> {
-  assertIsRoot(pin)
+  assertRemovable(pin)
   if (pin.type === PinType.meta) await unpinParts(deps, pin, options)
   const { isWanted } = options
   // A user's unpin is unconditional: it applies even if the pin was rewritten in the meantime.

@@ -32,6 +32,7 @@ import { decodePeerLinks } from './peer-links.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
+import { progressReply, progressRequest } from './progress.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 
 /**
@@ -307,6 +308,34 @@ export const peerMethods = defineMethods({
     reply: uint(),
     access: 'trusted',
     argBytesMax: ENTRIES_BYTES_MAX,
+  }),
+  /** Commits account commands, and returns their outcomes and the index of the last one. */
+  'Consensus.LogCommands': unary({
+    arg: array(text(), { maxLength: ENTRIES_MAX }),
+    reply: struct('ugorji', {
+      index: field('i', uint()),
+      outcomes: field('o', array(text(), { maxLength: ENTRIES_MAX })),
+    }),
+    access: 'trusted',
+    argBytesMax: ENTRIES_BYTES_MAX,
+    replyBytesMax: LIST_BYTES_MAX,
+  }),
+  /** Names the optional log commands that the peer can apply. It is served even while the peer is starting. */
+  'Consensus.Features': unary({
+    ...small,
+    arg: empty(),
+    reply: array(text(), { maxLength: 64 }),
+    access: 'open',
+    replyBytesMax: 4_096,
+  }),
+  /** Reports how far the peer has got with pins that accounts wait for. */
+  'PinTracker.Progress': unary({
+    as: 'progress',
+    arg: json((text) => progressRequest.parse(JSON.parse(text)), JSON.stringify),
+    reply: json((text) => progressReply.parse(JSON.parse(text)), JSON.stringify),
+    access: 'trusted',
+    argBytesMax: SIZES_BYTES_MAX,
+    replyBytesMax: SIZES_BYTES_MAX,
   }),
   /** Returns the cluster ID, if known, for a peer that is about to join. */
   'Consensus.ClusterID': unary({

@@ -22,6 +22,8 @@ export interface RemotePeers extends Callers<PeerMethods> {
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   /** Resolves to undefined if the peer lacks the method. */
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
+  logCommands?(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
+  accountSupport?(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */
@@ -35,6 +37,12 @@ export interface LocalPeer extends Answers<PeerMethods> {
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logEntries?(entries: readonly Uint8Array[], options: CallerOptions): Promise<number>
+  logCommands?(commands: readonly string[], options: CallerOptions): Promise<Committed>
+}
+
+interface Committed {
+  readonly index: number
+  readonly outcomes: readonly string[]
 }
 
 /** With `local`, a request is answered by this peer alone. */

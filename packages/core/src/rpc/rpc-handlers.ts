@@ -59,6 +59,12 @@ export function peerHandlers(
       if (peer.logEntries !== undefined) return peer.logEntries(entries, context)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'commit a batch', capability: 'batch writes' })
     },
+    'Consensus.LogCommands': async (commands, context) => {
+      const peer = local()
+      if (peer.logCommands !== undefined) return peer.logCommands(commands, context)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'accounts' })
+    },
+    'Consensus.Features': async () => ['accounts'],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }

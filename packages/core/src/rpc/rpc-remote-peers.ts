@@ -33,6 +33,18 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
         if (!lacksMethod(err)) throw err
         return undefined
       }),
+    logCommands: (peer, commands, options) =>
+      client.call(peer, 'Consensus.LogCommands', commands, options).catch((err: unknown) => {
+        if (!lacksMethod(err)) throw err
+        const why = `the leader ${peer} ${client.isOurs(peer) ? 'runs an earlier release' : 'is a Go peer'}`
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      }),
+    async accountSupport(peer, options) {
+      const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
+        if (!lacksMethod(err)) throw err
+      })
+      return features?.includes('accounts') ? 'supported' : client.isOurs(peer) ? 'earlier' : 'go'
+    },
   }
 }
 

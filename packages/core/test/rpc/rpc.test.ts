@@ -182,6 +182,10 @@ class RecordingPeer implements LocalPeer {
     // limit.
     return new Uint8Array(7 << 20).fill(7)
   }
+  async progress(questions: readonly unknown[]) {
+    this.#take('progress', questions)
+    return [{ status: 'pinned' as const, bytes: 2 ** 40, sizing: 'done' as const }]
+  }
   async pinSizes(cids: readonly string[]) {
     this.#take('pinSizes', cids)
     return [{ depth: -1, bytes: 2 ** 40 }, null]
@@ -406,6 +410,9 @@ describe('peer RPC', () => {
   })
 
   test('returns the known pin sizes', async () => {
+    const questions = [{ cid: cidOf(1), mode: 'recursive', size: 'measured' }] as const
+    expect(await remote.progress(to, questions)).toEqual([{ status: 'pinned', bytes: 2 ** 40, sizing: 'done' }])
+    expect(local.calls.at(-1)).toEqual(['progress', questions])
     expect(await remote.pinSizes(to, [cidOf(1), cidOf(2)])).toEqual([{ depth: -1, bytes: 2 ** 40 }, null])
     expect(local.calls.at(-1)).toEqual(['pinSizes', [cidOf(1), cidOf(2)]])
   })

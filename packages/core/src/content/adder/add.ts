@@ -5,6 +5,7 @@ import {
   type ChangeOptions,
   ClusterError,
   isAllocatedTo,
+  type Pin,
   type Requester,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -33,6 +34,16 @@ type Root = { cid: string; size?: number }
 /** Reads the upload and returns the roots to pin. */
 type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
 
+/** The account that an upload belongs to. */
+export interface UploadOwner {
+  /** Called before each block is stored. Throws to stop the upload. */
+  onBlock(bytes: number): void
+  /** Takes the place of the administrator's pin. `size` is undefined for a CAR file. */
+  pin(pin: Pin, size: number | undefined): Promise<void>
+}
+
+export type UploadOptions = ChangeOptions & { readonly owner?: UploadOwner }
+
 const refuse = (why: string): never => {
   throw new ClusterError('BAD_REQUEST', { why })
 }
@@ -42,7 +53,7 @@ export async function* add(
   deps: AddDeps,
   sources: AsyncIterable<AddSource>,
   addOptions: AddOptions,
-  options: ChangeOptions = {},
+  options: UploadOptions = {},
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   const { cidVersion, maxFileLinks: links } = addOptions
@@ -65,7 +76,7 @@ export async function* addCar(
   deps: AddDeps,
   car: AsyncIterable<Uint8Array>,
   addOptions: AddOptions,
-  options: ChangeOptions = {},
+  options: UploadOptions = {},
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
@@ -86,14 +97,22 @@ function refuseUnsupported({ noCopy }: AddOptions): void {
 async function* run(
   deps: AddDeps,
   addOptions: AddOptions,
-  { signal, by }: ChangeOptions,
+  { signal, by, owner }: UploadOptions,
   importAll: Import,
 ): AsyncIterable<AddedOutput> {
   const control = new AbortController()
   const joined = signal === undefined ? control.signal : AbortSignal.any([control.signal, signal])
   const outputs = new Channel<AddedOutput>(OUTPUTS_MAX)
   joined.addEventListener('abort', () => outputs.close(joined.reason), { once: true })
-  const job = { deps, addOptions, signal: joined, by, importAll, emit: (output: AddedOutput) => outputs.push(output) }
+  const job = {
+    deps,
+    addOptions,
+    signal: joined,
+    by,
+    owner,
+    importAll,
+    emit: (output: AddedOutput) => outputs.push(output),
+  }
   const done = storeWithHold(job).then(
     () => outputs.close(),
     (err: unknown) => outputs.close(err ?? new Error('failed')),
@@ -111,6 +130,7 @@ interface Job {
   addOptions: AddOptions
   signal: AbortSignal
   by: Requester | undefined
+  owner: UploadOwner | undefined
   importAll: Import
   emit: (output: AddedOutput) => Promise<void>
 }
@@ -125,12 +145,13 @@ async function storeWithHold(job: Job): Promise<void> {
   }
 }
 
-async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit }: Job): Promise<void> {
   const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
   const spread = new BlockSpread(destinations, { ...deps, send: sender(deps), signal })
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
+      owner?.onBlock(data.length)
       await spread.put({ cid: cidFromBytes(cid.bytes), data })
     }
     const roots = await importAll(put, (output) =>
@@ -139,7 +160,9 @@ async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
-      const pin = await deps.pins.pin(pinFor(cid), { signal, ...(by && { by }) })
+      const wanted = pinFor(cid)
+      const pin = await (owner?.pin(wanted, size).then(() => wanted) ??
+        deps.pins.pin(wanted, { signal, ...(by && { by }) }))
       // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
       if (!isAllocatedTo(pin, deps.self)) deps.consensus.sync?.publish()
       if (size !== undefined) deps.capacity.sizes.known.record(pin, size)

@@ -1,3 +1,4 @@
+import type { Command } from '@cluster/accounts'
 import {
   type BatchedWrite,
   type BulkOptions,
@@ -8,6 +9,7 @@ import {
   isClusterError,
   isEverywhere,
   isOneOf,
+  ownPinOf,
   type PeerId,
   type Pin,
   PinType,
@@ -19,8 +21,9 @@ import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
-import { type PlanOptions, planPin, refuse } from '../pin.ts'
-import { assertIsRoot, unpinRoot } from '../unpin.ts'
+import { ownPin, type PlanOptions, planPin, refuse } from '../pin.ts'
+import { assertRemovable, unpinRoot } from '../unpin.ts'
+import type { AccountSteps } from './account-steps.ts'
 import { PHASES, Plan, type Step } from './plan.ts'
 import { planRestoredPin, restorePin } from './restore-pin.ts'
 import { ShardCheck } from './shard-check.ts'
@@ -37,6 +40,7 @@ export interface BulkRequest {
   plan(plan: Plan): Promise<void>
   /** Whether the input may contain the root of sharded content without all of that root's shards. */
   readonly mayLackShards?: boolean
+  readonly accounts?: AccountSteps | undefined
 }
 
 /**
@@ -45,7 +49,7 @@ export interface BulkRequest {
  */
 export async function* applyBulkChange(
   deps: BulkDeps,
-  { command, plan: fill, mayLackShards }: BulkRequest,
+  { command, plan: fill, mayLackShards, accounts }: BulkRequest,
   options: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   assertWritable(deps)
@@ -54,7 +58,7 @@ export async function* applyBulkChange(
   await using plan = await Plan.create(deps.history.stores)
   await fill(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
-  using operation = new BulkOperation(deps, command, options, shards)
+  using operation = new BulkOperation(deps, command, options, { shards, accounts })
   await operation.allowRemovals({ removals, invalid: 0 })
   for (const phase of PHASES) for await (const steps of plan.steps(phase, options)) yield* operation.apply(steps)
 }
@@ -64,6 +68,8 @@ interface Task {
   readonly result: { -readonly [K in keyof RestoredPin]: RestoredPin[K] }
   /** Set if the step is a plain write, which can be part of a batch. */
   write?: BatchedWrite
+  /** Set instead if the step is about an account. */
+  commands?: readonly Command[]
   /** Carries out the step on its own. Undefined if there is nothing to write. */
   run?: () => Promise<void>
 }
@@ -77,8 +83,9 @@ export class BulkOperation implements Disposable {
   readonly #command: string
   readonly #options: BulkOptions & ChangeOptions
   readonly #shards: ShardCheck | undefined
+  readonly #accounts: AccountSteps | undefined
   readonly #id: string
-  readonly #writes: WriteOptions
+  readonly #writes: WriteOptions & { readonly operation: string }
   readonly #counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
   #withoutHistory: readonly PeerId[] = []
   /** The number of lines in the whole input that are known to fail, and of lines that have failed so far. */
@@ -87,13 +94,19 @@ export class BulkOperation implements Disposable {
   #isRecorded = false
   #fatal: unknown
 
-  constructor(deps: BulkDeps, command: string, options: BulkOptions & ChangeOptions, shards?: ShardCheck) {
+  constructor(
+    deps: BulkDeps,
+    command: string,
+    options: BulkOptions & ChangeOptions,
+    { shards, accounts }: { shards?: ShardCheck; accounts?: AccountSteps | undefined },
+  ) {
     const { purges, signal } = options
     const operation = newOperation(deps, command, { ...options, hasGrace: !purges })
     this.#deps = deps
     this.#command = command
     this.#options = options
     this.#shards = shards
+    this.#accounts = accounts
     this.#id = operation.id
     this.#writes = { ...(signal && { signal }), operation: formatOperation(operation) }
   }
@@ -141,7 +154,9 @@ export class BulkOperation implements Disposable {
     if (this.#fatal !== undefined) throw this.#fatal
   }
 
-  #sizeOf({ change, pin }: Step): Promise<number | undefined> | undefined {
+  #sizeOf(step: Step): Promise<number | undefined> | undefined {
+    if (this.#accounts?.handles(step)) return undefined
+    const { change, pin } = step
     const { settings, capacity } = this.#deps
     const isAllocated = (pin.replicationFactorMin || settings.replicationFactorMin) > 0 && pin.type === PinType.data
     return isAllocated && (change === 'add' || change === 'change') ? capacity.sizes.peek(pin, this.#writes) : undefined
@@ -167,16 +182,24 @@ export class BulkOperation implements Disposable {
   async #prepare(task: Task, step: Step, size: PlanOptions['size']): Promise<void> {
     if (step.error !== undefined) throw new ClusterError('BAD_REQUEST', { why: step.error })
     if (step.change === 'keep') return
+    if (this.#accounts?.handles(step)) return this.#prepareCommands(task, step, this.#accounts)
     if (step.change === 'remove') return this.#prepareRemoval(task, step)
     const options = { ...this.#writes, size }
     return step.isRequest ? this.#preparePin(task, step.pin, options) : this.#prepareRestore(task, step.pin, options)
+  }
+
+  async #prepareCommands(task: Task, step: Step, accounts: AccountSteps): Promise<void> {
+    const { commands, result } = await accounts.prepare(step, { ...this.#options, ...this.#writes })
+    Object.assign(task.result, result)
+    if (task.result.change === 'remove') this.#assertMayRemove()
+    task.commands = commands
   }
 
   async #preparePin(task: Task, request: Pin, options: PlanOptions): Promise<void> {
     const deps = this.#deps
     if (request.type !== PinType.data)
       throw refuse(`${request.cid} is part of sharded content, which can only be pinned by adding it`)
-    const stored = await deps.state.get(request.cid)
+    const stored = await ownPin(deps.state, request.cid)
     if (stored !== undefined) task.result.change = 'change'
     const { pin, gained, size } = await planPin(deps, request, options)
     if (stored !== undefined) task.result.what = differingKeys(stored, pin).join(', ')
@@ -203,10 +226,12 @@ export class BulkOperation implements Disposable {
     const pin = await this.#deps.state.get(cid)
     // Not a failure, so that an interrupted change can be repeated.
     if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
+    if (ownPinOf(pin) === undefined)
+      return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
     result.name = pin.name
     result.what = removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
-    assertIsRoot(pin)
+    assertRemovable(pin)
     if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })
     // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
     task.run = () => unpinRoot(this.#deps, pin, { operation: this.#writes.operation })
@@ -224,6 +249,38 @@ export class BulkOperation implements Disposable {
   }
 
   async #commit(tasks: readonly Task[]): Promise<void> {
+    // The state machine can still refuse an addition, for example for the quota, so removals wait for the outcome.
+    const { remove = [], other = [] } = Object.groupBy(
+      tasks.filter(({ commands }) => commands !== undefined),
+      ({ result }) => (result.change === 'remove' ? 'remove' : 'other'),
+    )
+    await this.#commitCommands(other)
+    for (const task of remove) await this.#attempt(task, async () => this.#assertMayRemove())
+    await this.#commitCommands(remove.filter(({ result }) => result.error === ''))
+    await this.#commitPins(tasks)
+  }
+
+  async #commitCommands(tasks: readonly Task[]): Promise<void> {
+    const owners = tasks.flatMap((task) => task.commands?.map(() => task) ?? [])
+    try {
+      if (this.#fatal !== undefined) throw this.#fatal
+      const outcomes = await this.#accounts?.commit(
+        tasks.flatMap(({ commands }) => commands ?? []),
+        this.#writes,
+      )
+      for (const [i, task] of owners.entries()) {
+        const { error, isRecorded = false } = outcomes?.[i] ?? {}
+        this.#isRecorded ||= isRecorded
+        if (error !== undefined) this.#fail(task, error)
+      }
+    } catch (err) {
+      this.#options.signal?.throwIfAborted()
+      this.#fatal = err
+      for (const task of tasks) this.#fail(task, err)
+    }
+  }
+
+  async #commitPins(tasks: readonly Task[]): Promise<void> {
     const isBatched = await this.#commitBatch(tasks.filter(({ write }) => write !== undefined))
     const left = tasks.filter(({ write, run }) => run !== undefined && !(isBatched && write !== undefined))
     const additions = left.filter(({ result }) => result.change !== 'remove')

@@ -4,6 +4,7 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
+  type Pin,
   pinOf,
   type RestoredPin,
 } from '@cluster/interface'
@@ -12,6 +13,7 @@ import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { isCommand, SINGLE_COMMANDS } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
+import type { AccountSteps } from './account-steps.ts'
 import { BulkOperation } from './apply.ts'
 import { Backlog } from './backlog.ts'
 import { BATCH_MAX, type Step } from './plan.ts'
@@ -31,6 +33,7 @@ export async function* applyChanges(
   deps: BulkDeps,
   lines: AsyncIterable<BulkLine>,
   { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
+  accounts?: AccountSteps,
 ): AsyncGenerator<readonly RestoredPin[]> {
   if (!isCommand(command))
     throw new ClusterError('BAD_REQUEST', {
@@ -48,12 +51,17 @@ export async function* applyChanges(
     }
   }
   await using backlog = new Backlog(deps.history.stores, counted(), { ...options, batchMax: BATCH_MAX })
-  using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options)
+  using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
+    accounts,
+  })
+  const check = (pin: Pin): Promise<unknown> =>
+    accounts?.prepare(stepOf({ type: 'pin', pin }), { ...options, operation: '', isDryRun: true }) ??
+    planPin(deps, pin, { ...options, size: Promise.resolve(undefined) })
   let isVerified = false
   const verify = async (current: readonly BulkLine[]) => {
     await backlog.readAll()
     await catchUp(deps, options)
-    const refused = hasPinAfterUnpin ? await countRefusedPins(deps, [[current], backlog.waiting()], options) : 0
+    const refused = hasPinAfterUnpin ? await countRefusedPins([[current], backlog.waiting()], check) : 0
     await operation.allowRemovals({ removals: counts.unpin, invalid: counts.invalid + refused })
     isVerified = true
   }
@@ -80,10 +88,9 @@ type Batches = Iterable<readonly BulkLine[]> | AsyncIterable<readonly BulkLine[]
  * Counts the pins after the first unpin that the cluster would refuse, so that their failure can prevent the unpins
  * before them. Pins whose outcome depends on an earlier line are not checked.
  */
-async function countRefusedPins(deps: BulkDeps, sources: readonly Batches[], options: ChangeOptions): Promise<number> {
+async function countRefusedPins(sources: readonly Batches[], check: (pin: Pin) => Promise<unknown>): Promise<number> {
   let unpinned: CidSet | undefined
   let refused = 0
-  const unknownSize = { ...options, size: Promise.resolve(undefined) }
   for (const source of sources)
     for await (const batch of source)
       for (const line of batch) {
@@ -93,7 +100,7 @@ async function countRefusedPins(deps: BulkDeps, sources: readonly Batches[], opt
         }
         if (line.type !== 'pin' || unpinned?.has(line.pin.cid) !== false || line.pin.pinUpdate !== undefined) continue
         // The error is reported when the line's turn comes.
-        await planPin(deps, line.pin, unknownSize).catch(() => refused++)
+        await check(line.pin).catch(() => refused++)
       }
   return refused
 }

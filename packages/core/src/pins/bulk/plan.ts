@@ -1,4 +1,5 @@
 import { deserialize, serialize } from 'node:v8'
+import type { BackupLine } from '@cluster/accounts'
 import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
@@ -14,6 +15,14 @@ export interface Step {
   readonly isRequest?: boolean
   /** Why the client's line is invalid. */
   readonly error?: string
+  /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */
+  readonly account?: {
+    readonly key?: string
+    readonly phase?: 'accounts' | 'tokens'
+    /** What to restore, or else which request to remove or keep. */
+    readonly line?: BackupLine
+    readonly request?: { readonly account: string; readonly id: string }
+  }
 }
 
 /**
@@ -21,7 +30,16 @@ export interface Step {
  * DAG nodes), so the root never exists without them. Removing sharded content is slow, so each root is reported on its
  * own.
  */
-export const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
+export const PHASES = [
+  'accounts',
+  'tokens',
+  'parts',
+  'pins',
+  'requests',
+  'kept',
+  'removals',
+  'sharded removals',
+] as const
 export type Phase = (typeof PHASES)[number]
 
 /**
@@ -30,9 +48,10 @@ export type Phase = (typeof PHASES)[number]
  */
 export const BATCH_MAX = 250
 
-function phaseOf({ change, pin }: Step): Phase {
+function phaseOf({ change, pin, account }: Step): Phase {
   if (change === 'keep') return 'kept'
   if (change === 'remove') return pin.type === PinType.meta ? 'sharded removals' : 'removals'
+  if (account !== undefined) return account.phase ?? 'requests'
   return isPart(pin) ? 'parts' : 'pins'
 }
 
@@ -62,7 +81,7 @@ export class Plan implements AsyncDisposable {
   async add(steps: readonly Step[]): Promise<void> {
     try {
       const batch = this.#store.level.batch()
-      for (const step of steps) batch.put(keyOf(phaseOf(step), step.pin.cid), serialize(step))
+      for (const step of steps) batch.put(keyOf(phaseOf(step), step.account?.key ?? step.pin.cid), serialize(step))
       await batch.write()
     } catch (err) {
       throw new ClusterError('DISK_FAILED', { file: 'the plan of a bulk change', why: errorText(err) }, { cause: err })

@@ -1,9 +1,11 @@
+import { accountLines, type BackupLine, parseBackupLine } from '@cluster/accounts'
 import type { PinsetView } from '@cluster/interface'
 import {
   type AbortOptions,
   type ChangeOptions,
   type CidText,
   ClusterError,
+  ownPinOf,
   type Pin,
   PinType,
   type RestoredPin,
@@ -21,6 +23,7 @@ import {
 } from '@cluster/pinset'
 import { catchUp } from '../../common/consensus.ts'
 import type { BulkDeps } from '../deps.ts'
+import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
@@ -29,7 +32,14 @@ import type { Plan, Step } from './plan.ts'
 export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
   await catchUp(deps, options)
   const time = new Date(deps.clock.now()).toISOString()
-  yield* backupText(await deps.view(options), { cluster: deps.consensus.status().cluster ?? null, time }, options)
+  const view = await deps.view(options)
+  const facts = { cluster: deps.consensus.status().cluster ?? null, time }
+  yield* backupText(
+    view,
+    facts,
+    options,
+    view.accounts && accountLines(view.accounts, options.signal && { signal: options.signal }),
+  )
 }
 
 /** Restores the pinset from a backup, and reports each difference. */
@@ -37,28 +47,39 @@ export function restorePins(
   deps: BulkDeps,
   backup: AsyncIterable<Uint8Array>,
   options: RestoreOptions & ChangeOptions = {},
+  accounts: AccountRestore,
 ): AsyncGenerator<readonly RestoredPin[]> {
   return applyBulkChange(
     deps,
-    { command: 'restore', plan: (plan) => planRestore(deps, backup, plan, options) },
+    {
+      command: 'restore',
+      plan: (plan) => planRestore(deps, { backup, accounts }, plan, options),
+      accounts: accounts.steps,
+    },
     options,
   )
 }
 
 async function planRestore(
   deps: BulkDeps,
-  backup: AsyncIterable<Uint8Array>,
+  { backup, accounts }: { backup: AsyncIterable<Uint8Array>; accounts: AccountRestore },
   plan: Plan,
   options: RestoreOptions & AbortOptions,
 ): Promise<void> {
   const withFactors = factorsOf(options)
+  await using planner = await accounts.begin(plan, options)
+  const others = {
+    parse: parseBackupLine,
+    take: (lines: readonly BackupLine[]) =>
+      planner.add(lines.map((line) => ('request' in line ? { ...line, request: withFactors(line.request) } : line))),
+  }
   /** The CIDs of the meta pins in the backup. */
   const roots = new Set<CidText>()
   /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */
   const unrooted: Pin[] = []
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
-    for await (const chunk of pinsOfBackup(backup, 'the backup')) {
-      const pins = chunk.map(withFactors)
+    for await (const chunk of pinsOfBackup(backup, 'the backup', others)) {
+      const pins = chunk.flatMap((pin) => ownPinOf(pin) ?? []).map(withFactors)
       for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
       unrooted.push(...pins.filter(isUnrooted))
       yield pins
@@ -68,6 +89,7 @@ async function planRestore(
   try {
     for await (const differences of differencesOf(pinsOf(view, options), wanted()))
       await plan.add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
+    if (view.accounts !== undefined) await planner.end(view.accounts.rows)
   } finally {
     await view.close()
   }
@@ -87,7 +109,8 @@ const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
 
 async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerator<readonly Pin[]> {
   const options = signal && { signal }
-  for await (const records of view.records(options)) yield records.map((record) => decodePinRecord(record))
+  for await (const records of view.records(options))
+    yield records.flatMap((record) => ownPinOf(decodePinRecord(record)) ?? [])
 }
 
 function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
@@ -97,11 +120,13 @@ function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: R
   return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
 }
 
+type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
+
 /**
  * Returns a function that overrides a pin's replication factors. If only one factor is given, the other is adjusted to
  * keep min <= max. Pins with factor -1 are left unchanged, as in `state restore`.
  */
-function factorsOf({ replicationMin, replicationMax }: RestoreOptions): (pin: Pin) => Pin {
+function factorsOf({ replicationMin, replicationMax }: RestoreOptions): <T extends Factors>(pin: T) => T {
   const given = [replicationMin, replicationMax].filter((factor) => factor !== undefined)
   const isEverywhere = given.includes(-1)
   const isValid = isEverywhere ? given.every((factor) => factor === -1) : given.every((factor) => factor > 0)

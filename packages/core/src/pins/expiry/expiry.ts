@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type CidText,
   nanosOf,
+  ownPinOf,
   type PeerId,
   type Pin,
   PinType,
@@ -35,20 +36,20 @@ const OVERDUE_INTERVALS = 2
  * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
  */
 export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promise<void> {
-  const { state, peerSet, settings, self, steadyClock, logger } = deps
+  const { state, settings, self, steadyClock, logger } = deps
   if (settings.followerMode) return
   const closest = new Closest()
   const killed: Pin[] = []
   const replaced: Pin[] = []
   const tops: Pin[] = []
   let disputed = 0
-  const isOurs = ({ cid, expireAt, type }: Pin): boolean => {
+  const isOurs = (pin: Pin): boolean => {
+    // Requests expire on their own, and keep sharded content as it is.
+    const { cid, expireAt, type } = (pin.type === PinType.data && ownPinOf(pin)) || pin
     const root = type === PinType.data || type === PinType.meta
     if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
-    const voters = isLeaderless(deps) ? trustedPeers(deps) : peerSet.voters()
-    const lacksMajority = 2 * voters.filter((peer) => agreeing.includes(peer)).length <= voters.length
-    if (lacksMajority || deps.consensus.sync?.isInMinority) {
+    if (!isMajority(deps, agreeing) || deps.consensus.sync?.isInMinority) {
       disputed++
       return false
     }
@@ -103,6 +104,14 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
       pins: disputed,
     })
   await pinAllNodes(deps, tops, { signal })
+}
+
+/** Whether a time that has passed on this peer has also passed on a majority of the voters. */
+export const isPastForMajority = (deps: ExpiryDeps, time: UnixNanos): boolean => isMajority(deps, peersPast(time, deps))
+
+function isMajority(deps: ExpiryDeps, peers: readonly PeerId[]): boolean {
+  const voters = isLeaderless(deps) ? trustedPeers(deps) : deps.peerSet.voters()
+  return 2 * voters.filter((peer) => peers.includes(peer)).length > voters.length
 }
 
 /** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */

@@ -1,0 +1,25 @@
+import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random } from '@cluster/interface'
+import type { ContentService } from '../content/index.ts'
+import type { PeerService } from '../peers/index.ts'
+import type { PinService, PinsDeps } from '../pins/index.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { StatusService } from '../status/index.ts'
+import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { AccountStore } from './store.ts'
+
+export type AccountServiceDeps = PinsDeps & {
+  readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
+  readonly peers: Pick<PeerService, 'version'>
+  readonly pins: PinService
+  readonly content: ContentService
+  readonly status: Pick<StatusService, 'ofPin'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'explain'>
+  readonly ipfs: Pick<IpfsConnector, 'readBack'>
+  readonly remote: Pick<RemotePeers, 'progress'>
+  readonly isConnected: (peer: PeerId) => boolean
+  readonly random: Random
+  /** Resolves when this peer has caught up after its start. */
+  readonly whenReadable: (options: AbortOptions) => Promise<void>
+}
+
+export type AccountDeps = AccountServiceDeps & { readonly store: AccountStore }

@@ -1,0 +1,1 @@
+export { AccountService } from './service.ts'

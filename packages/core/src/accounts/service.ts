@@ -1,0 +1,57 @@
+import type { AccountsApi, AccountView, Scope, Startable } from '@cluster/interface'
+import type { AccountRestore, AccountUndo } from '../pins/index.ts'
+import { Accounts } from './admin.ts'
+import type { AccountDeps, AccountServiceDeps } from './deps.ts'
+import { requestCleanup } from './leader/cleanup.ts'
+import { RequestWatcher } from './leader/watcher.ts'
+import { ProgressReporter } from './progress.ts'
+import { accountRestore, accountUndo } from './restore.ts'
+import { AccountStore } from './store.ts'
+import { RequestFeed } from './view/events.ts'
+import { AccountRequests } from './view/requests.ts'
+import type { RunningBytes } from './view/uploads.ts'
+import { accountView } from './view/view.ts'
+
+const VIEWS_MAX = 10_000
+
+/** Accounts, their tokens and their pin requests (docs/operations/accounts.md). */
+export class AccountService {
+  readonly api: AccountsApi
+  readonly progress: ProgressReporter
+  readonly restore: AccountRestore
+  readonly undo: AccountUndo
+  /** The background tasks. There are none if the consensus provider has no accounts. */
+  readonly tasks: readonly Startable[]
+  readonly #deps: AccountDeps
+  readonly #feed: RequestFeed
+  readonly #running: RunningBytes = new Map()
+  readonly #views = new Map<string, AccountView>()
+
+  constructor(given: AccountServiceDeps) {
+    const deps = { ...given, store: new AccountStore(given) }
+    this.#deps = deps
+    this.api = new Accounts(deps)
+    this.progress = new ProgressReporter(deps)
+    this.restore = accountRestore(deps)
+    this.undo = accountUndo(deps)
+    this.#feed = new RequestFeed(deps)
+    this.tasks = deps.consensus.accountLog ? [new RequestWatcher(deps, this.progress), requestCleanup(deps)] : []
+  }
+
+  viewOf(account: string, scopes: readonly Scope[]): AccountView {
+    const key = `${scopes} ${account}`
+    const known = this.#views.get(key)
+    if (known !== undefined) return known
+    if (this.#views.size >= VIEWS_MAX) this.#views.clear()
+    const requests = new AccountRequests(this.#deps, account, scopes)
+    const view = accountView(requests, { feed: this.#feed, running: this.#running })
+    this.#views.set(key, view)
+    return view
+  }
+
+  /** Ends the event streams and the measurements. */
+  stop(): Promise<void> {
+    this.#feed.stop()
+    return this.progress.stop()
+  }
+}

@@ -1,0 +1,54 @@
+/** A stored request in the shapes that the APIs show. Nothing here depends on other accounts' requests. */
+
+import type { RequestRecord, StoredPage, StoredRequest } from '@cluster/accounts'
+import {
+  type CidText,
+  type GlobalPinInfo,
+  nanosOf,
+  type PeerId,
+  type PinRequest,
+  pinOf,
+  type RequestPage,
+  type RequestStatus,
+  type SizedPin,
+  TrackerStatus,
+} from '@cluster/interface'
+
+export function publicRequest(request: StoredRequest): PinRequest {
+  const { state: _s, replaces: _r, replacedBy: _b, isSizeFinal: _f, ...rest } = request
+  return rest
+}
+
+export const publicPage = (page: StoredPage): RequestPage => ({ ...page, requests: page.requests.map(publicRequest) })
+
+export function pinOfRequest(request: RequestRecord): SizedPin {
+  const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
+  const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
+  const pin = pinOf(cid, { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt })
+  return { ...pin, timestamp: nanosOf(request.createdAt), ...(size !== undefined && { size }) }
+}
+
+export const TRACKER_STATUSES: Readonly<Record<RequestStatus, TrackerStatus>> = {
+  queued: TrackerStatus.pinQueued,
+  pinning: TrackerStatus.pinning,
+  pinned: TrackerStatus.pinned,
+  failed: TrackerStatus.pinError,
+}
+
+/** The name under which the whole cluster appears as one peer. */
+export const PEER_NAME = 'cluster'
+
+export function statusOfRequest(self: PeerId, cid: CidText, request: StoredRequest | undefined): GlobalPinInfo {
+  const { name = '', origins = [], metadata = {}, error = '', size } = request ?? {}
+  const created = request && nanosOf(request.createdAt)
+  const status = request === undefined ? TrackerStatus.unpinned : TRACKER_STATUSES[request.status]
+  const peer = {
+    peername: PEER_NAME,
+    ipfsPeerId: undefined,
+    ipfsPeerAddresses: [],
+    attemptCount: 0,
+    priorityPin: false,
+  }
+  const peerMap = new Map([[self, { ...peer, status, error, timestamp: created }]])
+  return { cid, name, allocations: [], origins, created, metadata, peerMap, ...(size !== undefined && { size }) }
+}

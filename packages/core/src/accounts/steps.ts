@@ -1,0 +1,114 @@
+/** The account-related steps of restore, undo and bulk changes. */
+
+import {
+  type BackupLine,
+  type Command,
+  differingOptions,
+  isListed,
+  type RequestRecord,
+  restoreCommandOf,
+  type Tables,
+} from '@cluster/accounts'
+import { type ChangeOptions, ClusterError, isClusterError, type PeerId, pinOf, QUOTA_NAMES } from '@cluster/interface'
+import type { AccountSteps, Step, StepOptions } from '../pins/index.ts'
+import type { AccountDeps } from './deps.ts'
+import { place } from './plan.ts'
+import { pinOfRequest } from './shapes.ts'
+import { errorOf } from './store.ts'
+
+/** Anonymous access ends with the first account, so whoever creates it must have another way in. */
+export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
+  if (tables.isEnabled || by?.user !== undefined) return
+  throw new ClusterError('ACCESS_DENIED', {
+    why: 'the first account ends anonymous access to all APIs, so it must be created by an authenticated user: add one to api.restapi.basic_auth_credentials, run `config reload`, and log in',
+  })
+}
+
+/** The step that makes the state match a line of a backup or the history. There is none if it already does. */
+export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: BackupLine): readonly Step[] {
+  const step = (phase: 'accounts' | 'tokens', name: string, isNew: boolean): Step => ({
+    change: isNew ? 'add' : 'change',
+    pin: pinOf('', { name }),
+    what: phase.slice(0, -1),
+    account: { phase, key: name, line },
+  })
+  if ('account' in line) {
+    const { name, quota } = line.account
+    const stored = tables.account(name)
+    const isSame =
+      stored !== undefined && !stored.isClosed && QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
+    return isSame ? [] : [step('accounts', name, stored === undefined)]
+  }
+  if ('token' in line) {
+    const stored = tables.token(line.token.id)
+    const isSame = stored !== undefined && (stored.revokedAt !== undefined || line.token.revokedAt === undefined)
+    return isSame ? [] : [step('tokens', line.token.id, stored === undefined)]
+  }
+  const { request } = line
+  const stored = tables.request(request.account, request.id)
+  const isPresent = stored !== undefined && stored.state === undefined
+  if (isPresent && differingOptions(stored, request).length === 0) return []
+  if (request.expiresAt !== undefined && request.expiresAt <= clock.now())
+    return [{ ...requestStep('keep', request), what: 'expired' }]
+  return [requestStep(stored !== undefined && isListed(stored) ? 'change' : 'add', request, line)]
+}
+
+export function requestStep(change: Step['change'], request: RequestRecord, line?: BackupLine): Step {
+  const { account, id, cid, name } = request
+  const target = line === undefined ? { request: { account, id } } : { line }
+  return {
+    change,
+    pin: pinOf(cid, { name }),
+    what: `request of ${account}`,
+    account: { key: `${account} ${id}`, ...target },
+  }
+}
+
+/** Carries out the steps from this file. An administrator's steps ignore quotas. */
+export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin: boolean }): AccountSteps {
+  return {
+    ...committer(deps),
+    handles: ({ account }) => account !== undefined,
+    async prepare({ account: { line, request } = {} }, options) {
+      deps.store.writableLog()
+      const { operation } = options
+      if (line === undefined)
+        return { commands: request === undefined ? [] : [{ type: 'remove', ...request, operation }] }
+      if ('account' in line) assertMayEnable(deps.store.tables, options)
+      if (!('request' in line)) return { commands: [restoreCommandOf(line)] }
+      const { allocations, isUnderReplicated } = await placeAgain(deps, line, options)
+      const put: Command = {
+        type: 'put',
+        how: 'restore',
+        request: line.request,
+        allocations,
+        ignoresQuota: isAdmin,
+        operation,
+      }
+      return { commands: [put], result: isUnderReplicated ? { isUnderReplicated } : {} }
+    },
+  }
+}
+
+export const committer = ({ store }: AccountDeps): Pick<AccountSteps, 'commit'> => ({
+  async commit(commands, options) {
+    const outcomes = await store.commitAll(commands, options)
+    return outcomes.map(({ refusal, isRecorded }) => ({ error: refusal && errorOf(refusal), isRecorded }))
+  },
+})
+
+/** Prefers the former peers, which may still have the content. Like a restored pin, it may be under-replicated. */
+async function placeAgain(
+  deps: AccountDeps,
+  { request, allocations: preferred }: { request: RequestRecord; allocations: readonly PeerId[] },
+  options: StepOptions,
+): Promise<{ allocations: readonly PeerId[]; isUnderReplicated?: true }> {
+  const pin = pinOfRequest(request)
+  try {
+    return { allocations: await place(deps, pin, { ...options, preferred }) }
+  } catch (err) {
+    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || pin.replicationFactorMin <= 1) throw err
+    const allocations = await place(deps, { ...pin, replicationFactorMin: 1 }, { ...options, preferred })
+    return { allocations, isUnderReplicated: true }
+  }
+}

@@ -1,0 +1,94 @@
+import { ACCOUNT_NAME, type Command, type Outcome, type StoredAccount, Tables } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  ADMIN_ACCOUNT,
+  ClusterError,
+  type ConsensusSession,
+  type PeerSet,
+  type Rows,
+} from '@cluster/interface'
+import { assertWritable, type WritableDeps } from '../common/consensus.ts'
+
+/** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
+const COMMANDS_MAX = 250
+const CHARACTERS_MAX = 1 << 20
+
+const NO_ROWS: Rows = { get: () => undefined, async *scan() {} }
+
+export interface AccountStoreDeps extends WritableDeps {
+  readonly consensus: Pick<ConsensusSession, 'accountLog' | 'divergence'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+}
+
+/** Reads this peer's copy of the accounts, and commits commands. Without an account log, there are no accounts. */
+export class AccountStore {
+  readonly rows: Rows
+  readonly tables: Tables
+  readonly #deps: AccountStoreDeps
+
+  constructor(deps: AccountStoreDeps) {
+    this.#deps = deps
+    this.rows = deps.consensus.accountLog?.rows ?? NO_ROWS
+    this.tables = new Tables(this.rows)
+  }
+
+  find(name: string): StoredAccount | undefined {
+    if (name === ADMIN_ACCOUNT) return { name, createdAt: 0, quota: {}, since: 0 }
+    return ACCOUNT_NAME.test(name) ? this.tables.account(name) : undefined
+  }
+
+  /** Throws ACCOUNT_NOT_FOUND. */
+  account(name: string): StoredAccount {
+    const account = this.find(name)
+    if (account === undefined) throw new ClusterError('ACCOUNT_NOT_FOUND', { account: name })
+    return account
+  }
+
+  /** Throws ACCOUNTS_UNSUPPORTED, and what `assertWritable` throws. */
+  writableLog(): NonNullable<ConsensusSession['accountLog']> {
+    const { accountLog } = this.#deps.consensus
+    if (accountLog === undefined)
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+        why: 'cannot use accounts or named pins: they need raft, because quotas and revocations depend on one order of writes, which crdt mode does not have',
+      })
+    assertWritable(this.#deps)
+    return accountLog
+  }
+
+  /** Commits one command, and throws its refusal. */
+  async commit(command: Command, options: AbortOptions): Promise<Outcome> {
+    const [outcome = {}] = await this.commitAll([command], options)
+    if (outcome.refusal !== undefined) throw errorOf(outcome.refusal)
+    return outcome
+  }
+
+  async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
+    if (commands.length === 0) return []
+    const log = this.writableLog()
+    const members = this.#deps.peerSet.storagePeers()
+    const update: readonly Command[] =
+      members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]
+    const outcomes: Outcome[] = []
+    for (const batch of batchesOf([...update, ...commands]))
+      for (const text of await log.commit(batch, signal && { signal })) outcomes.push(JSON.parse(text))
+    return outcomes.slice(update.length)
+  }
+}
+
+export const errorOf = ({ code, data }: NonNullable<Outcome['refusal']>): ClusterError => new ClusterError(code, data)
+
+function* batchesOf(commands: readonly Command[]): Generator<readonly string[]> {
+  let batch: string[] = []
+  let characters = 0
+  for (const command of commands) {
+    const text = JSON.stringify(command)
+    if (batch.length === COMMANDS_MAX || (batch.length > 0 && characters + text.length > CHARACTERS_MAX)) {
+      yield batch
+      batch = []
+      characters = 0
+    }
+    batch.push(text)
+    characters += text.length
+  }
+  yield batch
+}

@@ -1,0 +1,25 @@
+import { differingOptions } from '@cluster/accounts'
+import type { AccountSteps } from '../../pins/index.ts'
+import { committer } from '../steps.ts'
+import type { AccountRequests } from './requests.ts'
+
+/** Applies the lines of a bulk request to an account's requests instead of the pinset. */
+export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
+  ...committer(requests.deps),
+  handles: () => true,
+  async prepare({ change, pin }, options) {
+    const { operation } = options
+    if (change === 'remove') {
+      requests.need('unpin')
+      const found = await requests.allFor(pin.cid, options)
+      const [first] = found
+      if (first === undefined) return { commands: [], result: { change: 'keep', what: 'not pinned' } }
+      return { commands: requests.removals(found, operation), result: { name: first.name, what: 'no grace period' } }
+    }
+    requests.need('pin')
+    const put = await requests.planPlain(pin, options)
+    const stored = requests.plain(pin.cid)
+    const result = stored && { change: 'change' as const, what: differingOptions(stored, put.request).join(', ') }
+    return { commands: [{ ...put, operation }], result: result ?? {} }
+  },
+})

@@ -1,0 +1,206 @@
+import { type Command, isListed, queryRequests, type RequestRecord, type StoredRequest } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type Account,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  isEverywhere,
+  type MultiaddrText,
+  type PeerId,
+  type Pin,
+  type PinRequest,
+  type RequestApi,
+  type RequestPage,
+  type RequestQuery,
+  type Scope,
+  type WantedPin,
+} from '@cluster/interface'
+import { catchUp } from '../../common/consensus.ts'
+import { logPinned, logUnpinned } from '../../common/log-lines.ts'
+import { asOperation } from '../../history/operation.ts'
+import { decodePing } from '../../peers/index.ts'
+import { accountOf } from '../admin.ts'
+import type { AccountDeps } from '../deps.ts'
+import { checkedPin, checkKeep, freshId, type Put, place, plainId, recordOfPin, versionId } from '../plan.ts'
+import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
+
+const ID = /^[0-9a-f]{32}$/
+const PAGE = 1_000
+
+/** The requests of one account, within the scopes of one token. */
+export class AccountRequests implements RequestApi {
+  readonly deps: AccountDeps
+  readonly name: string
+  readonly #scopes: readonly Scope[]
+
+  constructor(deps: AccountDeps, name: string, scopes: readonly Scope[]) {
+    this.deps = deps
+    this.name = name
+    this.#scopes = scopes
+  }
+
+  has(scope: Scope): boolean {
+    return this.#scopes.includes(scope) || this.#scopes.includes('admin')
+  }
+
+  /** Throws SCOPE_MISSING. */
+  need(...scopes: readonly Scope[]): void {
+    const scope = scopes.find((each) => !this.has(each))
+    if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
+  }
+
+  /** Checks the scopes, and waits until this peer can answer. Throws ACCOUNT_NOT_FOUND. */
+  async begin(scopes: readonly Scope[], options: AbortOptions): Promise<void> {
+    this.need(...scopes)
+    await this.deps.whenReadable(options)
+    if (this.deps.store.find(this.name) !== undefined) return
+    await catchUp(this.deps, options)
+    this.deps.store.account(this.name)
+  }
+
+  async account(options: AbortOptions = {}): Promise<Account> {
+    await this.begin([], options)
+    return accountOf(this.deps, this.deps.store.account(this.name))
+  }
+
+  async list(query: RequestQuery, options: AbortOptions = {}): Promise<RequestPage> {
+    await this.begin(['read'], options)
+    return publicPage(await queryRequests(this.deps.store.rows, [this.name], query, options))
+  }
+
+  async get(id: string, options: AbortOptions = {}): Promise<PinRequest> {
+    await this.begin(['read'], options)
+    return publicRequest(await this.#find(id, options))
+  }
+
+  async create(wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin'], options)
+    return this.#write(await this.#plan(freshId(this.deps), wanted, 'create', options), options)
+  }
+
+  async replace(id: string, wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin', 'unpin'], options)
+    const old = await this.#find(id, options)
+    // A replacement gets as many replicas as the old request, unless it asks otherwise or the quota was lowered.
+    const { replication = Number.POSITIVE_INFINITY } = this.deps.store.account(this.name).quota
+    const { replicationFactorMin, replicationFactorMax } = old
+    const isInherited = !wanted.replicationFactorMax && replicationFactorMax > 0 && replicationFactorMax <= replication
+    const factors = isInherited ? { replicationFactorMin, replicationFactorMax } : {}
+    const put = await this.#plan(freshId(this.deps), { ...wanted, ...factors }, 'create', options, old)
+    return this.#write({ ...put, replaces: id }, options)
+  }
+
+  async set(
+    wanted: WantedPin,
+    options: { readonly keep?: number | undefined } & ChangeOptions = {},
+  ): Promise<PinRequest> {
+    const { tables } = this.deps.store
+    const { name, cid } = wanted
+    await this.begin(['pin', 'unpin'], options)
+    if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
+    // An outdated `keep` could release versions.
+    await catchUp(this.deps, options)
+    const [newest] = tables.versions(this.name, name)
+    const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
+    const keep = checkKeep(options.keep ?? current?.keep ?? 1)
+    const put = await this.#plan(versionId(this.name, name, cid), wanted, 'update', options, current)
+    return this.#write({ ...put, request: { ...put.request, keep } }, options)
+  }
+
+  async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['unpin'], options)
+    const request = await this.#find(id, options)
+    await this.removeAll([request], options)
+    return publicRequest(request)
+  }
+
+  /** No more peers than the request asks for, since further ones would reveal that others need the CID too. */
+  async delegates({ cid, replicationFactorMax: max }: PinRequest): Promise<readonly MultiaddrText[]> {
+    const { state, monitor, peerSet } = this.deps
+    const pin = await state.get(cid)
+    const peers = pin === undefined || isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
+    return (max < 0 ? peers : peers.slice(0, max)).flatMap(
+      (peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses,
+    )
+  }
+
+  /** Plans the request that `ClusterApi.pin` maintains. `allocations` are those of an upload. */
+  async planPlain(
+    wanted: WantedPin,
+    options: { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions,
+  ): Promise<Put> {
+    return this.#plan(plainId(this.name, wanted.cid), wanted, this.has('unpin') ? 'update' : 'extend', options)
+  }
+
+  async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
+    const { request } = await this.deps.store.commit(put, options)
+    if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
+    logPinned(this.deps, pinOfRequest(request), options)
+    return request
+  }
+
+  async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {
+    const { operation } = asOperation(this.deps, 'unpin', options)
+    await this.deps.store.commitAll(this.removals(requests, operation), options)
+    for (const request of requests) logUnpinned(this.deps, pinOfRequest(request), options)
+  }
+
+  removals(requests: readonly StoredRequest[], operation: string): readonly Command[] {
+    return requests.map(({ id }) => ({ type: 'remove', account: this.name, id, operation }))
+  }
+
+  /** The request that stands for a CID where the API is keyed by CID: the plain one, or else the newest. */
+  async shownFor(cid: CidText, options: AbortOptions): Promise<StoredRequest | undefined> {
+    const newest = () => queryRequests(this.deps.store.rows, [this.name], { cids: [cid], limit: 1 }, options)
+    return this.plain(cid) ?? (await newest()).requests[0]
+  }
+
+  plain(cid: CidText): StoredRequest | undefined {
+    return this.#listed(plainId(this.name, cid))
+  }
+
+  async allFor(cid: CidText, options: AbortOptions): Promise<readonly StoredRequest[]> {
+    const found: StoredRequest[] = []
+    let cursor: string | undefined
+    do {
+      const page = await queryRequests(this.deps.store.rows, [this.name], { cids: [cid], limit: PAGE, cursor }, options)
+      found.push(...page.requests)
+      cursor = page.next
+    } while (cursor !== undefined)
+    return found
+  }
+
+  #listed(id: string): StoredRequest | undefined {
+    const request = ID.test(id) ? this.deps.store.tables.request(this.name, id) : undefined
+    return request !== undefined && isListed(request) ? request : undefined
+  }
+
+  async #find(id: string, options: AbortOptions): Promise<StoredRequest> {
+    // The request may have been created a moment ago through another peer.
+    if (this.#listed(id) === undefined) await catchUp(this.deps, options)
+    const request = this.#listed(id)
+    if (request === undefined) throw new ClusterError('REQUEST_NOT_FOUND', { id })
+    return request
+  }
+
+  /** The peers of `former` are preferred, since they have most blocks of a new version. */
+  async #plan(
+    id: string,
+    wanted: WantedPin,
+    how: Put['how'],
+    options: { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions,
+    former?: RequestRecord,
+  ): Promise<Put> {
+    const { deps, name } = this
+    const pin: Pin = checkedPin(deps, name, wanted)
+    const preferred = former && (await deps.state.get(former.cid))?.allocations
+    const allocations = options.allocations ?? (await place(deps, pin, { ...options, preferred }))
+    const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
+    return { type: 'put', how, request: recordOfPin(deps, name, id, pin), allocations, operation }
+  }
+
+  async #write(put: Put, options: ChangeOptions): Promise<PinRequest> {
+    return publicRequest(await this.commit(put, options))
+  }
+}

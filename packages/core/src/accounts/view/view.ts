@@ -1,0 +1,198 @@
+import { requestsByCid, type StoredRequest } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type AccountView,
+  type ChangeOptions,
+  type CidText,
+  type ClusterApi,
+  ClusterError,
+  matchesFilter,
+  type Pin,
+  type PinListOptions,
+  PinType,
+  pinOf,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { catchUp } from '../../common/consensus.ts'
+import { RPC_PROTOCOL } from '../../peers/index.ts'
+import { accountUndo } from '../restore.ts'
+import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
+import { bulkSteps } from './bulk.ts'
+import type { RequestFeed } from './events.ts'
+import { accountHistory, accountOperations } from './history.ts'
+import type { AccountRequests } from './requests.ts'
+import { type RunningBytes, upload } from './uploads.ts'
+
+const adminOnly = (): never => {
+  throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
+}
+
+/** The mandatory methods of `ClusterApi` that are not for accounts. Its optional ones are simply absent. */
+const ADMIN_ONLY = {
+  peerStatus: adminOnly,
+  peers: adminOnly,
+  peerAdd: adminOnly,
+  peerRemove: adminOnly,
+  explain: adminOnly,
+  recover: adminOnly,
+  recoverAll: adminOnly,
+  repoGc: adminOnly,
+  repoStat: adminOnly,
+  connectGraph: adminOnly,
+  alerts: adminOnly,
+  bandwidth: adminOnly,
+  metrics: adminOnly,
+  metricNames: adminOnly,
+} satisfies Partial<ClusterApi>
+
+export function accountView(
+  requests: AccountRequests,
+  { feed, running }: { readonly feed: RequestFeed; readonly running: RunningBytes },
+): AccountView {
+  const { deps, name } = requests
+  const { self, peers, pins, content, consensus } = deps
+  return {
+    ...ADMIN_ONLY,
+    ...reads(requests),
+    ...writes(requests),
+    ...downloads(requests),
+    requests,
+    id: async () => ({
+      id: self,
+      addresses: [],
+      clusterPeers: [self],
+      clusterPeersAddresses: [],
+      version: peers.version,
+      commit: '',
+      rpcProtocolVersion: RPC_PROTOCOL,
+      error: '',
+      ipfs: { id: undefined, addresses: [], error: '' },
+      peername: PEER_NAME,
+    }),
+    version: () => peers.version,
+    stateAge: () => consensus.stateAge(),
+    readBarrier: (options) => pins.readBarrier(options),
+    resolve: (path, options) => content.resolve(path, options),
+    changes(options = {}) {
+      requests.need('read')
+      return feed.read(requests, options)
+    },
+    add: (sources, addOptions, options = {}) =>
+      upload(requests, running, { addOptions, options }, (own, owner) =>
+        content.add(sources, own, { ...options, owner }),
+      ),
+    addCar: (car, addOptions, options = {}) =>
+      upload(requests, running, { addOptions, options }, (own, owner) =>
+        content.addCar(car, own, { ...options, owner }),
+      ),
+    history: (options) => accountHistory(requests, options),
+    operations: (options) => accountOperations(requests, options),
+    async *undo(operation, options = {}) {
+      await requests.begin(['pin', 'unpin'], options)
+      yield* pins.undo(operation, options, { ...accountUndo(deps, name), isExclusive: true })
+    },
+    async *bulk(changes, options = {}) {
+      await requests.begin(requests.has('unpin') ? [] : ['pin'], options)
+      // Content in a grace period would take space that no quota accounts for.
+      yield* pins.bulk(changes, { ...options, purges: true }, bulkSteps(requests))
+    },
+  }
+}
+
+function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 'status' | 'statusAll'> {
+  const { deps, name } = requests
+  async function* listed({ after, skip = 0, signal }: PinListOptions): AsyncGenerator<readonly StoredRequest[]> {
+    const options = signal ? { signal } : {}
+    await requests.begin(['read'], options)
+    let left = skip
+    for await (const chunk of requestsByCid(deps.store.rows, name, { after, ...options })) {
+      if (left < chunk.length) yield chunk.slice(left).map((newest) => requests.plain(newest.cid) ?? newest)
+      left = Math.max(0, left - chunk.length)
+    }
+  }
+  return {
+    async *pins(filter, options = {}) {
+      // Replica counts describe the combined pin, which others may have a share in.
+      if (options.isUnderReplicated || options.isUnavailable || options.isScarce) adminOnly()
+      for await (const chunk of listed(options))
+        if (filter === 0 || (filter & PinType.data) !== 0) yield chunk.map(pinOfRequest)
+    },
+    async pinGet(cid, options = {}) {
+      await requests.begin(['read'], options)
+      return pinOfRequest(await own(requests, cid, options))
+    },
+    async status(cid, options = {}) {
+      await requests.begin(['read'], options)
+      return statusOfRequest(deps.self, cid, await requests.shownFor(cid, options))
+    },
+    async *statusAll(filter, options = {}) {
+      for await (const chunk of listed(options)) {
+        const matching = chunk.filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
+        if (matching.length > 0) yield matching.map((request) => statusOfRequest(deps.self, request.cid, request))
+      }
+    },
+  }
+}
+
+/** Throws PIN_NOT_FOUND, whether or not others have pinned the CID. */
+async function own(requests: AccountRequests, cid: CidText, options: AbortOptions): Promise<StoredRequest> {
+  const request = await requests.shownFor(cid, options)
+  if (request === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  return request
+}
+
+type Writes = Pick<ClusterApi, 'pin' | 'pinPath' | 'pinDryRun' | 'pinPathDryRun' | 'unpin' | 'unpinPath'>
+
+function writes(requests: AccountRequests): Writes {
+  const { deps } = requests
+  const resolve = (scope: 'pin' | 'unpin', path: string, options: AbortOptions = {}) => {
+    requests.need(scope)
+    return deps.content.resolve(path, options)
+  }
+  const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
+    await requests.begin(['pin'], options)
+    return pinOfRequest(await requests.commit(await requests.planPlain(wanted, options), options))
+  }
+  const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
+    await requests.begin(['pin'], options)
+    return pinOfRequest((await requests.planPlain(wanted, { ...options, isDryRun: true })).request)
+  }
+  const unpin = async (cid: CidText, options: ChangeOptions = {}) => {
+    await requests.begin(['unpin'], options)
+    await catchUp(deps, options)
+    const shown = await own(requests, cid, options)
+    await requests.removeAll(await requests.allFor(cid, options), options)
+    return pinOfRequest(shown)
+  }
+  return {
+    pin,
+    pinDryRun,
+    unpin,
+    pinPath: async (path, wanted, options) => pin(pinOf(await resolve('pin', path, options), wanted), options),
+    pinPathDryRun: async (path, wanted, options) =>
+      pinDryRun(pinOf(await resolve('pin', path, options), wanted), options),
+    unpinPath: async (path, options) => unpin(await resolve('unpin', path, options), options),
+  }
+}
+
+function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt' | 'dagAt' | 'entriesAt'>> {
+  const { content } = requests.deps
+  /** IPFS stores what it fetches, so only content that the quota has admitted can be read. */
+  const ownPath = async (path: string, options: AbortOptions = {}): Promise<string> => {
+    await requests.begin(['read'], options)
+    const [, namespace, root = '', ...rest] = path.split('/')
+    const cid = namespace === 'ipns' ? await content.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
+    const found = await requests.allFor(cid, options)
+    if (found.some(({ mode, status, isSizeFinal }) => mode === 'recursive' && (status === 'pinned' || isSizeFinal)))
+      return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
+    if (found.length === 0) throw new ClusterError('PIN_NOT_FOUND', { cid })
+    throw new ClusterError('BAD_REQUEST', { why: `${cid} can be downloaded once it is pinned recursively` })
+  }
+  return {
+    fileAt: async (path, options) => content.fileAt(await ownPath(path, options), options),
+    dagAt: async (path, options) => content.dagAt(await ownPath(path, options), options),
+    async *entriesAt(path, options) {
+      yield* content.entriesAt(await ownPath(path, options), options)
+    },
+  }
+}

@@ -1,0 +1,26 @@
+import { PIN_MODES } from '@cluster/interface'
+import * as z from 'zod'
+
+export const PROGRESS_MAX = 200
+
+/** `size` asks for a lower `bound`, or for the final size: as the root block declares it, or from reading all blocks. */
+export const progressRequest = z
+  .array(
+    z.object({ cid: z.string(), mode: z.enum(PIN_MODES), size: z.enum(['bound', 'declared', 'measured']).optional() }),
+  )
+  .max(PROGRESS_MAX)
+  .readonly()
+export type ProgressQuestion = z.infer<typeof progressRequest>[number]
+
+export const progressReply = z
+  .array(
+    z.object({
+      status: z.enum(['queued', 'pinning', 'pinned', 'failed']),
+      /** A lower bound, unless `sizing` is `done`. */
+      bytes: z.int().nonnegative().optional(),
+      sizing: z.enum(['running', 'done', 'impossible']).optional(),
+    }),
+  )
+  .max(PROGRESS_MAX)
+  .readonly()
+export type Progress = z.infer<typeof progressReply>[number]

@@ -1,0 +1,73 @@
+import { pinOf } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
+import { eventually } from '@cluster/testkit'
+import { expect, it, vi } from 'vitest'
+import { STALE_MAX_MS } from '../../src/accounts/tokens.ts'
+import { cidOf } from '../support/cids.ts'
+import { LibraryPeer } from '../support/library-peer.ts'
+import { ALL, account, cidsOf, ROOT, reaches } from './support.ts'
+
+const a = cidOf('a')
+const factors = (n: number) => ({ replicationFactorMin: n, replicationFactorMax: n })
+
+it('concurrent requests through three peers cannot exceed the quota, and survive the loss of a disk', async () => {
+  const peers = await LibraryPeer.three()
+  await account(peers[0].running.cluster, 'alice', { pins: 10 })
+  const pins = Array.from({ length: 30 }, (_, i) =>
+    peers[i % 3]?.running.cluster.viewOf('alice', ALL).pin(pinOf(cidOf(`${i}`))),
+  )
+  expect((await Promise.allSettled(pins)).filter(({ status }) => status === 'fulfilled')).toHaveLength(10)
+  const [, , last] = peers
+  await last.stop()
+  last.wipe('raft')
+  const { cluster } = await last.start()
+  expect(await cidsOf(cluster.viewOf('alice', ALL))).toHaveLength(10)
+  await eventually(async () => expect((await cluster.accounts.get('alice')).usage.pinned).toBe(10))
+})
+
+it('a CID has the highest replication that is asked for, also after a request for all peers has ended', async () => {
+  const [{ running }] = await LibraryPeer.three()
+  const { cluster } = running
+  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+  await alice.pin(pinOf(a, factors(1)))
+  await reaches(bob, (await bob.requests.create({ cid: a, ...factors(2) })).id, 'pinned')
+  expect(await cluster.pinGet(a)).toMatchObject({ ...factors(2), allocations: { length: 2 } })
+  await cluster.pin(pinOf(a, factors(-1)))
+  expect(await cluster.pinGet(a)).toMatchObject({ ...factors(-1), allocations: [] })
+  await cluster.unpin(a)
+  await bob.unpin(a)
+  expect(await cluster.pinGet(a)).toMatchObject({ ...factors(1), allocations: { length: 3 } })
+  await eventually(async () => {
+    await cluster.recover(a)
+    expect((await cluster.pinGet(a)).allocations).toHaveLength(1)
+  })
+  expect(await alice.pinGet(a)).toMatchObject(factors(1))
+})
+
+it('a revocation reaches every peer, and a peer without a leader stops accepting tokens', async () => {
+  const [first, second, third] = await LibraryPeer.three()
+  const { accounts } = first.running.cluster
+  await accounts.create('alice', {}, ROOT)
+  const revoked = await accounts.createToken({ account: 'alice', scopes: ALL })
+  const kept = await accounts.createToken({ account: 'alice', scopes: ALL })
+  await second.running.cluster.accounts.revokeToken(revoked.token)
+  const other = third.running.cluster.accounts
+  await eventually(() => expect(() => other.authenticate(revoked.token)).toThrow('revoked'))
+  expect(other.authenticate(kept.token).id).toBe(kept.id)
+  expect(() => other.authenticate(`${kept.token.slice(0, -8)}00000000`)).toThrow('not valid')
+  await Promise.all([first.stop(), second.stop()])
+  await eventually(() => third.running.cluster.peerStatus().role !== 'leader')
+  const later = systemClock.monotonic() + STALE_MAX_MS + 1
+  using _ = vi.spyOn(systemClock, 'monotonic').mockReturnValue(later)
+  expect(() => other.authenticate(kept.token)).toThrow(expect.objectContaining({ code: 'TOKENS_SUSPENDED' }))
+})
+
+it('the first account needs an authenticated user, and every member to be reachable', async () => {
+  const peers = await LibraryPeer.three()
+  const down = peers.find(({ running }) => !running.raft.isLeader)
+  const { accounts } = peers.find((peer) => peer !== down)?.running.cluster ?? {}
+  await expect(accounts?.create('alice')).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
+  await down?.stop()
+  await expect(accounts?.create('alice', {}, ROOT)).rejects.toThrow(`${down?.id} cannot be asked`)
+  expect(accounts?.isEnabled).toBe(false)
+})

@@ -1,0 +1,96 @@
+import { type AccountView, type AddOptions, pinOf } from '@cluster/interface'
+import { eventually, VirtualClock } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
+import { cidOf } from '../support/cids.ts'
+import { addOptions } from '../support/uploads.ts'
+import { account, cidsOf, flat, onePeer, reaches } from './support.ts'
+
+const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
+const KIB = 1_024
+
+/** Uploads distinct blocks of one KiB, and counts how many were read. */
+function upload(view: AccountView, blocks: number, seed: string, more: Partial<AddOptions> = {}) {
+  const read = { blocks: 0 }
+  async function* content() {
+    for (; read.blocks < blocks; read.blocks++) yield Buffer.alloc(KIB, `${seed} ${read.blocks} `)
+  }
+  async function* sources() {
+    yield { type: 'file', path: 'file', content: content() } as const
+  }
+  return Object.assign(Array.fromAsync(view.add(sources(), addOptions({ chunker: `size-${KIB}`, ...more }))), { read })
+}
+
+it('an upload stops at the limit, and what it had sent is not charged', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice', { bytes: 20 * KIB })
+  const tooLarge = upload(alice, 10_000, 'large')
+  await expect(tooLarge).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'bytes', limit: 20 * KIB } })
+  expect(tooLarge.read.blocks).toBeLessThan(100)
+  const [added] = await upload(alice, 15, 'small')
+  expect((await alice.requests.account()).usage).toMatchObject({ pins: 1, bytes: Number(added?.size) })
+  expect(await cidsOf(cluster)).toEqual([added?.cid])
+})
+
+it.each(['noPin', 'shard', 'local'])('an upload with %s, which would bypass the quota, is refused', async (option) => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  await expect(upload(alice, 1, 'x', { [option]: true })).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+  expect(ipfs.blocks.size).toBe(0)
+})
+
+it('a pin that turns out too large fails with that reason and is released, whatever its root declares', async () => {
+  const { cluster, ipfs } = await onePeer()
+  // The fake reads 10 bytes for each pin.
+  const alice = await account(cluster, 'alice', { bytes: 15 })
+  await reaches(alice, (await alice.requests.create({ cid: a })).id, 'pinned')
+  const { id } = await alice.requests.create({ cid: b })
+  await reaches(alice, id, 'failed')
+  expect((await alice.requests.get(id)).error).toMatch(/quota exceeded: the limit for bytes is 15/)
+  await eventually(() => ipfs.journal.includes(`unpin ${b}`))
+  expect([await cidsOf(cluster), (await alice.requests.account()).usage.bytes]).toEqual([[a], 10])
+})
+
+it('a download is stopped as soon as it exceeds the quota', async () => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice', { bytes: 1_000 })
+  ipfs.stuck.add(a)
+  const { id } = await alice.requests.create({ cid: a })
+  await eventually(async () => {
+    ipfs.progress.get(a)?.({ blocks: 2, bytes: 1_001 })
+    expect((await alice.requests.get(id)).status).toBe('failed')
+  })
+  expect(await cidsOf(cluster)).toEqual([])
+})
+
+it('the default replication is lowered to the quota, and a higher one is refused', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice', { replication: 2 })
+  expect(await alice.pin(pinOf(a))).toMatchObject({ replicationFactorMin: 1, replicationFactorMax: 2 })
+  const everywhere = pinOf(b, { replicationFactorMin: -1, replicationFactorMax: -1 })
+  await expect(alice.pin(everywhere)).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'replication' } })
+})
+
+it('a bulk change removes nothing after a pin has exceeded the quota', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice', { pins: 1 })
+  await alice.pin(pinOf(a))
+  async function* lines() {
+    yield { type: 'pin', pin: pinOf(b) } as const
+    yield { type: 'unpin', cid: a } as const
+  }
+  const results = await flat(alice.bulk?.(lines(), { maxRemovals: 1 }))
+  expect(results).toMatchObject([{ code: 'QUOTA_EXCEEDED' }, { error: expect.stringContaining('not removed') }])
+  expect(await cidsOf(alice)).toEqual([a])
+})
+
+it('the request rate allows a burst, then one request per interval, for each account', async () => {
+  const clock = new VirtualClock()
+  const rates = new RateLimiter(clock)
+  for (let i = 0; i < 10; i++) rates.take('alice', 2)
+  expect(() => rates.take('alice', 2)).toThrow(expect.objectContaining({ data: { limit: 2, retryAfterMs: 500 } }))
+  rates.take('bob', 2)
+  await clock.advance(500)
+  rates.take('alice', 2)
+  expect(() => rates.take('alice', 2)).toThrow('too many requests')
+})

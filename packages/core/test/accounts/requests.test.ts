@@ -1,0 +1,144 @@
+import {
+  type AccountView,
+  ADMIN_ACCOUNT,
+  nanosOf,
+  pinOf,
+  requestersOf,
+  SCOPES,
+  TrackerStatus,
+} from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
+import { describe, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'
+
+const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(cidOf) as [string, string, string, string]
+
+describe('a CID that several parties pin', () => {
+  it('keeps the name of each, and stays until the last has unpinned it', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    await alice.pin(pinOf(a, { name: 'hers' }))
+    await cluster.pin(pinOf(a, { name: 'own' }))
+    await bob.pin(pinOf(a, { name: 'his' }))
+    const names = [alice, bob, cluster].map(async (api) => (await api.pinGet(a)).name)
+    expect(await Promise.all(names)).toEqual(['hers', 'his', 'own'])
+    await alice.unpin(a)
+    expect(requestersOf(await cluster.unpin(a))).toEqual(['bob'])
+    await expect(cluster.unpin(a)).rejects.toMatchObject({ code: 'PIN_REQUESTED', data: { accounts: ['bob'] } })
+    await eventually(() => ipfs.pinned.has(a))
+    expect(ipfs.journal).not.toContain(`unpin ${a}`)
+    await bob.unpin(a)
+    await eventually(() => !ipfs.pinned.has(a))
+  })
+
+  it("outlives the expiry of the administrator's pin, and ends with that of the request", async () => {
+    const { cluster } = await onePeer({ settings: { cluster: { stateSyncIntervalMs: 20 } } })
+    const alice = await account(cluster, 'alice')
+    await alice.pin(pinOf(a))
+    await cluster.pin(pinOf(a, { name: 'own', expireAt: nanosOf(Date.now() + 1_000) }))
+    await eventually(async () => expect((await cluster.pinGet(a)).name).toBe(''))
+    await alice.pin(pinOf(a, { expireAt: nanosOf(Date.now() + 200) }))
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([]))
+    expect(await flat(alice.history?.())).toMatchObject([{ command: 'expire' }, { change: 'overwrite' }])
+  })
+})
+
+describe('an account', () => {
+  it('gets the same answers for the CID of another as for one that nobody has', async () => {
+    const { cluster } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const { id } = await alice.requests.create({ cid: a, name: 'secret' })
+    await reaches(alice, id, 'pinned')
+    const probes = (cid: string) =>
+      Promise.allSettled([
+        bob.pinGet(cid),
+        bob.status(cid).then(({ peerMap }) => [...peerMap]),
+        bob.unpin(cid),
+        bob.dagAt?.(`/ipfs/${cid}`),
+        bob.pinDryRun(pinOf(cid)).then((pin) => ({ ...pin, cid: '', timestamp: 0n })),
+      ]).then((all) => all.map((each) => (each.status === 'rejected' ? each.reason.code : each.value)))
+    expect(await probes(a)).toEqual(await probes(b))
+    const created = async (cid: string) => ({ ...(await bob.requests.create({ cid })), cid: '', id: '', createdAt: 0 })
+    expect(await created(a)).toEqual(await created(b))
+    await expect(bob.requests.remove(id)).rejects.toMatchObject({ code: 'REQUEST_NOT_FOUND' })
+    await alice.unpin(a)
+    expect(await flat(bob.history?.())).toEqual([])
+    const [{ operation = '' } = {}] = await flat(alice.history?.())
+    await expect(flat(bob.undo?.(operation))).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
+  })
+
+  it('follows only its own events', async () => {
+    const { cluster } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const since = cluster.stateAge().appliedIndex
+    await bob.pin(pinOf(a))
+    await cluster.pin(pinOf(b))
+    await alice.pin(pinOf(a, { name: 'hers' }))
+    await alice.unpin(a)
+    const seen = []
+    for await (const changes of alice.changes({ since })) if (seen.push(...changes) >= 2) break
+    expect(seen).toMatchObject([
+      { type: 'pin', pin: { name: 'hers' } },
+      { type: 'unpin', cid: a },
+    ])
+  })
+
+  it('cannot shorten a request with a token that may not unpin', async () => {
+    const { cluster } = await onePeer()
+    await (await account(cluster, 'alice')).pin(pinOf(a))
+    const job = cluster.viewOf('alice', ['pin'])
+    const pin = await job.pin(pinOf(a, { mode: 'direct', expireAt: nanosOf(Date.now() + 1_000) }))
+    expect(pin).toMatchObject({ mode: 'recursive', expireAt: undefined })
+    const lines = async function* () {
+      yield { type: 'unpin', cid: a } as const
+    }
+    expect(await flat(job.bulk?.(lines()))).toMatchObject([{ code: 'SCOPE_MISSING' }])
+    expect(await cidsOf(cluster.viewOf('alice', ALL))).toEqual([a])
+  })
+
+  it('sees a failure without the words of the peer, and the request recovers', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    ipfs.failingPins.set(a, new Error('dial 10.0.0.7 failed'))
+    const { id } = await alice.requests.create({ cid: a })
+    await reaches(alice, id, 'failed')
+    const [status] = (await alice.status(a)).peerMap.values()
+    expect(status).toMatchObject({ status: TrackerStatus.pinError, error: expect.not.stringContaining('10.0.0.7') })
+    ipfs.heal()
+    await cluster.recover(a)
+    await reaches(alice, id, 'pinned')
+  })
+})
+
+describe('a new version', () => {
+  it('of a request keeps the old content until it is pinned', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    const old = await alice.requests.create({ cid: a })
+    ipfs.stuck.add(b)
+    const next = await alice.requests.replace(old.id, { cid: b })
+    await reaches(alice, next.id, 'pinning')
+    expect([await cidsOf(alice), await cidsOf(cluster)]).toEqual([[b], [a, b].sort()])
+    ipfs.release(b)
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b]))
+  })
+
+  it('of a named pin displaces the oldest only once it is pinned, also without accounts', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const admin: AccountView = cluster.viewOf(ADMIN_ACCOUNT, SCOPES)
+    const set = (cid: string, keep?: number) => admin.requests.set({ cid, name: 'site' }, { keep })
+    const versions = async () => (await admin.requests.list({ name: 'site' })).requests.map(({ cid }) => cid)
+    await reaches(admin, (await set(a, 2)).id, 'pinned')
+    await reaches(admin, (await set(b)).id, 'pinned')
+    ipfs.stuck.add(c).add(d)
+    await set(c)
+    await reaches(admin, (await set(d)).id, 'pinning')
+    expect(await versions()).toEqual([d, c, b, a])
+    ipfs.release(d)
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c, d].sort()))
+    expect(await set(b)).toMatchObject({ status: 'pinned' })
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, d].sort()))
+    expect([await versions(), cluster.accounts.isEnabled]).toEqual([[b, d], false])
+  })
+})

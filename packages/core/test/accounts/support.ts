@@ -1,0 +1,46 @@
+import {
+  type AccountView,
+  type ClusterApi,
+  PinType,
+  type Quota,
+  type RequestStatus,
+  type Scope,
+} from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
+import { expect, onTestFinished } from 'vitest'
+import { createPeer, type PeerOptions } from '../../src/index.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+
+export const ROOT = { by: { user: 'root', address: undefined } }
+export const ALL: readonly Scope[] = ['read', 'pin', 'unpin', 'add']
+
+type Api = Required<Pick<ClusterApi, 'accounts' | 'viewOf'>>
+
+/** A cluster of one peer, in memory. */
+export async function onePeer(options: Partial<PeerOptions> = {}) {
+  const ipfs = new FakeIpfs()
+  const peer = await createPeer({ ipfs, ...options })
+  onTestFinished(() => peer.stop())
+  return { ...peer, ipfs }
+}
+
+export async function account(cluster: Api, name: string, quota: Quota = {}): Promise<AccountView> {
+  await cluster.accounts.create(name, quota, ROOT)
+  return cluster.viewOf(name, ALL)
+}
+
+export const flat = async <T>(chunks: AsyncIterable<readonly T[]> | undefined): Promise<T[]> =>
+  (await Array.fromAsync(chunks ?? [])).flat()
+
+export const cidsOf = async (api: ClusterApi): Promise<string[]> =>
+  (await flat(api.pins(PinType.all))).map(({ cid }) => cid).sort()
+
+export const reaches = (view: AccountView, id: string, status: RequestStatus) =>
+  eventually(async () => expect(await view.requests.get(id)).toMatchObject({ status }))
+
+export async function* once(text: string | Uint8Array): AsyncGenerator<Uint8Array> {
+  yield Buffer.from(text)
+}
+
+export const backupOf = async (api: ClusterApi): Promise<string> =>
+  (await Array.fromAsync(api.backup?.() ?? [])).join('')
