@@ -119,7 +119,7 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
     },
     'ipfs-cluster-service upgrade-check': async (line) => {
       const report = await service(first, line)
-      expect(report).toMatch(/PASS {2}data: .* has format 2/)
+      expect(report).toMatch(/PASS {2}data: .* has format 3/)
       expect(report).toMatch(/PASS {2}peers: 3 of 3 are up/)
     },
     'ipfs-cluster-service status --wait 5m': async () => {
@@ -172,7 +172,7 @@ it('a peer backs up and migrates data in format 1', async () => {
     QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6: 'one',
     QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg: 'two',
   })
-  const backup = join(peer.setup.folder, 'raft.before-2.backup')
+  const backup = join(peer.setup.folder, 'raft.before-3.backup')
   expect((await readFile(backup, 'utf8')).trimEnd().split('\n')).toHaveLength(3)
   expect(await peer.stop()).toBe(0)
   peer.start({ env: peer.initEnv })

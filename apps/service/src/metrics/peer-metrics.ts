@@ -3,6 +3,7 @@ import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES } from '@cluster/interface'
 import type { RequestRecord } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
+import { registerAccountGauges } from './account-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerPinGauges } from './pin-gauges.ts'
 
@@ -54,6 +55,7 @@ export class PeerMetrics {
   follow({ cluster, session }: Peer, host: Pick<Host, 'getConnections' | 'peerId'>): void {
     collectDefaultMetrics({ register: this.#registry })
     registerPinGauges(this.#registry, { state: session.pinset, cluster })
+    registerAccountGauges(this.#registry, cluster)
     this.#ipfs(cluster, host.peerId.toString())
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
     this.#gauge('network_streams', 'Open streams on connections to other peers', () =>

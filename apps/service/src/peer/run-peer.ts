@@ -18,6 +18,7 @@ import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
+import { lateAccounts } from './late-accounts.ts'
 import { lateApi } from './late-api.ts'
 import { createNetwork, type Network } from './network.ts'
 import { metricsOf, tracingOf } from './observability.ts'
@@ -100,7 +101,8 @@ async function startDaemonPeer(
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
-  const late = lateApi(live && { reloadConfig: () => live.reload() })
+  const early = lateAccounts(join(configFolder, 'accounts.enabled'), logger.child('cluster'))
+  const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
     self: identity.id,
@@ -147,6 +149,7 @@ async function startDaemonPeer(
   })
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
+  early.open(peer.cluster.accounts, peer.ready)
   late.open(peer.cluster)
   metrics?.follow(peer, network.host)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }

@@ -1,6 +1,6 @@
 import { UsageError } from '@cluster/cli'
 import { type CrdtFolder, CrdtState, importState } from '@cluster/consensus-crdt'
-import { decodePinRecord, exportPins, levelStores, PinState } from '@cluster/core'
+import { decodePinRecord, exportPins, levelStores, PinState, withoutAccounts } from '@cluster/core'
 import { isClusterError, type Logger, type StateReader } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
@@ -8,6 +8,8 @@ import { markData, rejectNewerData } from '../upgrade/format-marker.ts'
 
 /** How many replaced directories are kept: the default of raft's `backups_rotate`. */
 const BACKUPS = 6
+const NEEDS_RAFT =
+  'the input has accounts or named pins, which need raft. To keep only their content, start this peer and run `ipfs-cluster-ctl pin import FILE`'
 
 /** Opens the data of a stopped peer. Returns undefined if there is none, because opening would create it. */
 export async function openCrdtState(folder: CrdtFolder, logger: Logger): Promise<CrdtState | undefined> {
@@ -59,7 +61,7 @@ export async function replaceCrdtState(
   logger: Logger,
 ): Promise<void> {
   const pins = async function* () {
-    for await (const some of records) yield some.map((record) => decodePinRecord(record))
+    for await (const some of withoutAccounts(records, NEEDS_RAFT)) yield some.map((record) => decodePinRecord(record))
   }
   await importState({ folder, clock: systemClock, logger, backups: BACKUPS }, pins())
   await markData(folder)

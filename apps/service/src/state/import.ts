@@ -1,6 +1,7 @@
 import { importPins, type PinOverrides } from '@cluster/core'
 import { ClusterError, type ErrorData, isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
+import { withRequestFactors } from './request-factors.ts'
 import { storedStateOf } from './stored-state.ts'
 
 /** Options that, if set, override those of every imported pin. */
@@ -26,11 +27,18 @@ export async function importState(request: ImportRequest): Promise<number> {
   const { peer, input, name, overrides, allowEmpty, logger } = request
   let count = 0
   const pins = async function* () {
-    for await (const records of importPins(input, { file: name, overrides: given(overrides), limitsSize: true })) {
-      count += records.length
-      yield records
+    const { allocations: _, ...factors } = given(overrides)
+    const options = { file: name, overrides: given(overrides), limitsSize: true, withAccounts: true }
+    let lines = 0
+    for await (const records of importPins(input, options)) {
+      lines += records.length
+      yield records.map((record) => {
+        const changed = withRequestFactors(record, (request) => ({ ...request, ...factors }))
+        count += Number(changed === undefined)
+        return changed ?? record
+      })
     }
-    if (count === 0 && !allowEmpty)
+    if (lines === 0 && !allowEmpty)
       throw new ClusterError('BAD_REQUEST', {
         why: `${name}: it contains no pins. If that is intended, add --allow-empty`,
       })

@@ -24,7 +24,10 @@ export function parseFactors(min: number | undefined, max: number | undefined): 
  * needed to keep min <= max. A pin that is replicated to all peers is left unchanged, because that setting works for
  * any cluster size.
  */
-export function withFactors(pin: Pin, { min, max }: Factors): Pin {
+export function withFactors<T extends Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>>(
+  pin: T,
+  { min, max }: Factors,
+): T {
   if (pin.replicationFactorMin <= 0) return pin
   const replicationFactorMin = min ?? Math.min(pin.replicationFactorMin, max ?? Number.POSITIVE_INFINITY)
   const replicationFactorMax = max ?? Math.max(pin.replicationFactorMax, replicationFactorMin)

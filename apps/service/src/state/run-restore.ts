@@ -1,7 +1,14 @@
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
 import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
-import { errorText, isClusterError, type Logger, type Pin } from '@cluster/interface'
+import {
+  BACKUP_FORMAT_WITH_ACCOUNTS,
+  errorText,
+  isClusterError,
+  type Logger,
+  ownPinOf,
+  type Pin,
+} from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { checkBackup, checked } from '@cluster/runtime/backup'
 import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
@@ -9,9 +16,13 @@ import type { Session } from '../commands/base-command.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
+import { withRequestFactors } from './request-factors.ts'
 import { type Factors, RestoreNotes, withFactors } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
+
+const ACCOUNTS_NOTE =
+  'its accounts, tokens and pin requests are restored too. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
 
 export interface RestoreCommand {
   session: Session
@@ -34,10 +45,11 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
   await using backup = await during('reading the backup', () => openRereadable(file, () => input))
   if (backup.isStdin && !isDryRun && !session.force)
     throw new UsageError('cannot prompt for confirmation while reading the backup from stdin. Fix: add --force')
-  const { pins, time } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
+  const { pins, time, format } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
   await withStoppedPeer(session, say, async (peer) => {
     const summary = await during('reading the backup', () => preview(command, peer, backup))
     output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
+    if (format === BACKUP_FORMAT_WITH_ACCOUNTS) output.write(`${ACCOUNTS_NOTE}\n`)
     if (isDryRun) return
     if (!(session.force || (await confirm(command))))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
@@ -86,10 +98,18 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
  * after the first check.
  */
 async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
-  for await (const records of importPins(checked(backup.read(), backup.name), { file: backup.name }))
-    yield factors === undefined
-      ? records
-      : records.map((record) => encodePinRecord(withFactors(decodePinRecord(record), factors)))
+  for await (const records of importPins(checked(backup.read(), backup.name), {
+    file: backup.name,
+    withAccounts: true,
+  }))
+    yield factors === undefined ? records : records.map((record) => changeFactors(record, factors))
+}
+
+function changeFactors(record: Uint8Array, factors: Factors): Uint8Array {
+  const changed = withRequestFactors(record, (request) => withFactors(request, factors))
+  if (changed !== undefined) return changed
+  const pin = decodePinRecord(record)
+  return encodePinRecord(withFactors(ownPinOf(pin) ?? pin, factors))
 }
 
 async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable<readonly Pin[]>) {

@@ -13,8 +13,9 @@ type Folder = ConsensusMode['folder']
 /**
  * The version of the on-disk format. It is incremented whenever earlier releases can no longer read the data. For raft,
  * format 1 is that of the first release, which writes no marker file. Format 2 adds the cluster id to the log.
+ * Format 3 adds account commands to the log, and rows and indexes to the pinset.
  */
-export const currentFormat = (folder: Folder): number => (folder instanceof RaftFolder ? 2 : 1)
+export const currentFormat = (folder: Folder): number => (folder instanceof RaftFolder ? 3 : 1)
 
 /** The content of the marker file next to the data directory. */
 const FormatMarker = z.object({ format: z.int().positive(), version: z.string() })

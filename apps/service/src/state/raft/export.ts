@@ -1,4 +1,4 @@
-import { exportPins, lastApplied, levelStores, PinState, type RaftFolder, withLogTail } from '@cluster/core'
+import { lastApplied, levelStores, linesWithLogTail, PinState, type RaftFolder } from '@cluster/core'
 import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type Index, type RaftStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
@@ -36,7 +36,7 @@ export async function* raftLines(
     try {
       if (snapshot !== undefined && snapshot.index > state.appliedIndex()) await restore(state, storage, snapshot)
       await applyUntil(committed, state, entries)
-      yield* exportPins(withLogTail(state.records(), state.appliedIndex(), entries, logger))
+      yield* linesWithLogTail(state, entries, logger)
     } finally {
       await state.close()
     }

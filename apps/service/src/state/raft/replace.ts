@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { lastApplied, levelStores, PinState, type RaftFolder, teeToSnapshot } from '@cluster/core'
+import { importRecords, lastApplied, levelStores, PinState, type RaftFolder } from '@cluster/core'
 import type { Logger, PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
@@ -63,10 +63,7 @@ async function buildState(
     const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
     const sink = await storage.createSnapshot(meta)
     try {
-      await state.replaceWith(
-        meta.index,
-        teeToSnapshot(pins, (bytes) => sink.write(bytes)),
-      )
+      await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes))
     } catch (err) {
       await sink.abort()
       throw err
