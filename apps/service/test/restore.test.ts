@@ -70,7 +70,7 @@ describe('data on disk', () => {
     }
     expect(await restore([lineOf(B, 'b')])).toContain('The current state cannot be read: ')
     expect(await pins()).toEqual([`${B} b`])
-    expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":2,/)
+    expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":3,/)
   })
 
   it('from an older version is upgraded after its pins are backed up', async () => {

@@ -52,7 +52,7 @@ it('rejects a backup that is truncated anywhere or has a changed byte', async ()
 })
 
 it('rejects a backup from a newer version and names the fix', async () => {
-  const newer = Buffer.from('{"backup":{"format":2,"more":1}}\n')
+  const newer = Buffer.from('{"backup":{"format":3,"more":1}}\n')
   await expect(checkBackup(from([newer]), 'b')).rejects.toThrow('use the version that wrote it')
 })
 

@@ -13,6 +13,7 @@ export interface LoadOptions {
   readonly url: string
   readonly method?: 'GET' | 'POST'
   readonly connections: number
+  readonly authorization?: string
   /** The load stops after this time, after `count` requests, or when `signal` aborts. */
   readonly seconds?: number
   readonly count?: number
@@ -34,6 +35,7 @@ export async function load(options: LoadOptions): Promise<Load> {
   const from = performance.now()
   const { seconds: limit = Number.POSITIVE_INFINITY, count = Number.POSITIVE_INFINITY } = options
   const isDone = () => performance.now() > from + limit * 1000 || next >= count || options.signal?.aborted === true
+  const credentials = options.authorization === undefined ? '' : `Authorization: ${options.authorization}\r\n`
   const exchange = async () => {
     const { hostname, port } = new URL(options.url)
     const socket = connect(Number(port), hostname).setNoDelay()
@@ -43,7 +45,7 @@ export async function load(options: LoadOptions): Promise<Load> {
     const send = () => {
       sent = performance.now()
       socket.write(
-        `${options.method ?? 'GET'} ${options.path(next++)} HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n`,
+        `${options.method ?? 'GET'} ${options.path(next++)} HTTP/1.1\r\nHost: bench\r\n${credentials}Content-Length: 0\r\n\r\n`,
       )
     }
     socket.setEncoding('latin1').on('data', (text: string) => {

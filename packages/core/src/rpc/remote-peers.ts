@@ -22,8 +22,8 @@ export interface RemotePeers extends Callers<PeerMethods> {
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   /** Resolves to undefined if the peer lacks the method. */
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
-  logCommands?(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
-  accountSupport?(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
+  logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
+  accountSupport(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */

@@ -44,6 +44,8 @@ export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
   completed<RemotePeers>(remote, {
     info: (peer, options) => remote.id(peer, options),
     logEntries: async () => undefined,
+    logCommands: () => Promise.reject(lacking('Consensus.LogCommands')),
+    accountSupport: async () => 'earlier',
   })
 
 export const completeLocalPeer = (local: SuppliedLocalPeer): LocalPeer =>
