@@ -88,7 +88,7 @@ export async function pinList(
 
 /** Unpins the CIDs and paths on stdin, once all lines are known to be valid. */
 export async function unpinList(
-  { client, out }: Session,
+  { client, out, caller }: Session,
   { isConfirmed, ...options }: BulkOptions & { readonly isDryRun: boolean; readonly isConfirmed: boolean },
 ): Promise<void> {
   const { isDryRun, purges } = options
@@ -100,10 +100,12 @@ export async function unpinList(
   async function* changes(): AsyncGenerator<BulkPathChange> {
     for await (const { path } of paths()) yield { type: 'unpin', path }
   }
+  const isAccount = (await caller())?.account !== undefined
   const confirm = isDryRun || isConfirmed ? undefined : terminalConfirm({ readsStdin: true })
   if (confirm !== undefined) await confirmRemovals(client.bulk(changes(), { isDryRun: true }), confirm, purges)
   await printSteps(failingIfNeverPinned(client.bulk(changes(), { ...options, command: 'unpin' }), client), out, {
     isDryRun,
+    isAccount,
     summary: ({ remove, keep, failed }) =>
       `${remove} ${isDryRun ? 'to be ' : ''}unpinned, ${keep > 0 ? `${keep} already unpinned, ` : ''}${failed} failed`,
   })

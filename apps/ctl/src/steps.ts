@@ -67,6 +67,7 @@ function beforeSignal(report: () => void): Disposable {
 
 export interface StepsOptions {
   readonly isDryRun: boolean
+  readonly isAccount?: boolean
   summary(counts: StepCounts): string
   /** Counts the failures that are not among the steps, such as invalid lines. It is called after the last step. */
   readonly otherFailures?: () => number
@@ -80,7 +81,7 @@ export interface StepsOptions {
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
   out: Output,
-  { isDryRun, summary, otherFailures }: StepsOptions,
+  { isDryRun, isAccount, summary, otherFailures }: StepsOptions,
 ): Promise<void> {
   const tally = new Tally()
   const reportIncomplete = () => {
@@ -108,7 +109,7 @@ export async function printSteps(
   const operation = tally.isUndoable ? tally.operation : undefined
   if (tally.lacksUndo || (!isDryRun && counts.remove > 0 && operation === undefined))
     process.stderr.write(`${NOT_RECORDED}\n`)
-  if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld)}\n`)
+  if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld, isAccount)}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, operation }))
   else
     out.line(

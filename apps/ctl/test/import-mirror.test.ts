@@ -319,9 +319,9 @@ describe('pins that accounts request', () => {
     withRequesters({ ...own, replicationFactorMax: 2 }, ['alice'], own),
   ]
   const accountLines = lines([
-    { account: { name: 'alice' } },
-    { token: { account: 'alice' } },
-    { request: { account: 'alice', cid: C }, allocations: [] },
+    { account: { name: 'alice', createdAt: 1, quota: {} } },
+    { token: { createdAt: 1, account: 'alice' } },
+    { request: { createdAt: 1, account: 'alice', cid: C }, allocations: [] },
   ])
   const backup = accountLines + requested.map((pin) => `${ROUTES.plan.answer.codec.encode(pin)}\n`).join('')
   const listing = requested.map((pin) => `${pinText(pin)}\n`).join('')

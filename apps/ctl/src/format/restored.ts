@@ -77,8 +77,10 @@ export const adviceLines = ({ expired, under_replicated: underReplicated }: Step
 export const NOT_RECORDED =
   'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'
 
-export const unheldWarning = (pins: number): string =>
-  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on peers running Go or an earlier release, and can be garbage-collected immediately`
+export function unheldWarning(pins: number, isAccount = false): string {
+  const why = isAccount ? 'belongs to an account' : 'is on peers running Go or an earlier release'
+  return `warning: no grace period for ${countOf(pins, 'pin')}: the content ${why}, and can be garbage-collected immediately`
+}
 
 export const undoHint = (operation: string): string =>
   `To restore the removed and changed pins: ipfs-cluster-ctl undo ${escapeForTerminal(operation)}`

@@ -1,4 +1,4 @@
-import { decodeText, errorText, isObject, ObjectReader, type Pin, pinTypeOf } from '@cluster/interface'
+import { decodeText, errorText, isAccountLine, isObject, ObjectReader, type Pin, pinTypeOf } from '@cluster/interface'
 import { isCidLike, mentionsCid } from './cid-search.ts'
 import { jsonObjects, type Read, toPin } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
@@ -111,11 +111,11 @@ const ACCOUNTS_SKIPPED =
   'skipping the accounts, tokens and pin requests of the backup: "ipfs-cluster-ctl restore" brings them back. ' +
   "Their content is pinned as the administrator's, unless accounts request it in this cluster"
 
-/** Whether an object is one of the lines with which the backup of a cluster with accounts starts. */
-function isAccountLine({ account, token, request, allocations: _, ...others }: Fields): boolean {
-  if (Object.keys(others).length > 0) return false
+/** Other exports may have the same keys, as in `{"token":{"image":CID}}`, but not the same fields. */
+const isAccountRecord = (object: Fields): boolean => {
+  const [record] = Object.values(object)
   return (
-    (isObject(account) && 'name' in account) || [token, request].some((each) => isObject(each) && 'account' in each)
+    isAccountLine(object) && isObject(record) && 'createdAt' in record && ('quota' in record || 'account' in record)
   )
 }
 
@@ -152,7 +152,7 @@ class JsonWalk {
   }
 
   *#object(at: string, object: Fields): Generator<Read<Pin>> {
-    if (isAccountLine(object)) return this.#layout.warn(ACCOUNTS_SKIPPED)
+    if (isAccountRecord(object)) return this.#layout.warn(ACCOUNTS_SKIPPED)
     if ('cid' in object && isExported(object)) return yield* this.#exported(at, object)
     const fields = fieldsIn(object)
     const isPin = fields.some((field) => keyOf(field[0]) === 'cid' || holdsCid(field))

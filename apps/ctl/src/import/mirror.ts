@@ -23,6 +23,8 @@ export interface MirrorDeps {
   readonly source: MirrorSource
   readonly dryRun: boolean
   readonly purges: boolean
+  /** Whether the target is an account instead of the whole cluster. */
+  readonly isAccount: boolean
   readonly isFollowing: boolean
   /**
    * Asks the user to confirm the removals. Undefined if no confirmation is needed. Only the first pass asks, so that
@@ -128,7 +130,7 @@ export class Mirror {
     } finally {
       if (operation !== undefined) log(undoHint(operation))
       else if (progress.tally.unpinned > 0) log(NOT_RECORDED)
-      if (unheld > 0) log(unheldWarning(unheld))
+      if (unheld > 0) log(unheldWarning(unheld, this.#deps.isAccount))
     }
   }
 

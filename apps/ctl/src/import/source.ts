@@ -98,9 +98,3 @@ export async function* withLocalAllocations(
     } else yield next
   }
 }
-
-/** Yields the pins of a source for an account, which neither sees the peers nor chooses among them. */
-export async function* withoutAllocations(source: PinSource): AsyncGenerator<Read<Pin>> {
-  for await (const next of source.pins())
-    yield 'value' in next ? { ...next, value: { ...next.value, allocations: [], userAllocations: [] } } : next
-}

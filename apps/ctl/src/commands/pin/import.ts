@@ -87,9 +87,8 @@ is safe to interrupt: run it again to resume.`
       throw new ClientError('', `--follow cannot be used with ${dryRun ? '--dry-run' : 'a file'}`)
     if (flags.purge && !flags.mirror)
       throw new ClientError('', '--purge needs --mirror, because an import without --mirror unpins nothing')
-    const { Importer, Mirror, openSource, Progress, withLocalAllocations, withoutAllocations, Report } = await import(
-      '../../import/index.ts'
-    )
+    const { hidingFailed, Importer, Mirror, openSource, Progress, withLocalAllocations, withoutAllocations, Report } =
+      await import('../../import/index.ts')
     const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
     const source = openSource(from, {
       location: args.source,
@@ -104,7 +103,8 @@ is safe to interrupt: run it again to resume.`
     const report = new Report(out, dryRun)
     const warnOnce = (text: string) => report.log(`warning: ${text}`)
     const deps = {
-      ...{ client, dryRun, isFollowing: follow, now: () => this.now() },
+      ...{ dryRun, isAccount, isFollowing: follow, now: () => this.now() },
+      client: isAccount ? await hidingFailed(client) : client,
       source: {
         pins: () => (isAccount ? withoutAllocations(source) : withLocalAllocations(source, client.peers(), warnOnce)),
         has: source.has,
