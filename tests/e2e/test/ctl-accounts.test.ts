@@ -1,0 +1,119 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { TestCluster } from '../src/cluster.ts'
+import { CTL, runCommand } from '../src/command.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf } from '../src/pins.ts'
+
+let cluster: TestCluster
+
+/** Returns a function that runs command lines through a peer, with the given variables. */
+function clientOf({ restUrl }: Peer, env: Record<string, string>) {
+  const run = (line: string, stdin = '') =>
+    runCommand(CTL, ['--host', restUrl, '--force-http', ...line.split(' ')], { env, stdin, cwd: cluster.folder })
+  const ok = async (line: string, stdin = '') => {
+    const { code, stdout, stderr } = await run(line, stdin)
+    expect(code, `${line}: ${stdout}${stderr}`).toBe(0)
+    return stdout.trim()
+  }
+  return Object.assign(ok, { run })
+}
+
+type Client = ReturnType<typeof clientOf>
+let admin: Client
+/** Creates a token, and returns a client that uses it through the other peer. */
+let withToken: (words: string) => Promise<Client>
+
+beforeAll(async () => {
+  cluster = await TestCluster.create()
+  const [first, second] = await cluster.addPeers(2)
+  if (!first || !second) throw new Error('expected two peers')
+  await first.configure({ 'api.restapi.basic_auth_credentials': { root: 'password' } })
+  await cluster.startFixed()
+  admin = clientOf(first, { CLUSTER_CREDENTIALS: 'root:password' })
+  withToken = async (words) => clientOf(second, { IPFS_CLUSTER_TOKEN: await admin(`tokens create ${words}`) })
+  expect((await admin.run('accounts create alice')).stderr).toContain('anonymous access has ended')
+})
+afterAll(() => cluster[Symbol.asyncDispose]())
+
+async function upload(client: Client, text: string, flags = '--wait'): Promise<string> {
+  const name = cidOf(text)
+  await writeFile(join(cluster.folder, name), text)
+  return client(`add -Q --cid-version 1 ${flags} ${name}`)
+}
+const undoIn = (text: string): string => /undo \w+/.exec(text)?.[0] ?? 'no undo'
+
+it('an account adds, reads, unpins and undoes with its token, until that is revoked', async () => {
+  const alice = await withToken('alice --expire-in 90d --label laptop')
+  const cid = await upload(alice, 'notes')
+  expect(await alice(`cat ${cid}`)).toBe('notes')
+  expect(await alice(`status --wait ${cid}`)).toContain(': PINNED')
+  expect(await alice(`pin rm --wait ${cid}`)).toContain(': UNPINNED')
+  const [operation] = (await alice('history')).split(' ')
+  expect(await alice(`undo ${operation}`)).toMatch(/1 (pin restored|added)/)
+  expect(await alice('pin ls')).toContain(cid)
+  expect(await alice('pin rm -', `${cid}\n`)).toContain('1 unpinned, 0 failed')
+  const [, id] = /Token: (\w+) \| alice \| laptop \| ACTIVE/.exec(await alice('accounts show')) ?? []
+  expect(await admin(`tokens revoke ${id}`)).toContain('REVOKED')
+  await expect.poll(async () => (await alice.run('pin ls')).stdout, { timeout: 10_000 }).toContain('was revoked')
+})
+
+it('a token without the scope read writes, but refuses to start what it cannot finish', async () => {
+  expect(await admin.run('accounts create ci')).toMatchObject({ code: 0, stderr: '' })
+  const cid = await upload(await withToken('ci --scopes add'), 'build', '--name build')
+  const pinner = await withToken('ci --scopes pin')
+  expect(await pinner(`pin add --name renamed ${cid}`)).toContain(`${cid} | renamed | PIN`)
+  expect(await pinner.run(`pin add --wait ${cidOf('other')}`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('needs a token with the scope "read"'),
+  })
+  expect(await admin('--account ci requests ls --count')).toBe('1')
+  expect(await admin.run('tokens create nobody')).toMatchObject({ code: 2, stdout: '' })
+})
+
+it('--wait fails with the quota that a pin exceeds, and an import keeps to the rate', async () => {
+  const cid = await upload(admin, 'x'.repeat(2_000))
+  await admin('accounts create small --max-bytes 1kB --max-rate 10')
+  const small = await withToken('small')
+  for (const line of [`pin add --wait ${cid}`, `status --wait ${cid}`])
+    expect(await small.run(line), line).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Cause: quota exceeded'),
+    })
+  const pins = Array.from({ length: 25 }, (_, n) => ({ cid: cidOf(`${n}`), allocations: [cluster.peers[0]?.id] }))
+  expect(await small('pin import -', JSON.stringify(pins))).toContain('25 pinned, 0 unchanged, 0 failed')
+  await admin('accounts rm --force small')
+})
+
+it('a named pin keeps its newest versions, separately for each account', async () => {
+  const [one, two, three] = await Promise.all(['1', '2', '3'].map((text) => upload(admin, `site ${text}`)))
+  const alice = await withToken('alice')
+  await admin(`pin set site ${one}`)
+  for (const cid of [one, two, three]) expect(await alice(`pin set site ${cid} --keep 2 --wait`)).toContain('PINNED')
+  expect([await alice('pin get site'), await admin('pin get site')]).toEqual([three, one])
+  await expect.poll(() => alice('pin versions -q site'), { timeout: 10_000 }).toBe(`${three}\n${two}`)
+})
+
+it("an administrator's commands leave requests alone, and restore a removed account", async () => {
+  await admin('accounts create bob')
+  const cid = await upload(admin, 'shared')
+  await admin(`--account bob pin add ${cid}`)
+  expect(await admin(`pin ls ${cid}`)).toMatch(/Metadata: no .* Also requested by: bob$/)
+  expect(await admin.run(`pin rm --wait ${cid}`)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('stays pinned for the requests of accounts (bob)'),
+  })
+  await admin('backup pins.backup')
+  expect(await admin.run('pin import --mirror pins.backup')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/ 0 pinned, \d+ unchanged, 0 failed/),
+    stderr: expect.stringContaining('restore" brings them back'),
+  })
+  const removal = await admin('accounts rm --force bob')
+  expect(await admin('restore --dry-run pins.backup')).toMatch(/^add +account bob\n[\s\S]*\(request of bob\)/m)
+  expect(await admin(undoIn(removal))).toContain('Accounts: 1 added\nPin requests: 1 added')
+  const [id] = (await admin(`requests ls --cid ${cid}`)).split(' ')
+  expect(await admin(`requests rm ${id}`)).toContain(cid)
+  expect(await admin('accounts ls')).toContain('bob | Pins: 0 of unlimited')
+})
