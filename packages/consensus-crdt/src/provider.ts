@@ -101,6 +101,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
     const { clock, logger } = this.#context
     const state = await CrdtState.open({ folder, journal, clock, logger })
     const { store, pinset } = state
+    void pinset.buildIndex()
     const failed = Promise.withResolvers<unknown>()
     const peers = this.#peerSet(() => presentPeers?.(this.#settings.peersetMetric) ?? NOBODY)
     let running: Running | undefined

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { type Pin, pinOf, storedPinJson } from '@cluster/interface'
+import { type Pin, type PinCriteria, pinOf, storedPinJson } from '@cluster/interface'
 import { type Entry, EntryType } from '@cluster/raft'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
@@ -60,8 +60,17 @@ const root = await mkdtemp(join(tmpdir(), 'pin-state-bench-'))
 const logger = new MemoryLogger()
 const delay = monitorEventLoopDelay({ resolution: 1 })
 try {
-  for (const batch of [1, 64, 256]) {
-    const state = await PinState.open({ stores: levelStores(join(root, `apply-${batch}`)), clock: systemClock, logger })
+  for (const [batch, isNamed] of [
+    [1, true],
+    [64, true],
+    [256, true],
+    [256, false],
+  ] as const) {
+    const state = await PinState.open({
+      stores: levelStores(join(root, `apply-${batch}-${isNamed}`)),
+      clock: systemClock,
+      logger,
+    })
     const entries: Entry[] = []
     const total = batch === 1 ? APPLIED / 10 : APPLIED
     for (let n = 0; n < total; n++) {
@@ -69,12 +78,12 @@ try {
         index: n + 1,
         term: 1,
         type: EntryType.command,
-        data: encodeLogOp({ type: 'pin', pin: pinAt(n) }),
+        data: encodeLogOp({ type: 'pin', pin: isNamed ? pinAt(n) : { ...pinAt(n), name: '' } }),
       })
     }
     const from = started()
     for (let at = 0; at < entries.length; at += batch) await state.apply(entries.slice(at, at + batch))
-    report(`apply, batches of ${batch}`, total, from)
+    report(`apply, ${isNamed ? 'batches of' : 'unnamed,'} ${batch}`, total, from)
     await state.close()
   }
 
@@ -126,6 +135,7 @@ try {
     state.replaceWith(2, importPins(createReadStream(file, { highWaterMark: 256 * 1024 }), { file })),
   )
   if (state.count !== PINS) throw new Error(`${state.count} pins instead of ${PINS}`)
+  await timed('index', () => state.buildIndex())
   await timed('export', async () => {
     const to = createWriteStream(join(root, 'export.jsonl'))
     for await (const text of exportPins(state.records())) if (!to.write(text)) await once(to, 'drain')
@@ -135,6 +145,21 @@ try {
   await timed('listing', async () => {
     for await (const _ of state.list());
   })
+  const { timestamp: middle = 0n } = pinAt(PINS >> 1)
+  const { timestamp: recent } = pinAt(PINS - 100)
+  const searches: Record<string, PinCriteria> = {
+    'a name': { name: 'pin-7' },
+    'missing metadata': { metadata: [['key', 'value']] },
+    '1,000 seconds': { since: middle, until: middle + 999_000_000_000n },
+    'the newest 100': { oldestWanted: () => recent },
+    'missing text': { text: 'no such' },
+    'missing CID text': { text: 'nosuchcid' },
+  }
+  for (const [what, criteria] of Object.entries(searches)) {
+    const from = performance.now()
+    for await (const _ of state.list({ criteria }));
+    console.log(`search: ${what.padEnd(16)} ${(performance.now() - from).toFixed(1).padStart(7)} ms`)
+  }
   const snapshotFile = join(root, 'snapshot')
   await timed('snapshot', async () => {
     const snapshot = await state.snapshot()
@@ -165,6 +190,7 @@ try {
   await timed('digest of old data', async () => {
     while (state.digestAt(9) === undefined) await setTimeout(1)
   })
+  await state.buildIndex()
   for (const type of ['pin', 'unpin'] as const) {
     const first = state.appliedIndex() + 1
     const entries: Entry[] = Array.from({ length: APPLIED }, (_, n) => ({

@@ -194,6 +194,7 @@ export type {
   Monitor,
   PeerAddresses,
   PinCallOptions,
+  PinCriteria,
   PinListOptions,
   PinLocalOptions,
   PinOwner,

@@ -19,18 +19,41 @@ import type {
   RepoStat,
 } from './peer.ts'
 import type { PeerStatus, StateAge } from './peer-status.ts'
-import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin } from './pin.ts'
+import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin, UnixNanos } from './pin.ts'
 import type { ReplicaApi } from './replicas.ts'
 import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
 import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
 import type { PinsetCheck, VerifyOptions } from './verify.ts'
 
-/** Where a pin listing starts. */
+/**
+ * Which pins the caller of a listing is looking for. This is a hint that lets the listing use an index. It yields every
+ * pin that meets all criteria, but may yield others too, so the caller still has to filter.
+ */
+export interface PinCriteria {
+  /** The whole name, in any case. */
+  readonly name?: string | undefined
+  /** Keys with their exact values. */
+  readonly metadata?: readonly (readonly [string, string])[] | undefined
+  /** The earliest and latest creation time, inclusive. A pin without one counts as created at 0. */
+  readonly since?: UnixNanos | undefined
+  readonly until?: UnixNanos | undefined
+  /** Part of the name, the CID, or a metadata key or value, in any case. */
+  readonly text?: string | undefined
+  /**
+   * For a caller that wants only the newest pins, and accepts them in any order. Returns the creation time before which
+   * it needs no more pins, given those that it has received.
+   */
+  readonly oldestWanted?: (() => UnixNanos | undefined) | undefined
+}
+
+/** Where a pin listing starts, and what it may leave out. */
 export interface ListOptions extends AbortOptions {
   /** Start after this CID. */
   readonly after?: CidText
   /** Number of pins to skip. Skipped pins are not decoded, which is several times faster. */
   readonly skip?: number
+  /** Has no effect together with `skip`, which counts all pins. */
+  readonly criteria?: PinCriteria
 }
 
 export interface PinListOptions extends ListOptions {

@@ -9,12 +9,15 @@ import { splitRowRecord } from './rows.ts'
 import { Meta, type StoreMeta } from './store-meta.ts'
 import type { Level } from './stores.ts'
 
-/** The layout of a store: a metadata record with the pin count and the applied index, one record per pin, and rows. */
+/**
+ * The layout of a store: a metadata record with the pin count and the applied index, one record per pin, the secondary
+ * index, and rows.
+ */
 
 /** The key of the metadata record. No CID starts with a zero byte, so this key sorts before all pins. */
 export const META_KEY = Uint8Array.of(0)
 /** All pins sort before this key, since no CID starts with such a byte. */
-const PINS_END = Uint8Array.of(0xfe)
+export const PINS_END = Uint8Array.of(0xfe)
 
 /**
  * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several
@@ -36,7 +39,9 @@ const emptyStore: StoreMeta = { applied: 0, count: 0 }
 export const metaPut = (meta: StoreMeta) => ({
   type: 'put' as const,
   key: META_KEY,
-  value: Buffer.from(JSON.stringify({ format: 1, ...meta } satisfies z.infer<typeof Meta>)),
+  value: Buffer.from(
+    JSON.stringify({ ...meta, format: meta.indexed === undefined ? 1 : 2 } satisfies z.infer<typeof Meta>),
+  ),
 })
 
 export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {}): Promise<StoreMeta> => {
@@ -53,11 +58,15 @@ export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {})
 type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
 
 /** Yields records in key order, from one consistent view. */
-export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
+export async function* readRecords(
+  level: Level,
+  range: Range,
+  chunk = LIST_CHUNK,
+): AsyncGenerator<readonly Uint8Array[]> {
   const options = { ...range, lt: PINS_END, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.values(options)
   const read = () => {
-    const reading = iterator.nextv(LIST_CHUNK)
+    const reading = iterator.nextv(chunk)
     // Avoid an unhandled rejection. The error is not lost, because the loop below awaits this promise later.
     reading.catch(() => undefined)
     return reading
@@ -107,7 +116,10 @@ export async function keyAfter(
   }
 }
 
-/** Fills an empty store with pin records and row records, and returns its `StoreMeta`. */
+/**
+ * Fills an empty store with pin records and row records, and returns its `StoreMeta`. The secondary index is left to a
+ * background build, since writing it here would double the time for which a snapshot blocks the peer.
+ */
 export const fillStore = async (
   level: Level,
   applied: number,

@@ -46,7 +46,7 @@ const VALUE = tag(2, BYTES)
 /** A record stores the pin type as an index into this list, not as the number used in RPCs. */
 const TYPES: readonly PinType[] = [PinType.bad, PinType.data, PinType.meta, PinType.clusterDag, PinType.shard]
 
-const secondsOf = (nanos: UnixNanos): bigint => (nanos >= 0n ? nanos / NANOS : (nanos - NANOS + 1n) / NANOS)
+export const secondsOf = (nanos: UnixNanos): bigint => (nanos >= 0n ? nanos / NANOS : (nanos - NANOS + 1n) / NANOS)
 const nanosOf = (seconds: bigint): UnixNanos | undefined =>
   seconds === 0n ? undefined : BigInt.asIntN(64, seconds) * NANOS
 
@@ -197,6 +197,31 @@ export const decodePinRecord = (bytes: Uint8Array, cid: CidText = cidFromBytes(k
   while (input.pos < input.len) readField(input, pin)
   pin.mode = modeOfDepth(pin.maxDepth)
   return pin
+}
+
+/** The fields by which pins are searched. `seconds` is the timestamp, or 0 if there is none. */
+export interface Searchable {
+  name: string
+  metadata: Record<string, string>
+  seconds: bigint
+}
+
+/** Decodes only the searchable fields, which is several times faster than `decodePinRecord`. */
+export const searchableOf = (record: Uint8Array): Searchable => {
+  const found: Searchable = { name: '', metadata: {}, seconds: 0n }
+  const input = reader(record)
+  const readOption = (option: number) => {
+    if (option === OPTION.name) found.name = readText(input)
+    else if (option === OPTION.metadata || option === OPTION.unsortedMetadata) readMetadata(input, found.metadata)
+    else skip(input, option)
+  }
+  while (input.pos < input.len) {
+    const field = input.uint32()
+    if (field === FIELD.options) readMessage(input, readOption)
+    else if (field === FIELD.timestamp) found.seconds = BigInt.asIntN(64, readUint64(input))
+    else skip(input, field)
+  }
+  return found
 }
 
 const readField = (input: Reader, pin: Draft): void => {

@@ -2,7 +2,6 @@ import {
   type CidText,
   type Clock,
   ClusterError,
-  errorText,
   type ListOptions,
   type Logger,
   type Pin,
@@ -18,11 +17,13 @@ import {
   type StateListener,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { CidSet } from './cid-set.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { Digests } from './digest.ts'
+import { isSearch, searchRecords } from './index-search.ts'
 import { Listeners } from './listeners.ts'
-import { computeDigest, fillStore, metaPut, readMeta, readRecords } from './pin-level.ts'
+import { computeDigest, fillStore, readMeta, readRecords } from './pin-level.ts'
 import { decodePinRecord } from './pin-record.ts'
 import { viewOf } from './pinset-view.ts'
 import { PositionCache } from './position-cache.ts'
@@ -30,6 +31,7 @@ import { RecentRecords } from './recent-records.ts'
 import { rowId, rowKey, rowValue, scanRows } from './rows.ts'
 import type { StoreMeta } from './store-meta.ts'
 import { StoreUse } from './store-use.ts'
+import { type Stored, StoreWriter } from './store-writer.ts'
 import type { Level, StateStores } from './stores.ts'
 import { WriteBuffer } from './write-buffer.ts'
 
@@ -45,7 +47,6 @@ export interface LoadedStore {
   readonly meta: StoreMeta
 }
 
-type Stored = Pick<PinWrite, 'key' | 'value'>
 type View = ReturnType<Level['snapshot']>
 
 /** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
@@ -85,6 +86,9 @@ export class PinStore implements Pinset {
   /** Changes that are applied, but not written to the store yet. */
   readonly #unwritten: WriteBuffer<Stored>
   #current: StoreUse
+  #writer: StoreWriter
+  /** Set once `buildIndex` has been called. Never rejects. */
+  #indexing: Promise<void> | undefined
   #applied: number
   /** The log index up to which changes have been written to the store. */
   #stored: number
@@ -93,8 +97,6 @@ export class PinStore implements Pinset {
   /** A snapshot of the pins at startup, used to compute the pinset digest if an earlier release did not store it. */
   #unsummed: View | undefined
   #summing: Promise<void> | undefined
-  /** The write error after which all further writes are rejected. */
-  #failure: ClusterError | undefined
   #isClosed = false
 
   protected constructor(options: PinStoreOptions, { level, meta }: LoadedStore) {
@@ -106,6 +108,7 @@ export class PinStore implements Pinset {
     this.#rowListeners = new Listeners(options.logger)
     this.#watch = new DamageWatch(options.stores, options.clock)
     this.#current = new StoreUse(level)
+    this.#writer = new StoreWriter(level, meta)
     this.#applied = meta.applied
     this.#stored = meta.applied
     this.#count = meta.count
@@ -199,18 +202,33 @@ export class PinStore implements Pinset {
   /** Like `list`, but yields undecoded records. */
   async *records(options: ListOptions = {}): AsyncGenerator<readonly Uint8Array[]> {
     await this.#settle()
-    const use = this.#current
+    const [use, writer] = [this.#current, this.#writer]
     const release = use.acquire()
     try {
-      await this.#watch.verifyIntact(use.level)
-      const { after, skip, ...rest } = options
-      yield* readRecords(use.level, { gt: await this.#positions.find(use.level, this.#applied, options), ...rest })
+      const { after, skip, criteria, ...rest } = options
+      const isSearching = criteria !== undefined && !skip && isSearch(criteria)
+      // Verifying the files takes far longer than a search, and nothing is unpinned because a search misses a pin.
+      if (isSearching) this.#watch.throwIfDamaged()
+      else await this.#watch.verifyIntact(use.level)
+      const gt = await this.#positions.find(use.level, this.#applied, options)
+      yield* isSearching
+        ? searchRecords(use.level, { criteria, gt, isIndexComplete: writer.isIndexComplete, ...rest })
+        : readRecords(use.level, { gt, ...rest })
     } catch (err) {
       options.signal?.throwIfAborted()
       throw this.#readError(err)
     } finally {
       release()
     }
+  }
+
+  /**
+   * Builds the secondary index in the background if the store lacks it, and again after each `replaceWith`.
+   * Until then, searches scan the pinset. An interrupted build resumes where it stopped. Never rejects.
+   */
+  buildIndex(): Promise<void> {
+    this.#indexing = this.#indexing?.then(() => this.#buildIndex()) ?? this.#buildIndex()
+    return this.#indexing
   }
 
   skipTo(index: number): void {
@@ -262,6 +280,7 @@ export class PinStore implements Pinset {
     }
     const old = this.#current
     this.#current = new StoreUse(level)
+    this.#writer = new StoreWriter(level, meta)
     this.#recent.clear()
     this.#everHeld = meta.count === 0 ? new CidSet() : undefined
     this.#applied = applied
@@ -273,12 +292,14 @@ export class PinStore implements Pinset {
     this.#listeners.notify([{ type: 'replaced', index: applied }])
     this.#replaced.add(old)
     old.whenUnused(() => void this.#remove(old))
+    if (this.#indexing !== undefined) void this.buildIndex()
   }
 
   /** Terminates all listings. Afterwards reads throw STOPPED, and no other method may be called. */
   async close(): Promise<void> {
     this.#isClosed = true
     try {
+      await this.#indexing
       await this.#settle()
       await this.#saveDigests()
     } finally {
@@ -293,10 +314,30 @@ export class PinStore implements Pinset {
    */
   async #saveDigests(): Promise<void> {
     try {
-      const { key, value } = metaPut({ applied: this.#applied, count: this.#count, ...this.#digests.allSaved })
-      await this.#current.level.put(key, value)
+      await this.#writer.write([], { applied: this.#applied, count: this.#count, ...this.#digests.allSaved })
     } catch (err) {
       this.#logger.warn('cannot save the recent pinset digests to disk', { err })
+    }
+  }
+
+  async #buildIndex(): Promise<void> {
+    const writer = this.#writer
+    if (writer.isIndexComplete || this.#isClosed) return
+    const release = this.#current.acquire()
+    try {
+      this.#logger.info('indexing the pinset; searches are slow until that is done', { pins: this.#count })
+      writer.startIndex()
+      await this.#settle()
+      while (!writer.isIndexComplete) {
+        if (this.#isClosed || writer !== this.#writer) return
+        await writer.indexMore()
+        await yieldToEventLoop()
+      }
+      this.#logger.info('the pinset is indexed')
+    } catch (err) {
+      this.#logger.error('cannot index the pinset', { err })
+    } finally {
+      release()
     }
   }
 
@@ -360,11 +401,12 @@ export class PinStore implements Pinset {
 
   #applyWrites(writes: readonly PinWrite[], records: Map<CidText, Uint8Array | undefined>): void {
     for (const write of writes) {
-      const { index, cid, value } = write
+      const { index, cid, key, value } = write
       const before = records.get(cid)
       this.#count += Number(value !== undefined) - Number(before !== undefined)
       this.#digests.change(index, before, value)
       this.#journal?.record(write, before)
+      this.#writer.changed(key, before, value)
       // The same CID may appear again later in this batch.
       records.set(cid, value)
       this.#everHeld?.add(cid)
@@ -373,25 +415,9 @@ export class PinStore implements Pinset {
   }
 
   async #write(writes: ReadonlyMap<string, Stored>): Promise<void> {
-    if (this.#failure !== undefined) throw this.#failure
     const applied = this.#applied
-    try {
-      // A chained batch takes half the CPU time of an array of operations.
-      const batch = this.#current.level.batch()
-      for (const { key, value } of writes.values()) {
-        if (value === undefined) batch.del(key)
-        else batch.put(key, value)
-      }
-      const meta = metaPut({ applied, count: this.#count, ...this.#digests.saved })
-      await this.#journal?.flush()
-      await batch.put(meta.key, meta.value).write()
-    } catch (err) {
-      // Reject all further writes. Part of the failed batch may be in LevelDB's log. LevelDB could drop the batches
-      // that follow such a torn write at the next start, and a newer applied index would hide that loss. After a
-      // restart, raft replays the unwritten entries.
-      this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
-      throw this.#failure
-    }
+    const meta = { applied, count: this.#count, ...this.#digests.saved }
+    await this.#writer.write(writes.values(), meta, () => this.#journal?.flush())
     for (const [cid, { value }] of writes) this.#recent.set(cid, value)
     this.#stored = applied
   }

@@ -2,7 +2,11 @@ import * as z from 'zod'
 
 /** The metadata record. It is written with every batch, so that it is always consistent with the pins in the store. */
 export const Meta = z.strictObject({
-  format: z.literal(1),
+  /**
+   * Format 2 has a secondary index. A release that knows only format 1 would take its entries for pins. Instead, that
+   * release fails to parse this record, and rebuilds the store from the raft log or the crdt DAG.
+   */
+  format: z.literal([1, 2]),
   applied: z.int().nonnegative(),
   count: z.int().nonnegative(),
   digest: z
@@ -10,5 +14,7 @@ export const Meta = z.strictObject({
     .regex(/^[0-9a-f]{16}$/)
     .optional(),
   trail: z.string().optional(),
+  /** True if the secondary index is complete. While it is being built: the last indexed key, in hex. */
+  indexed: z.union([z.literal(true), z.hex()]).optional(),
 })
 export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>

@@ -104,6 +104,9 @@ export const clusterBehindService = ({ response: { status, body } }: Recording):
     statusAll: async function* () {
       yield [...pins, ...beyondTheLimit].map((pin) => infoOf(pin as RecordedPin))
     },
+    pins: async function* () {
+      yield pins.map(({ pin }) => pinOf(pin.cid))
+    },
     pin: async (pin) => ({ ...pin, timestamp: timeOf(first?.created ?? '') }),
     replace: async (_, pin) => ({ ...pin, timestamp: timeOf(first?.created ?? '') }),
     pinGet: async (cid) => pinOf(cid),

@@ -112,6 +112,18 @@ const pages = async <T extends { cid: string }>(
   }
 }
 
+test('asks for the statuses of a few named pins one by one, and for those of many in one listing', async () => {
+  const { api, client } = await setUp()
+  const list = async () => {
+    api.calls.length = 0
+    const { length } = await Array.fromAsync(client.statusAll(0, { name: 'third' }))
+    return [length, JSON.stringify(api.calls).includes('statusAll')]
+  }
+  expect(await list()).toEqual([7, false])
+  for (let n = 20; n < 220; n++) await api.pin(pinOf(cidOf(n), { name: 'third' }))
+  expect(await list()).toEqual([207, true])
+})
+
 test('a list can skip pins, and filter by expiry', async () => {
   const { api, client } = await setUp()
   const all = ordered(api.pinset.values())

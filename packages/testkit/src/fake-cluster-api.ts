@@ -46,7 +46,7 @@ import {
   fakeReadyStatus,
   wholeSeconds,
 } from './fake-peer.ts'
-import { allocated, isSelected, updated } from './fake-pins.ts'
+import { allocated, isSelected, meetsCriteria, updated } from './fake-pins.ts'
 
 export interface FakeClusterOptions {
   clock: Clock
@@ -248,16 +248,18 @@ export class FakeClusterApi implements ClusterApi {
   }
 
   async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
-    const { after = '', skip = 0 } = options
+    const { after = '', skip = 0, criteria = {} } = options
     const failure = this.#called('pins', filter, ...(after === '' ? [] : [after]))
     const wanted = [...this.pinset.values()]
       .filter((pin) => (pin.type & filter) !== 0 && pin.cid > after && isSelected(this.replicas.get(pin.cid), options))
       .sort((a, b) => (a.cid < b.cid ? -1 : 1))
       .slice(skip)
+      .filter((pin) => skip > 0 || meetsCriteria(pin, criteria))
     const chunks = Array.from({ length: Math.ceil(wanted.length / this.#chunkSize) }, (_, i) =>
       wanted.slice(i * this.#chunkSize, (i + 1) * this.#chunkSize),
     )
-    yield* this.#list(chunks, failure)
+    for await (const chunk of this.#list(chunks, failure))
+      yield chunk.filter((pin) => meetsCriteria(pin, { since: criteria.oldestWanted?.() }))
   }
 
   /** Publishes a change to the readers of the change feed, without applying it to the pinset. */

@@ -3,6 +3,7 @@ import {
   isUnderReplicated,
   type PeerInfo,
   type Pin,
+  type PinCriteria,
   type PinListOptions,
   PinType,
   type ReplicaCount,
@@ -35,3 +36,13 @@ export function isSelected(count: ReplicaCount | undefined, options: PinListOpti
   if (options.isUnavailable) return count?.confirmed === 0
   return !options.isUnderReplicated || (count !== undefined && isUnderReplicated(count))
 }
+
+/** Whether a listing has to yield the pin. The fake leaves out all others, so that a test notices wrong criteria. */
+export const meetsCriteria = (pin: Pin, { name, metadata = [], since, until, text = '' }: PinCriteria): boolean =>
+  (name === undefined || pin.name.toLowerCase() === name.toLowerCase()) &&
+  metadata.every(([key, value]) => pin.metadata[key] === value) &&
+  (since === undefined || (pin.timestamp ?? 0n) >= since) &&
+  (until === undefined || (pin.timestamp ?? 0n) <= until) &&
+  [pin.name, pin.cid, ...Object.entries(pin.metadata).flat()].some((each) =>
+    each.toLowerCase().includes(text.toLowerCase()),
+  )

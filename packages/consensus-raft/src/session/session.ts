@@ -71,6 +71,7 @@ export async function openRaftSession(
 ): Promise<RaftSession> {
   const { self, clock, random, logger } = deps
   const state = await PinState.open({ clock, logger: logger.child('dsstate'), stores: deps.stateStores, journal })
+  void state.buildIndex()
   const raftGate = new TransportGate(deps.raftTransport)
   // `raftGate` lets no request through before `comparison` exists.
   const admits = (request: Request): boolean => !comparison.distrusts(request.from) && (deps.admits?.(request) ?? true)

@@ -138,7 +138,7 @@ describe('a corrupt pin state', () => {
     const generation = join(folder, '00000001')
     const log = join(generation, (await readdir(generation)).find((name) => name.endsWith('.log')) ?? 'no log')
     const bytes = await readFile(log)
-    await writeFile(log, bytes.fill(1, 1_000, 1_001))
+    await writeFile(log, bytes.fill(bytes.readUInt8(1_000) ^ 1, 1_000, 1_001))
     expect(await lastApplied(folder)).toBe(0)
     const { state, said } = await open(folder)
     expect([state.count, said.length]).toEqual([0, 1])

@@ -81,7 +81,7 @@ export const SELECTION: readonly Parameter[] = [
 export const SKIP = integer('skip', 'number of pins to skip before filters apply; skipping is cheap')
 export const NEWEST = boolean(
   'newest',
-  'sort newest first (scans all pins); for the next page, set `cursor` and `before` to the CID and time of the last pin',
+  'sort newest first; for the next page, set `cursor` and `before` to the CID and time of the last pin',
 )
 export const EXPIRES_BEFORE = string('expires-before', 'only pins that expire at or before this RFC 3339 time')
 

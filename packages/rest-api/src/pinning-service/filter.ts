@@ -4,6 +4,7 @@ import {
   errorText,
   millisOf,
   NAME_MATCHES,
+  type PinCriteria,
   parseTime,
   type RequestQuery,
   type StatusFilter,
@@ -29,6 +30,8 @@ export interface Filter {
    */
   readonly statuses: StatusFilter
   matches(pin: PinStatus): boolean
+  /** The part of `matches` that the index of the pinset can answer. */
+  readonly criteria: PinCriteria
   /** The same filter, for the requests of an account. */
   readonly query: RequestQuery
 }
@@ -111,6 +114,7 @@ export const parseFilter = (query: Query): Filter => {
   const [before, after] = [timeOf(query, 'before'), timeOf(query, 'after')]
   const cids = [...new Set(listOf(query, 'cid').map(cidOf))]
   const limit = limitOf(query)
+  const isPartial = ['partial', 'ipartial'].includes(query.get('match') ?? '')
   return {
     cids,
     limit,
@@ -125,6 +129,7 @@ export const parseFilter = (query: Query): Filter => {
       after: after === undefined ? undefined : millisOf(after),
       limit,
     },
+    criteria: { name: (!isPartial && query.get('name')) || undefined, metadata: meta },
     statuses: statusesFor(wanted),
     matches: ({ status, created = 0n, name, meta: given }) =>
       wanted.has(status) &&

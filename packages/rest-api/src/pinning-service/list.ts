@@ -1,4 +1,5 @@
 import { type AbortOptions, type Clock, type ClusterApi, type GlobalPinInfo, millisOf } from '@cluster/interface'
+import { fewPins } from '../http/few-pins.ts'
 import type { Filter } from './filter.ts'
 import { type PinStatus, pinStatusOf, SECOND } from './pin-status.ts'
 
@@ -49,9 +50,10 @@ async function* statusesOf(
   filter: Filter,
   options: AbortOptions,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  if (filter.cids.length === 0) return yield* api.statusAll(filter.statuses, options)
-  for (let start = 0; start < filter.cids.length; start += PARALLEL) {
-    const batch = filter.cids.slice(start, start + PARALLEL)
+  const cids = filter.cids.length > 0 ? filter.cids : await fewPins(api, filter.criteria, options)
+  if (cids === undefined) return yield* api.statusAll(filter.statuses, options)
+  for (let start = 0; start < cids.length; start += PARALLEL) {
+    const batch = cids.slice(start, start + PARALLEL)
     yield await Promise.all(batch.map((cid) => api.status(cid, options)))
   }
 }

@@ -184,10 +184,12 @@ export const createHandlers = (
       const filter = pinTypeFilter(request.query)
       const selection = parseSelection(request.query)
       if (request.query.get(NEWEST.name) === 'true')
-        return reads.list(request, () => newestFirst(api.pins(filter, { signal: request.signal }), selection))
-      const { cursor } = selection
+        return reads.list(request, () =>
+          newestFirst((criteria) => api.pins(filter, { signal: request.signal, criteria }), selection),
+        )
+      const { cursor, criteria } = selection
       const skip = skipOf(request.query)
-      const options = { signal: request.signal, skip, ...(cursor === undefined ? {} : { after: cursor }) }
+      const options = { signal: request.signal, skip, criteria, ...(cursor === undefined ? {} : { after: cursor }) }
       return reads.list(request, () => selected(api.pins(filter, options), selection, selectablePin))
     },
     allocation: (request) => {

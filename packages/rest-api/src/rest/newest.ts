@@ -1,4 +1,4 @@
-import { ClusterError, type Pin, type UnixNanos } from '@cluster/interface'
+import { ClusterError, type Pin, type PinCriteria, type UnixNanos } from '@cluster/interface'
 import type { Selection } from './selection.ts'
 import { PAGE_MAX, selectablePin } from './status-pages.ts'
 
@@ -11,11 +11,11 @@ const byAge = (a: Pin, b: Pin): number =>
 
 /**
  * Yields one page of the newest matching pins. The page starts after the pin whose CID is `cursor` and whose timestamp
- * is `before`. Each call scans the whole pinset.
+ * is `before`.
  */
 export async function* newestFirst(
-  chunks: AsyncIterable<readonly Pin[]>,
-  { limit, cursor, before, matches }: Selection,
+  list: (criteria: PinCriteria) => AsyncIterable<readonly Pin[]>,
+  { limit, cursor, before, criteria, matches }: Selection,
 ): AsyncIterable<readonly Pin[]> {
   if (limit > PAGE_MAX)
     throw new ClusterError('BAD_REQUEST', {
@@ -23,10 +23,13 @@ export async function* newestFirst(
     })
   const isAfterCursor = (pin: Pin): boolean => cursor === undefined || timeOf(pin) !== before || pin.cid > cursor
   let kept: Pin[] = []
-  for await (const chunk of chunks) {
+  let oldest: Pin | undefined
+  for await (const chunk of list({ ...criteria, oldestWanted: () => oldest && timeOf(oldest) })) {
     kept.push(...chunk.filter((pin) => matches({ ...selectablePin(pin), created: timeOf(pin) }) && isAfterCursor(pin)))
-    // Sort and trim the list only when it has grown to two pages. This keeps sorting cheap and memory use bounded.
-    if (kept.length >= 2 * limit) kept = kept.sort(byAge).slice(0, limit)
+    // Sort and trim the list when it first fills a page, and then at two pages. This bounds sorting and memory use.
+    if (kept.length < (oldest === undefined ? limit : 2 * limit)) continue
+    kept = kept.sort(byAge).slice(0, limit)
+    oldest = kept.at(-1)
   }
   yield kept.sort(byAge).slice(0, limit)
 }

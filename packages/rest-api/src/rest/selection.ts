@@ -1,4 +1,12 @@
-import { type CidText, ClusterError, errorText, type PeerId, parseTime, type UnixNanos } from '@cluster/interface'
+import {
+  type CidText,
+  ClusterError,
+  errorText,
+  type PeerId,
+  type PinCriteria,
+  parseTime,
+  type UnixNanos,
+} from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
 import { EXPIRES_BEFORE, SKIP } from '../contract/parameters.ts'
 import { parseCidText } from '../http/ids.ts'
@@ -17,6 +25,8 @@ export interface Selection {
   readonly before: UnixNanos | undefined
   /** Whether any search criterion is set. If false, `matches` accepts every pin. */
   readonly isNarrow: boolean
+  /** The part of `matches` that a listing can evaluate itself. */
+  readonly criteria: PinCriteria
   matches(item: Selectable): boolean
 }
 
@@ -95,6 +105,7 @@ export const parseSelection = (query: Query): Selection => {
     limit: limitOf(query),
     cursor: cursorOf(query),
     before,
+    criteria: { name, metadata, since: after, until: before, text: search },
     isNarrow:
       metadata.length > 0 || [name, search, holder, after, before, expiresBefore].some((each) => each !== undefined),
     matches: (item) =>

@@ -13,6 +13,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { SCARCE, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
+import { fewPins } from '../http/few-pins.ts'
 import type { Query } from '../http/query.ts'
 import { type Selection, selected } from './selection.ts'
 
@@ -55,10 +56,8 @@ export const selectedStatuses = (
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> => {
   const { limit, cursor, isNarrow } = selection
-  if (!replicas && limit === Number.POSITIVE_INFINITY && cursor === undefined) {
-    const all = api.statusAll(filter, options)
-    return isNarrow ? selected(all, selection, (info) => info) : all
-  }
+  if (!replicas && limit === Number.POSITIVE_INFINITY && cursor === undefined)
+    return isNarrow ? searched(api, { ...options, filter, selection, replicas }) : api.statusAll(filter, options)
   // Reject rather than clamp a larger limit: the client would mistake a short page for the last one.
   if (limit > PAGE_MAX && limit !== Number.POSITIVE_INFINITY)
     throw new ClusterError('BAD_REQUEST', { why: `parameter limit invalid: the maximum page size is ${PAGE_MAX}` })
@@ -67,6 +66,17 @@ export const selectedStatuses = (
     return smallest(api.statusAll(filter, options), page)
   const infos = statusesOf(api, { ...options, filter, selection: page, replicas })
   return selected(infos, { ...page, isNarrow: false }, (info) => info)
+}
+
+/** Yields the statuses of all selected pins, in any order. */
+async function* searched(
+  api: ClusterApi,
+  { filter, selection, replicas: _, ...options }: StatusRequest,
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const cids = await fewPins(api, selection.criteria, options, (pin) => selection.matches(selectablePin(pin)))
+  yield* cids === undefined
+    ? selected(api.statusAll(filter, options), selection, (info) => info)
+    : lookUp(api, cids, filter, options)
 }
 
 /** Yields the first statuses after the cursor, sorted by CID. The input may have any order. */
@@ -92,15 +102,29 @@ async function* statusesOf(
   api: ClusterApi,
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { cursor: after, limit } = selection
-  const view = { ...options, ...replicas, ...(after === undefined ? {} : { after }) }
+  const { cursor: after, limit, criteria } = selection
+  const view = { ...options, criteria, ...replicas, ...(after === undefined ? {} : { after }) }
   const every = { ...selection, limit: filter === 0 ? limit : Number.POSITIVE_INFINITY }
-  for await (const pins of selected(api.pins(PinType.all, view), every, selectablePin)) {
-    for (let start = 0; start < pins.length; start += STATUS_PARALLEL) {
-      const batch = pins.slice(start, start + STATUS_PARALLEL)
-      const infos = await Promise.all(batch.map(({ cid }) => statusOf(api, cid, options)))
-      yield infos.flatMap((info) => narrowed(info, filter))
-    }
+  for await (const pins of selected(api.pins(PinType.all, view), every, selectablePin))
+    yield* lookUp(
+      api,
+      pins.map(({ cid }) => cid),
+      filter,
+      options,
+    )
+}
+
+async function* lookUp(
+  api: ClusterApi,
+  cids: readonly CidText[],
+  filter: StatusFilter,
+  options: { local: boolean } & AbortOptions,
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  for (let start = 0; start < cids.length; start += STATUS_PARALLEL) {
+    const infos = await Promise.all(
+      cids.slice(start, start + STATUS_PARALLEL).map((cid) => statusOf(api, cid, options)),
+    )
+    yield infos.flatMap((info) => narrowed(info, filter))
   }
 }
 
