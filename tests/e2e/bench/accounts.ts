@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
+import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
-import { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
 import { parseArgs } from 'node:util'
 import { createClient } from '@cluster/rest-api/client'
-import { writeStream } from '@cluster/runtime/files'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
@@ -31,7 +31,7 @@ const USERS = { 'api.restapi.basic_auth_credentials': { root: 'secret' } }
 /** The imported requests are allocated to this peer, which is not a member, so they cause no IPFS work. */
 const ELSEWHERE = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
 
-const adminOf = ({ restUrl }: Peer) => createClient({ host: restUrl, username: 'root', password: 'secret' })
+const adminOf = ({ restUrl }: Peer) => createClient({ host: restUrl, auth: { user: 'root', password: 'secret' } })
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN
 
 async function bearerOf(peer: Peer, account: string): Promise<string> {
@@ -78,7 +78,7 @@ async function withRequests(running: AsyncDisposableStack, requests: number) {
   const peer = await cluster.addPeer({ ipfs: { kubo: api } })
   await peer.configure({ ...USERS, 'cluster.disable_repinning': true })
   const file = join(cluster.folder, 'export.json')
-  await writeStream(Readable.from(exportLines(requests)), file)
+  await pipeline(exportLines(requests), createWriteStream(file))
   await startWith(file, [peer])
   return { peer, authorization: await bearerOf(peer, 'a7') }
 }
