@@ -21,3 +21,7 @@ overrides:
   # Plugins are installed with the user's npm, which oclif falls back on. Its own copies would add 25 MB.
   "@oclif/plugin-plugins>npm": "-"
   "@oclif/plugin-plugins>yarn": "-"
+  # The compliance suite never loads them, and `kubo` downloads a binary when it is installed.
+  "@ipfs-shipyard/pinning-service-compliance>ipfsd-ctl": "-"
+  "@ipfs-shipyard/pinning-service-compliance>kubo": "-"
+  "@ipfs-shipyard/pinning-service-compliance>kubo-rpc-client": "-"

@@ -1,5 +1,6 @@
 import { Kubo } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
 import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
@@ -11,7 +12,7 @@ let user: Kubo
 let peer: Peer
 
 beforeAll(async () => {
-  one = await PeerWithKubo.start({ 'api.pinsvcapi.basic_auth_credentials': { alice: 'secret' } })
+  one = await PeerWithKubo.start(WITH_ADMIN)
   ;({ kubo: behind, peer } = one)
   user = await Kubo.start()
   const url = `http://127.0.0.1:${peer.setup.ports.pinsvc}`
@@ -57,5 +58,43 @@ describe('ipfs pin remote', () => {
       const listed = (await remote('ls')).split('\n').map((line) => line.split('\t')[2])
       expect(listed.sort()).toEqual([...names].sort())
     })
+  })
+})
+
+describe('with an access token', () => {
+  const tokens = new Map<string, string>()
+  const remoteOf = (account: string, command: string, ...args: string[]) =>
+    user.ipfs('pin', 'remote', command, `--service=${account}`, ...args)
+
+  beforeAll(async () => {
+    for (const account of ['acme', 'other']) {
+      const token = await newAccount(peer, account)
+      tokens.set(account, token)
+      await user.ipfs('pin', 'remote', 'service', 'add', account, `http://127.0.0.1:${peer.setup.ports.pinsvc}`, token)
+    }
+  })
+
+  it('ipfs pin remote gives each account its own pin of a CID', async () => {
+    const cid = await behind.ipfs('add', '--quieter', '--pin=false', await one.file('shared'))
+    for (const account of tokens.keys()) await remoteOf(account, 'add', `--name=of ${account}`, cid)
+    expect(await remoteOf('acme', 'ls')).toBe(`${cid}\tpinned\tof acme`)
+    await remoteOf('acme', 'rm', `--cid=${cid}`)
+    expect([await remoteOf('acme', 'ls'), await remoteOf('other', 'ls')]).toEqual(['', `${cid}\tpinned\tof other`])
+    expect(await behind.ipfs('pin', 'ls', '--type=recursive', '--quiet')).toContain(cid)
+    await adminOf(peer).setQuota('other', { pins: 1 })
+    await expect(remoteOf('other', 'add', cid)).rejects.toThrow(/INSUFFICIENT_FUNDS.*the limit for pins is 1/)
+  })
+
+  it('the proxy adds, lists and unpins, and forwards only for an administrator', async () => {
+    const proxy = (...args: string[]) => user.ipfs('--api', `/ip4/127.0.0.1/tcp/${peer.setup.ports.proxy}`, ...args)
+    const acme = (...args: string[]) => proxy(`--api-auth=bearer:${tokens.get('acme')}`, ...args)
+    const cid = await acme('add', '--quieter', await one.file('through the proxy'))
+    expect(await acme('pin', 'ls', '--quiet')).toBe(cid)
+    await expect(acme('cat', cid)).rejects.toThrow('lacks the scope "admin"')
+    await expect(proxy('pin', 'ls')).rejects.toThrow('unauthorized')
+    expect(await proxy('--api-auth=basic:alice:secret', 'cat', cid)).toBe('through the proxy')
+    await acme('pin', 'rm', cid)
+    expect(await acme('pin', 'ls', '--quiet')).toBe('')
+    expect(await acme('pin', 'add', cid)).toBe(`pinned ${cid} recursively`)
   })
 })

@@ -1,0 +1,315 @@
+// Tries every route of every API, as its route table lists it, with every kind of wrong credentials.
+import { buffer } from 'node:stream/consumers'
+import type { Scope } from '@cluster/interface'
+import { createClient } from '@cluster/rest-api/client'
+import { type Access, ROUTES, type Route } from '@cluster/rest-api/contract'
+import { FakeKubo } from '@cluster/testkit'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { routesOf } from '../../../packages/rest-api/src/pinning-service/plugin.ts'
+import { INTERCEPTED } from '../../../packages/rest-api/src/proxy/handler.ts'
+import { ACCOUNT_SCOPES, ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf } from '../src/pins.ts'
+
+/** Appears in all names, metadata and content of the victim and of the administrator. */
+const SECRET = 'confidential'
+/** The name of the last pin in each account, where the reading of an event stream stops. */
+const LAST = 'last-event'
+
+/** What a request aims at. */
+interface Target {
+  readonly cid: string
+  readonly request: string
+  readonly operation: string
+  readonly name: string
+}
+
+interface Attempt {
+  readonly method: string
+  readonly path: string
+  readonly body?: string | FormData
+}
+
+interface Case {
+  readonly title: string
+  readonly port: 'rest' | 'pinsvc' | 'proxy'
+  readonly access: Access
+  readonly isRead: boolean
+  attempt(target: Target): Attempt
+}
+
+let kubo: FakeKubo
+let cluster: TestCluster
+let peer: Peer
+let victim: Target
+let victimTokenId: string
+let firstIndex: number
+const tokens = new Map<string, string>()
+
+function known<T>(table: Readonly<Record<string, T>>, key: string): T {
+  const value = table[key]
+  if (value === undefined) throw new Error(`this test cannot build a request with ${key}: add it`)
+  return value
+}
+
+function upload(): FormData {
+  const form = new FormData()
+  form.append('file', new Blob(['an upload']), 'a')
+  return form
+}
+
+function restAttempt({ method, path, body, query }: Route, { cid, request, operation, name }: Target): Attempt {
+  const [, resource = ''] = path.split('/')
+  const ids = { requests: request, tokens: victimTokenId, invitations: '0123456789abcdef' }
+  const values = {
+    ':hash': cid,
+    '*': cid,
+    ':namespace': 'ipfs',
+    ':peer': peer.id,
+    ':operation': operation,
+    ':name': name,
+    ':account': 'victim',
+  }
+  const bodies = {
+    json: JSON.stringify({ peer_id: peer.id }),
+    multipart: upload(),
+    lines: '',
+    changes: `{"type":"unpin","cid":"${cid}"}\n{"type":"end","changes":1}\n`,
+    NewAccount: '{"name":"new"}',
+    QuotaChange: '{"quota":{"pins":0}}',
+    TokenOptions: '{"account":"victim","scopes":["read"]}',
+  }
+  const parameters: Readonly<Record<string, unknown>> = { path: `/ipfs/${cid}`, since: firstIndex, force: true }
+  const search = query.flatMap(({ name }) => (name in parameters ? [`${name}=${parameters[name]}`] : []))
+  const filled = path.replace(/:\w+|\*/g, (key) => (key === ':id' ? known(ids, resource) : known(values, key)))
+  return { method, path: `${filled}?${search.join('&')}`, ...(body && { body: known(bodies, body) }) }
+}
+
+function proxyAttempt(command: string, { cid }: Target): Attempt {
+  const queries = {
+    ...{
+      'pin/add': `arg=${cid}`,
+      'pin/rm': `arg=${cid}`,
+      'pin/ls': `arg=${cid}&names=true`,
+      'pin/update': `arg=${cid}&arg=${cidOf('next')}`,
+    },
+    ...{
+      add: '',
+      'repo/stat': '',
+      'repo/gc': '',
+      'block/put': 'pin=true',
+      'dag/put': 'pin=true',
+      version: '',
+      'block/get': `arg=${cid}`,
+    },
+  }
+  return {
+    method: 'POST',
+    path: `/api/v0/${command}?${known(queries, command)}`,
+    ...(/^add|put$/.test(command) && { body: upload() }),
+  }
+}
+
+const CASES: readonly Case[] = [
+  ...Object.values<Route>(ROUTES).map(
+    (route): Case => ({
+      ...{
+        title: `REST ${route.method} ${route.path}`,
+        port: 'rest',
+        access: route.access,
+        isRead: route.method === 'GET',
+      },
+      attempt: (target) => restAttempt(route, target),
+    }),
+  ),
+  ...routesOf(() => Promise.reject()).map(
+    ({ method, path, access }): Case => ({
+      ...{ title: `pinning service ${method} ${path}`, port: 'pinsvc', access, isRead: method === 'GET' },
+      attempt: ({ cid, request }) => ({
+        method,
+        path: path.replace(/:\w+/g, (key) => known({ ':id': request }, key)),
+        ...(method === 'POST' && { body: JSON.stringify({ cid }) }),
+      }),
+    }),
+  ),
+  // `block/get` stands for the commands that are passed through.
+  ...[...INTERCEPTED, ['block/get', { access: 'admin', writes: 'reads' }] as const].map(
+    ([command, { access, writes }]): Case => ({
+      ...{ title: `proxy ${command}`, port: 'proxy', access, isRead: writes === 'reads' },
+      attempt: (target) => proxyAttempt(command, target),
+    }),
+  ),
+]
+
+async function send({ port, attempt }: Case, target: Target, who: string, more: Record<string, string> = {}) {
+  const { path, ...request } = attempt(target)
+  const authorization =
+    who === 'administrator' ? `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}` : `Bearer ${tokens.get(who)}`
+  const headers = { ...(who !== 'nobody' && { authorization }), ...more }
+  const response = await fetch(`http://127.0.0.1:${peer.setup.ports[port]}${path}`, { ...request, headers })
+  const isEndless = response.headers.get('content-type') === 'text/event-stream'
+  let body = ''
+  for await (const chunk of response.body ?? []) {
+    body += Buffer.from(chunk)
+    if (isEndless && body.includes(LAST)) break
+  }
+  return {
+    status: response.status,
+    code: response.headers.get('x-cluster-error'),
+    body,
+    all: `${[...response.headers]} ${body}`,
+  }
+}
+
+const settled = () =>
+  within(20_000, [peer], async () =>
+    expect((await adminOf(peer).requests({ statuses: ['queued', 'pinning'] })).requests).toEqual([]),
+  )
+
+/** The whole replicated state, without the trailer. */
+const backup = async (): Promise<string[]> =>
+  String(await buffer(adminOf(peer).backup()))
+    .trimEnd()
+    .split('\n')
+    .slice(0, -1)
+
+let made = 0
+
+/** Gives the victim an upload, a named pin, and an unpin that can be undone. */
+async function newTarget(): Promise<Target> {
+  const client = adminOf(peer, 'victim')
+  const name = `${SECRET}-${made++}`
+  const content = (async function* () {
+    yield Buffer.from(name)
+  })()
+  const added = await Array.fromAsync(
+    client.add([{ type: 'file', path: name, content }], { name, metadata: { [SECRET]: SECRET } }),
+  )
+  const cid = added.at(-1)?.cid ?? ''
+  await client.unpin((await client.pin(cidOf(`removed ${name}`), { name })).cid)
+  const [[{ operation = '' } = {}], { requests }] = [
+    await Array.fromAsync(client.operations({ limit: 1 })),
+    await client.requests({ cids: [cid] }),
+  ]
+  await client.setNamedPin(`site-${made}`, cidOf(`site ${name}`), { metadata: { [SECRET]: SECRET } })
+  return { cid, operation, request: requests[0]?.id ?? '', name: `site-${made}` }
+}
+
+const without = (...scopes: readonly string[]): readonly Scope[] =>
+  ACCOUNT_SCOPES.filter((scope) => !scopes.includes(scope))
+
+/** For each kind of route, the scopes that a token may not lack. Each entry is tried with all other scopes. */
+const NEEDED: Readonly<Record<Access, readonly string[]>> = {
+  ...{ open: [], any: [], read: ['read'], pin: ['pin'], unpin: ['unpin'], add: ['add'], admin: ['admin'] },
+  ...{ 'pin and unpin': ['pin', 'unpin'], 'pin or unpin': ['pin,unpin'] },
+}
+
+beforeAll(async () => {
+  kubo = await FakeKubo.start({ everythingExists: true })
+  cluster = await TestCluster.create()
+  peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
+  await peer.configure(WITH_ADMIN)
+  await cluster.startFixed()
+  const admin = adminOf(peer)
+  for (const account of ['victim', 'intruder']) tokens.set(account, await newAccount(peer, account))
+  const issue = async (who: string, scopes: readonly Scope[], expiresAt?: number) => {
+    const { id, token } = await admin.createToken({ account: 'victim', scopes, expiresAt, label: SECRET })
+    tokens.set(who, token)
+    return id
+  }
+  await issue('expired', ['admin'], Date.now() + 2_000)
+  await admin.revokeToken(await issue('revoked', ['admin']))
+  victimTokenId = await issue('reader', ['read'])
+  for (const missing of new Set(Object.values(NEEDED).flat()))
+    await issue(`without ${missing}`, without(...missing.split(',')))
+  await Array.fromAsync(admin.allocations(2, { onAge: ({ appliedIndex }) => (firstIndex = appliedIndex) }))
+  victim = await newTarget()
+  await admin.pin(victim.cid, { name: SECRET })
+  await admin.pin(cidOf('only the administrator'), { name: SECRET })
+  for (const account of ['victim', 'intruder'])
+    await adminOf(peer, account).pin(cidOf(`${LAST} ${account}`), { name: LAST })
+  await settled()
+  const expired = createClient({ host: peer.restUrl, auth: { token: tokens.get('expired') ?? '' } })
+  await within(10_000, [peer], () => expect(expired.id()).rejects.toThrow('has expired'))
+})
+afterAll(async () => {
+  await cluster[Symbol.asyncDispose]()
+  await kubo[Symbol.asyncDispose]()
+})
+
+const expectNothingIn = (text: string, who: string) => {
+  for (const secret of [SECRET, victim.cid, victim.request, victim.operation]) expect(text, who).not.toContain(secret)
+}
+
+describe('without the right credentials, nothing is revealed or changed', () => {
+  it.each(CASES)('$title', async (route) => {
+    const { access, isRead } = route
+    const before = await backup()
+    const refusals = [
+      ...['nobody', 'expired', 'revoked'].map((who) => [who, 401] as const),
+      ...NEEDED[access].map((missing) => [`without ${missing}`, 403] as const),
+    ]
+    for (const [who, expected] of refusals) {
+      const { status, all } = await send(route, victim, who)
+      if (access === 'open') expect(status, who).toBeLessThan(300)
+      else expect(status, who).toBe(expected)
+      expectNothingIn(all, who)
+    }
+    if (access !== 'open')
+      expect((await send(route, victim, 'intruder', { 'x-cluster-account': 'victim' })).status).toBe(403)
+    // These two hold whatever the route declares.
+    await send(route, victim, 'reader')
+    if (isRead) expect((await send(route, victim, 'without read')).all).not.toContain(SECRET)
+    expect(await backup()).toEqual(before)
+  })
+})
+
+describe("another account cannot tell the victim's data from data that does not exist, or change it", () => {
+  /** Replaces the last character with another that is valid in its place. */
+  const unused = (id: string) => id.slice(0, -1) + (id.endsWith('0') ? '1' : '0')
+  const ofOthers = async () => (await backup()).filter((line) => !line.includes('intruder'))
+
+  it.each(CASES)('$title', async (route) => {
+    const before = await ofOthers()
+    const absent = {
+      cid: cidOf('absent'),
+      request: unused(victim.request),
+      operation: unused(victim.operation),
+      name: 'absent',
+    }
+    const [seen, expected] = [await send(route, victim, 'intruder'), await send(route, absent, 'intruder')]
+    expect([seen.status, seen.code], seen.body).toEqual([expected.status, expected.code])
+    expect(seen.all).not.toMatch(new RegExp(`${SECRET}|victim`))
+    // A response may repeat what the request has named.
+    if (route.isRead && route.attempt(victim).path === route.attempt(absent).path) expectNothingIn(seen.all, 'intruder')
+    // Knowing a CID is enough to pin it too. Those requests are the intruder's own.
+    const intruder = adminOf(peer, 'intruder')
+    for (const { id, name } of (await intruder.requests()).requests) if (name !== LAST) await intruder.removeRequest(id)
+    expect(await ofOthers()).toEqual(before)
+  })
+})
+
+describe('the same request works', () => {
+  it.each(CASES.filter(({ access }) => access !== 'admin'))('for the owner: $title', async (route) => {
+    const target = route.isRead ? victim : await newTarget()
+    const before = await adminOf(peer, 'victim').requests({ limit: 1_000 })
+    const { status, body } = await send(route, target, 'victim')
+    expect(status, body).toBeLessThan(300)
+    expect(body).not.toMatch(/"(stream_error|error)":(?!""|null)/)
+    if (route.access === 'read') expect(body).toMatch(new RegExp(`${SECRET}|${victim.cid}|${victim.operation}`))
+    if (!route.access.includes('unpin')) return
+    const ids = (page: typeof before) => page.requests.map(({ id }) => id)
+    expect(ids(await adminOf(peer, 'victim').requests({ limit: 1_000 }))).not.toEqual(ids(before))
+  })
+
+  // An administrator's writes would dismantle the peer. For them, the 403 above shows that the route was reached.
+  it.each(CASES.filter(({ access, isRead }) => access === 'admin' && isRead))(
+    'for an administrator: $title',
+    async (route) => {
+      const { status, body } = await send(route, victim, 'administrator')
+      expect(status, body).toBeLessThan(300)
+    },
+  )
+})

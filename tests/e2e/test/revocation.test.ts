@@ -1,0 +1,52 @@
+import { createClient } from '@cluster/rest-api/client'
+import { FakeKubo } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+
+/** Opens an event stream. `closed` resolves to the time at which it ends. */
+async function listen(peer: Peer, token: string): Promise<{ closed: Promise<number> }> {
+  const response = await fetch(`${peer.restUrl}/events`, { headers: { authorization: `Bearer ${token}` } })
+  expect(response.status).toBe(200)
+  const now = () => performance.now()
+  return { closed: response.text().then(now, now) }
+}
+
+it('a token ends on every peer when it is revoked, and on a peer that has lost the quorum', async () => {
+  await using kubo = await FakeKubo.start()
+  await using cluster = await TestCluster.create()
+  const [one, two, three] = await cluster.addPeers(3, { ipfs: { kubo: kubo.api } })
+  if (!one || !two || !three) throw new Error('expected three peers')
+  await one.configure(WITH_ADMIN)
+  await three.configure(WITH_ADMIN)
+  await cluster.startFixed()
+  const anonymous = await fetch(`${two.restUrl}/events`)
+  const lasting = await within(10_000, cluster.peers, () => newAccount(one, 'acme'))
+  await expect(anonymous.text()).rejects.toThrow('terminated')
+  expect((await fetch(`${two.restUrl}/id`)).status).toBe(401)
+
+  // The other peers accept a new token without a pause.
+  const { id, token } = await adminOf(one).createToken({ account: 'acme', scopes: ['read'] })
+  const streams = await Promise.all([listen(two, token), listen(three, token)])
+  const spared = await listen(three, lasting)
+  const revokedAt = performance.now()
+  await adminOf(one).revokeToken(id)
+  for (const { closed } of streams) expect((await closed) - revokedAt).toBeLessThan(5_000)
+  await expect(createClient({ host: two.restUrl, auth: { token } }).id()).rejects.toMatchObject({
+    code: 'TOKEN_INVALID',
+  })
+
+  await Promise.all([one.kill(), two.kill()])
+  const cutAt = performance.now()
+  const waitedMs = (await spared.closed) - cutAt
+  expect(waitedMs).toBeGreaterThan(20_000)
+  expect(waitedMs).toBeLessThan(36_000)
+  const client = createClient({ host: three.restUrl, auth: { token: lasting } })
+  await expect(client.id()).rejects.toMatchObject({ status: 503, code: 'TOKENS_SUSPENDED' })
+  await adminOf(three).version()
+
+  two.start()
+  await within(30_000, [two, three], () => client.id())
+})
