@@ -20,6 +20,8 @@ beforeAll(async () => {
     url = `http://127.0.0.1:${/tcp\/(\d+)$/.exec(line)?.[1]}`
     return
   }
+  // Without a URL, the examples would use the default address, where a real peer may run.
+  throw new Error('the toy server did not start')
 })
 afterAll(() => void toy.kill())
 

@@ -61,7 +61,7 @@ describe('the responses of this server match the document', () => {
 
     test(`${name}, when it fails`, async () => {
       const api = new Proxy(fakeApi(), {
-        get: (_, name) => (name === 'accounts' ? undefined : busy),
+        get: () => busy,
       })
       const { port } = await startServer(api, WITH_USERS)
       check(await rawRequest(port, { ...requestOf(route), headers: [...headersOf(route, '*/*'), ...USER] }))

@@ -32,8 +32,7 @@ export function lateApi(own: Pick<ClusterApi, 'reloadConfig' | 'accounts'> = {})
 const STARTING = new Proxy(
   {},
   {
-    get(_, name) {
-      if (name === 'accounts') return undefined
+    get() {
       throw new ClusterError('STARTING', {})
     },
   },

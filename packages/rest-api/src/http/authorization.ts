@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   type AccessToken,
+  type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
   type Clock,
@@ -57,6 +58,10 @@ export interface AuthorizationDeps {
   readonly logger: Logger
 }
 
+/** A partial `ClusterApi` may be a Proxy that returns a method for every name, as in examples/rest-api. */
+export const accountsOf = ({ accounts }: ClusterApi): AccountsApi | undefined =>
+  typeof accounts === 'object' ? accounts : undefined
+
 const isUnknownToken = (identity: Identity): boolean =>
   !identity.ok && isClusterError(identity.error, 'TOKEN_INVALID') && identity.error.data.why === 'unknown'
 
@@ -81,18 +86,18 @@ export class Authorization {
   readonly #catchUp: () => Promise<void>
 
   constructor({ api, users, clock, logger }: AuthorizationDeps) {
-    const authentication = createAuthentication(users, clock, () => api.accounts)
+    const authentication = createAuthentication(users, clock, () => accountsOf(api))
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     this.#api = api
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
     this.#streams = streams
-    this.#catchUp = sharedCatchUp(clock, async (signal) => api.accounts?.catchUp({ signal }))
+    this.#catchUp = sharedCatchUp(clock, async (signal) => accountsOf(api)?.catchUp({ signal }))
     const onChange = () => {
       if (authentication.areAccountsEnabled()) streams.closeAnonymous()
       streams.check()
     }
-    this.close = api.accounts?.onChange(onChange) ?? (() => {})
+    this.close = accountsOf(api)?.onChange(onChange) ?? (() => {})
     this.credentials = {
       ...authentication,
       logout: (request) => {
@@ -126,7 +131,8 @@ export class Authorization {
     const identity = this.#identify(res.req)
     const account = selectedAccount(res.req) ?? ADMIN_ACCOUNT
     try {
-      if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT) await this.#api.accounts?.get(account)
+      if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT)
+        await accountsOf(this.#api)?.get(account)
     } catch (err) {
       return refusalOf(err)
     }
@@ -156,7 +162,7 @@ export class Authorization {
         `this request concerns the whole cluster, not the account ${JSON.stringify(selected)}: select no account`,
       )
     }
-    this.#api.accounts?.throttle(token.account)
+    accountsOf(this.#api)?.throttle(token.account)
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
     const scope = missingScope(route.access, token.scopes)

@@ -19,7 +19,7 @@ import type * as z from 'zod'
 import type { BODY_SCHEMAS } from '../contract/account-schemas.ts'
 import { KEEP, NAMED_CID, NAMED_PATH, REMOVE_REQUESTS, TOKENS_ACCOUNT } from '../contract/parameters.ts'
 import type { Credentials } from '../http/authentication.ts'
-import { isAdministrator } from '../http/authorization.ts'
+import { accountsOf, isAdministrator } from '../http/authorization.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
@@ -81,7 +81,7 @@ function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOp
 
 /** Handlers with which administrators manage accounts and tokens. */
 export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute> {
-  const accounts = (): AccountsApi => api.accounts ?? unsupported()
+  const accounts = (): AccountsApi => accountsOf(api) ?? unsupported()
   return {
     accounts: ({ signal }) => accounts().list({ signal }),
     account: (request) => accounts().get(nameOf(request), { signal: request.signal }),
@@ -133,7 +133,7 @@ export function requestHandlers(
   const withOwner = async <T>(request: RestRequest, act: (requests: RequestApi, id: string) => Promise<T>) => {
     const { id = '' } = request.params
     if (view !== undefined) return act(view.requests, id)
-    const accounts = await (api.accounts ?? unsupported()).list({ signal: request.signal })
+    const accounts = await (accountsOf(api) ?? unsupported()).list({ signal: request.signal })
     for (const account of new Set([ADMIN_ACCOUNT, ...accounts.map(({ name }) => name)])) {
       try {
         return await act(requestsOf(account), (await requestsOf(account).get(id)).id)
@@ -154,7 +154,7 @@ export function requestHandlers(
     }),
     requests: ({ query, signal }) => {
       const wanted = parseRequestQuery(query)
-      return view?.requests.list(wanted, { signal }) ?? (api.accounts ?? unsupported()).requests(wanted, { signal })
+      return view?.requests.list(wanted, { signal }) ?? (accountsOf(api) ?? unsupported()).requests(wanted, { signal })
     },
     request: (request) => withOwner(request, (requests, id) => requests.get(id, { signal: request.signal })),
     removeRequest: (request) => withOwner(request, (requests, id) => requests.remove(id, { by: request })),
