@@ -60,6 +60,8 @@ export interface BulkOptions {
 export interface RestoreOptions extends BulkOptions {
   /** Unpins the pins that are not in the backup. By default they are kept. */
   readonly removesOthers?: boolean
+  /** Fails with ACCESS_DENIED, and changes nothing, if the backup has a valid access token that the cluster lacks. */
+  readonly refusesNewTokens?: boolean
   /** Overrides the minimum replication factor of the restored pins. Pins with factor -1 keep that factor. */
   readonly replicationMin?: number | undefined
   /** Overrides the maximum replication factor of the restored pins. Pins with factor -1 keep that factor. */

@@ -8,6 +8,9 @@ import { requestStep, restoreSteps, stepsOfLine } from './steps.ts'
 
 const keyOf = ({ account, id }: RequestRecord): Uint8Array => Buffer.from(`${account} ${id}`)
 
+const isNewToken = ({ store }: AccountDeps, line: BackupLine): boolean =>
+  'token' in line && line.token.revokedAt === undefined && store.tables.token(line.token.id) === undefined
+
 /** Accounts and tokens that the backup lacks are always kept, and a revoked token stays revoked. */
 export const accountRestore = (deps: AccountDeps): AccountRestore => ({
   steps: restoreSteps(deps, { isAdmin: true }),
@@ -17,6 +20,10 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
       [Symbol.asyncDispose]: async () => seen[Symbol.asyncDispose](),
       async add(lines: readonly BackupLine[]) {
         deps.store.writableLog()
+        if (options.refusesNewTokens && lines.some((line) => isNewToken(deps, line)))
+          throw new ClusterError('ACCESS_DENIED', {
+            why: 'the backup would add an access token, which needs a password instead of a token',
+          })
         const keys = lines.flatMap((line) => ('request' in line ? [keyOf(line.request)] : []))
         await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
         await plan.add(lines.flatMap((line) => stepsOfLine(deps, line)))

@@ -78,6 +78,8 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
         return api.restore(stream, {
           ...bulkOptionsOf(query),
           removesOthers: parseBoolean(query, REMOVE),
+          // A forged backup would otherwise let an access token create one that outlives it.
+          refusesNewTokens: request.token !== undefined,
           replicationMin: integerOf(query, RESTORED_MIN, -1),
           replicationMax: integerOf(query, RESTORED_MAX, -1),
           signal,
