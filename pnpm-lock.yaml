@@ -13,6 +13,8 @@ overrides:
   '@ipfs-shipyard/pinning-service-compliance>kubo': '-'
   '@ipfs-shipyard/pinning-service-compliance>kubo-rpc-client': '-'
 
+packageExtensionsChecksum: sha256-F2xVsKHh16r7JxG8d/cTb181TY5aOR42chYrKv/6jg4=
+
 pnpmfileChecksum: sha256-M3JxXG+o3+nNIoLj+k9CGhhds2nwb2vMKh+g0aPJNFw=
 
 importers:
@@ -1480,14 +1482,26 @@ packages:
   '@hapi/hoek@6.2.4':
     resolution: {integrity: sha512-HOJ20Kc93DkDVvjwHyHawPwPkX44sIrbXazAUDiUXaY2R9JwQGo2PhFfnQtdrsIe4igjG2fPgMra7NYw7qhy0A==}
 
+  '@hapi/hoek@8.5.1':
+    resolution: {integrity: sha512-yN7kbciD87WzLGc5539Tn0sApjyiGHAJgKvG9W8C7O+6c7qmoQMfVs0W4bX17eqz6C78QJqqFrtgdK5EWf6Qow==}
+
   '@hapi/hoek@9.3.0':
     resolution: {integrity: sha512-/c6rf4UJlmHlC9b5BaNvzAcFv7HZ2QHaV0D4/HNlBdvFnvQq8RI4kYdhyPCl7Xj+oWvTWQ8ujhqS53LIgAe6KQ==}
+
+  '@hapi/joi@14.5.0':
+    resolution: {integrity: sha512-q8oNlQWQpN14j6lMkaQqVdG8km+Ni32ZeuJ+sSOB+5a5VsIY6KVpPvdoMU/XKyAS7P7qP0TgM9fFGC2d8dB6hA==}
 
   '@hapi/joi@17.1.1':
     resolution: {integrity: sha512-p4DKeZAoeZW4g3u7ZeRo+vCDuSDgSvtsB/NpfjXEHTUjSeINAi/RrVOWiVQ1isaoLzMvFEhe8n5065mQq1AdQg==}
 
+  '@hapi/marker@1.0.0':
+    resolution: {integrity: sha512-JOfdekTXnJexfE8PyhZFyHvHjt81rBFSAbTIRAhF2vv/2Y1JzoKsGqxH/GpZJoF7aEfYok8JVcAHmSz1gkBieA==}
+
   '@hapi/pinpoint@2.0.1':
     resolution: {integrity: sha512-EKQmr16tM8s16vTT3cA5L0kZZcTMU5DUOZTuvpnY738m+jyP3JIUj+Mm1xc1rsLkGBQ/gVnfKYPwOmPg1tUR4Q==}
+
+  '@hapi/topo@3.1.6':
+    resolution: {integrity: sha512-tAag0jEcjwH+P2quUfipd7liWCNX2F8NvYjQp2wtInsZxnMlypdw0FtAOLxtvvkO+GSRRbmNi8m/5y42PQJYCQ==}
 
   '@hapi/topo@5.1.0':
     resolution: {integrity: sha512-foQZKJig7Ob0BMAYBfcJk8d77QtOe7Wo4ox7ff1lQYoNNAb6jwcY1ncdoy2e9wQZzvNy7ODZCYJkK8kzmcAnAg==}
@@ -2817,6 +2831,10 @@ packages:
     resolution: {integrity: sha512-e6rvdUCiQCAuumZslxRJWR/Doq4VpPR82kqclvcS0efgt430SlGIk05vdCN58+VrzgtIcfNODjozVielycD4Sw==}
     engines: {node: '>=16'}
 
+  isemail@3.2.0:
+    resolution: {integrity: sha512-zKqkK+O+dGqevc93KNsbZ/TqTUFd46MwWjYOoMrjIMZ51eU7DtQG3Wmd9SQQT7i7RVnuTPEiYEWHU3MSbxC1Tg==}
+    engines: {node: '>=4.0.0'}
+
   isexe@3.1.5:
     resolution: {integrity: sha512-6B3tLtFqtQS4ekarvLVMZ+X+VlvQekbe4taUkf/rhVO3d/h0M2rfARm/pXLcPEsjjMsFgrFgSrhQIxcSVrBz8w==}
     engines: {node: '>=18'}
@@ -3246,6 +3264,10 @@ packages:
 
   protons-runtime@8.0.1:
     resolution: {integrity: sha512-du8V7RuI8QLmRVXJWmZKc2xRngbbeedtP5Hf6+m1YKRKLMyld+ITIkqXyocyBpkzUUkeh/l6mN3zcP2z5RsT9Q==}
+
+  punycode@2.3.1:
+    resolution: {integrity: sha512-vYt7UD1U9Wg6138shLtLOvdAu+8DsC/ilFtEVHcH+wydcSpNE20AfSOduf6MkRFahL5FY7X1oU7nKVZFtfq8Fg==}
+    engines: {node: '>=6'}
 
   pure-rand@8.4.2:
     resolution: {integrity: sha512-vvuOGgcuPJAirlHvuQw1TrOiw7ptaIXXmIbNuiNOY6lNGJJH49PQ1Kj4nd783nPdQhQdicgOjVI2yI/9BD6/Ng==}
@@ -4093,7 +4115,16 @@ snapshots:
 
   '@hapi/hoek@6.2.4': {}
 
+  '@hapi/hoek@8.5.1': {}
+
   '@hapi/hoek@9.3.0': {}
+
+  '@hapi/joi@14.5.0':
+    dependencies:
+      '@hapi/hoek': 6.2.4
+      '@hapi/marker': 1.0.0
+      '@hapi/topo': 3.1.6
+      isemail: 3.2.0
 
   '@hapi/joi@17.1.1':
     dependencies:
@@ -4103,7 +4134,13 @@ snapshots:
       '@hapi/pinpoint': 2.0.1
       '@hapi/topo': 5.1.0
 
+  '@hapi/marker@1.0.0': {}
+
   '@hapi/pinpoint@2.0.1': {}
+
+  '@hapi/topo@3.1.6':
+    dependencies:
+      '@hapi/hoek': 8.5.1
 
   '@hapi/topo@5.1.0':
     dependencies:
@@ -4176,7 +4213,7 @@ snapshots:
       marked: 13.0.3
       marked-terminal: 7.3.1(marked@13.0.3)
       multiformats: 13.4.2
-      oas2joi: 2.0.2(@hapi/joi@17.1.1)
+      oas2joi: 2.0.2
       p-defer: 4.0.1
       p-queue: 8.1.1
       uuid: 10.0.0
@@ -5257,10 +5294,10 @@ snapshots:
 
   enabled@2.0.0: {}
 
-  enjoi@6.0.2(@hapi/joi@17.1.1):
+  enjoi@6.0.2(@hapi/joi@14.5.0):
     dependencies:
       '@hapi/hoek': 6.2.4
-      '@hapi/joi': 17.1.1
+      '@hapi/joi': 14.5.0
 
   environment@1.1.0: {}
 
@@ -5489,6 +5526,10 @@ snapshots:
   is-wsl@3.1.1:
     dependencies:
       is-inside-container: 1.0.0
+
+  isemail@3.2.0:
+    dependencies:
+      punycode: 2.3.1
 
   isexe@3.1.5: {}
 
@@ -5802,12 +5843,11 @@ snapshots:
     dependencies:
       path-key: 4.0.0
 
-  oas2joi@2.0.2(@hapi/joi@17.1.1):
+  oas2joi@2.0.2:
     dependencies:
-      enjoi: 6.0.2(@hapi/joi@17.1.1)
+      '@hapi/joi': 14.5.0
+      enjoi: 6.0.2(@hapi/joi@14.5.0)
       swagger-parser: 9.0.1
-    transitivePeerDependencies:
-      - '@hapi/joi'
 
   object-assign@4.1.1: {}
 
@@ -5941,6 +5981,8 @@ snapshots:
       uint8-varint: 3.0.0
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
+
+  punycode@2.3.1: {}
 
   pure-rand@8.4.2: {}
 

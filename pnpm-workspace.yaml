@@ -25,3 +25,8 @@ overrides:
   "@ipfs-shipyard/pinning-service-compliance>ipfsd-ctl": "-"
   "@ipfs-shipyard/pinning-service-compliance>kubo": "-"
   "@ipfs-shipyard/pinning-service-compliance>kubo-rpc-client": "-"
+packageExtensions:
+  # Its schema checks need the joi that enjoi was written for, not the suite's own.
+  oas2joi:
+    dependencies:
+      "@hapi/joi": 14.5.0

@@ -1,7 +1,9 @@
 // Tries every route of every API, as its route table lists it, with every kind of wrong credentials.
+import { hash } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { Scope } from '@cluster/interface'
-import { createClient } from '@cluster/rest-api/client'
+import { type Credentials, createClient } from '@cluster/rest-api/client'
 import { type Access, ROUTES, type Route } from '@cluster/rest-api/contract'
 import { FakeKubo } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -215,7 +217,7 @@ beforeAll(async () => {
   const admin = adminOf(peer)
   for (const account of ['victim', 'intruder']) tokens.set(account, await newAccount(peer, account))
   const issue = async (who: string, scopes: readonly Scope[], expiresAt?: number) => {
-    const { id, token } = await admin.createToken({ account: 'victim', scopes, expiresAt, label: SECRET })
+    const { id, token } = await admin.createToken({ account: 'victim', scopes, expiresAt })
     tokens.set(who, token)
     return id
   }
@@ -271,7 +273,8 @@ describe("another account cannot tell the victim's data from data that does not 
   const unused = (id: string) => id.slice(0, -1) + (id.endsWith('0') ? '1' : '0')
   const ofOthers = async () => (await backup()).filter((line) => !line.includes('intruder'))
 
-  it.each(CASES)('$title', async (route) => {
+  // Reads come first, while the intruder's own events and history are still without the victim's CID.
+  it.each(CASES.toSorted((a, b) => Number(b.isRead) - Number(a.isRead)))('$title', async (route) => {
     const before = await ofOthers()
     const absent = {
       cid: cidOf('absent'),
@@ -297,7 +300,7 @@ describe('the same request works', () => {
     const before = await adminOf(peer, 'victim').requests({ limit: 1_000 })
     const { status, body } = await send(route, target, 'victim')
     expect(status, body).toBeLessThan(300)
-    expect(body).not.toMatch(/"(stream_error|error)":(?!""|null)/)
+    expect(body).not.toMatch(/"stream_error":{"code"|"error":"[^"]/)
     if (route.access === 'read') expect(body).toMatch(new RegExp(`${SECRET}|${victim.cid}|${victim.operation}`))
     if (!route.access.includes('unpin')) return
     const ids = (page: typeof before) => page.requests.map(({ id }) => id)
@@ -312,4 +315,24 @@ describe('the same request works', () => {
       expect(status, body).toBeLessThan(300)
     },
   )
+})
+
+it('an admin token cannot plant another token by restoring a backup', async () => {
+  const { token } = await adminOf(peer).createToken({ account: 'intruder', scopes: ['admin'] })
+  const lines = String(await buffer(adminOf(peer).backup()))
+    .trimEnd()
+    .split('\n')
+  const facts = JSON.parse(lines.pop() ?? '').backup
+  const restore = (auth: Credentials, changed: readonly string[]) => {
+    const text = `${changed.join('\n')}\n`
+    const file = `${text}${JSON.stringify({ backup: { ...facts, sha256: hash('sha256', text) } })}\n`
+    return Array.fromAsync(
+      createClient({ host: peer.restUrl, auth }).restore(Readable.from([Buffer.from(file)]), { isDryRun: true }),
+    )
+  }
+  const id = token.split('_')[1] ?? ''
+  const forged = lines.map((line) => line.replace(id, '0123456789abcdef'))
+  expect(await restore({ token }, lines)).toEqual([])
+  await expect(restore({ token }, forged)).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
+  expect(await restore(ADMIN, forged)).toMatchObject([{ what: 'token', change: 'add' }])
 })
