@@ -352,3 +352,16 @@ describe('the pinning service of an account', () => {
     ])
   })
 })
+
+test('an anonymous write waits until a joining peer knows whether there are accounts', async () => {
+  const { api, accounts, rest, service, proxy } = await setUp({})
+  const known = Promise.withResolvers<void>()
+  const whenKnown = vi.fn(() => known.promise)
+  Object.assign(accounts, { isEnabled: false, whenKnown })
+  const writes = [rest(`DELETE /pins/${CID}`), service(`DELETE /pins/${CID}`), proxy(`GET /api/v0/pin/rm?arg=${CID}`)]
+  await until(() => whenKnown.mock.calls.length === writes.length)
+  accounts.isEnabled = true
+  known.resolve()
+  expect((await Promise.all(writes)).map(({ status }) => status)).toEqual([401, 401, 401])
+  expect(api.calls).toEqual([])
+})

@@ -26,6 +26,7 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     isEnabled: false,
     onChange: () => () => {},
     authenticate: () => TOKEN,
+    whenKnown: () => undefined,
     catchUp: async () => {},
     throttle: () => {},
     list: async () => [ACCOUNT],

@@ -35,6 +35,7 @@ export function lateAccounts(marker: string, logger: Logger): LateAccounts {
       get isEnabled() {
         return isMarked
       },
+      whenKnown: () => (opened === undefined ? Promise.reject(new ClusterError('STARTING', {})) : opened.whenKnown()),
       onChange(listener) {
         listeners.add(listener)
         return () => void listeners.delete(listener)

@@ -1,5 +1,12 @@
 import type { ServerResponse } from 'node:http'
-import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorText } from '@cluster/interface'
+import {
+  type AddedOutput,
+  type AddOptions,
+  type Clock,
+  type ClusterApi,
+  errorText,
+  isClusterError,
+} from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { addedOutput } from '../contract/metric-json.ts'
 import { type ListFormat, listFormatOf } from '../http/list-format.ts'
@@ -148,7 +155,8 @@ const collect = async (
     for await (const output of added) lines.push(responder.encode(output))
   } catch (err) {
     await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
-    // If the response is not streamed, every error gets status 500, as in Go (docs/go/rest.md#responses-to-an-add).
+    // If the response is not streamed, Go's errors all get status 500 (docs/go/rest.md#responses-to-an-add).
+    if (isClusterError(err, 'QUOTA_EXCEEDED')) return responder.reject(res, err, RESPONSE_HEADERS)
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
   responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)

@@ -30,6 +30,8 @@ declare module 'fastify' {
     /** Required on the routes of an API. */
     access?: Access
     managesAccounts?: boolean
+    /** The route is not a GET, but affects only this process. */
+    isLocal?: boolean
     /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
     isPrivate?: true
   }
@@ -81,8 +83,9 @@ function accessOf(
 ): RouteAccess {
   if (method === 'OPTIONS') return { access: 'open' }
   // Only a request that matches no route has no `access`.
-  const { access = 'any', managesAccounts = false } = config
-  return { access: access === 'open' && originalUrl.split('?', 1)[0] !== url ? 'any' : access, managesAccounts }
+  const { access = 'any', managesAccounts = false, isLocal } = config
+  const writes = config.access !== undefined && method !== 'GET' && method !== 'HEAD' && !isLocal
+  return { access: access === 'open' && originalUrl.split('?', 1)[0] !== url ? 'any' : access, managesAccounts, writes }
 }
 
 const passThrough = (text: string): string => text

@@ -44,10 +44,12 @@ export interface RouteAccess {
   readonly access: Access
   /** The route manages accounts, so it makes no difference in which one an administrator acts. */
   readonly managesAccounts?: boolean
+  /** The route changes the cluster, and not just this process. It would go on even if its connection were closed. */
+  readonly writes?: boolean
 }
 
 /** Throws unless a route declares who may call it. */
-export function requireAccess(route: string, { access }: Partial<RouteAccess> = {}): void {
+export function requireAccess(route: string, { access }: { readonly access?: Access } = {}): void {
   if (access === undefined) throw new TypeError(`${route} declares no scope: set its \`access\` in the route table`)
 }
 
@@ -117,6 +119,9 @@ export class Authorization {
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     const identity = this.#identify(res.req)
+    const known = route.writes && identity.ok && identity.user === undefined && this.#api.accounts?.whenKnown()
+    // An anonymous write to a peer that is joining must not be carried out with an administrator's rights.
+    if (known) return known.then(() => this.check(res, { ...route, writes: false }), refusalOf)
     const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
     return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
   }

@@ -202,7 +202,8 @@ export const createProxyHandler = (
     const target = originForm(req.url ?? '/')
     const clean = cleanedTarget(target)
     const found = clean === undefined ? matchOf(req, target) : undefined
-    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH })
+    const writes = found !== undefined && !READS.has(found.run)
+    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH, writes })
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)

@@ -98,6 +98,14 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): R
 
 /** The routes that accept pin options in the request body, although the route table declares no body for them. */
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath, ROUTES.setNamedPin])
+/** The routes that an operator needs while a peer cannot catch up. */
+const LOCAL: ReadonlySet<Route> = new Set([
+  ROUTES.reloadConfig,
+  ROUTES.setLogLevels,
+  ROUTES.login,
+  ROUTES.logout,
+  ROUTES.token,
+])
 const BODY_LIMIT = 64 * 1024
 
 const MANAGE_ACCOUNTS: ReadonlySet<Route> = new Set([
@@ -167,7 +175,12 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         method: route.method,
         url,
         exposeHeadRoute: route.answer.kind === 'file',
-        config: { access: route.access, managesAccounts, ...(PRIVATE.has(route) && { isPrivate: true }) },
+        config: {
+          access: route.access,
+          managesAccounts,
+          isLocal: LOCAL.has(route),
+          ...(PRIVATE.has(route) && { isPrivate: true }),
+        },
         handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),
       })
     }
