@@ -90,7 +90,7 @@ function dropAccount(tx: Transaction, { name, operation }: CommandOf<'drop'>): O
   const refused = notEmpty(tx, name)
   if (refused !== undefined) return refused
   const account = { name, createdAt: stored.createdAt, quota: stored.quota }
-  writeFormer(tx, name, tx.index, { operation, change: 'unpin', account })
+  writeFormer(tx, name, tx.index, { operation, change: 'unpin', generation: stored.createdAt, account })
   tx.set(KEYS.account(name), undefined)
   return { isRecorded: true }
 }

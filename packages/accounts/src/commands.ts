@@ -45,7 +45,7 @@ const command = z.discriminatedUnion('type', [
     request: requestRecord,
     /**
      * What to do if the ID exists. `create` keeps the request, `update` overwrites it, and `extend` does so without
-     * lowering its replication, depth or expiry. `restore` also tries to keep the given `createdAt`.
+     * lowering its replication or expiry. `restore` also tries to keep the given `createdAt`.
      */
     how: z.enum(['create', 'update', 'extend', 'restore']),
     replaces: recordId.optional(),
@@ -62,11 +62,11 @@ const command = z.discriminatedUnion('type', [
     ifExpiresAt: time.optional(),
     operation,
   }),
-  /** What the leader has observed. It is ignored unless the request still has this mode and minimum. */
+  /** What the leader has observed. It is ignored unless the request still has this minimum. */
   z.object({
     type: z.literal('report'),
     ...target,
-    ...requestRecord.pick({ mode: true, replicationFactorMin: true, size: true }).shape,
+    ...requestRecord.pick({ replicationFactorMin: true, size: true }).shape,
     status: requestStatus,
     error: z.string().optional(),
     /** The failure is final, so the content is no longer held. */

@@ -32,6 +32,7 @@ export {
   type TokenRecord,
 } from './records.ts'
 export { differingOptions } from './request-commands.ts'
+export { weightOf } from './request-store.ts'
 export {
   expiredRequests,
   type FormerEntry,

@@ -24,7 +24,7 @@ export const accountRecord = z.object({ name: accountName, createdAt: time, quot
 export type AccountRecord = z.infer<typeof accountRecord>
 
 export interface StoredAccount extends AccountRecord {
-  /** The log index of its creation. Earlier history and events belong to a former account with this name. */
+  /** The log index of its creation. Earlier events belong to a former account with this name. */
   readonly since: number
   /** Set while the account is being removed. */
   readonly isClosed?: true | undefined
@@ -102,6 +102,8 @@ export type Former = {
   /** The operation, in the format of the pinset's history. Its first word is the operation ID. */
   readonly operation: string
   readonly change: 'unpin' | 'overwrite'
+  /** The `createdAt` of the account, which tells it from a later one with the same name. */
+  readonly generation: number
 } & (
   | { readonly request: RequestRecord; readonly allocations: readonly string[]; readonly account?: undefined }
   | { readonly account: AccountRecord; readonly request?: undefined }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ADMIN_ACCOUNT, ERRORS, PinType, type Quota } from '@cluster/interface'
 import { higher } from './combine.ts'
 import type { CommandOf, Outcome, Refusal } from './commands.ts'
+import { KEYS } from './keys.ts'
 import { isHolding, isListed, KEEP_MAX, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
 import { recordRequest, writeRequest } from './request-store.ts'
 import type { Tables } from './tables.ts'
@@ -19,7 +20,12 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
     return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account: name } } }
   const before = tables.request(name, wanted.id)
   if (before !== undefined && how === 'create') return { request: before }
-  if (before !== undefined && (before.cid !== wanted.cid || (wanted.keep !== undefined && before.name !== wanted.name)))
+  if (
+    before !== undefined &&
+    (before.cid !== wanted.cid ||
+      before.mode !== wanted.mode ||
+      (wanted.keep !== undefined && before.name !== wanted.name))
+  )
     return { refusal: { code: 'BAD_REQUEST', data: { why: `request ${wanted.id} is for other content` } } }
   const replaced = replaces === undefined ? undefined : tables.request(name, replaces)
   if (replaces !== undefined && (replaced === undefined || !isListed(replaced)))
@@ -39,6 +45,7 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
       isHolding(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
     )
   writeRequest(tx, before, after, { allocations, time: wanted.createdAt })
+  if (after.keep !== undefined) configureName(tx, after, { isFrozen: how === 'restore' })
   settleOlder(tx, after)
   return { request: after, isRecorded }
 }
@@ -56,9 +63,9 @@ export function removeRequest(tx: Transaction, command: CommandOf<'remove'>): Ou
 }
 
 export function reportRequest(tx: Transaction, command: CommandOf<'report'>): Outcome {
-  const { account, id, mode, replicationFactorMin, status, error } = command
+  const { account, id, replicationFactorMin, status, error } = command
   const before = tx.tables.request(account, id)
-  if (before?.mode !== mode || before.replicationFactorMin !== replicationFactorMin) return {}
+  if (before?.replicationFactorMin !== replicationFactorMin) return {}
   if (before.status === 'pinned' || !isHolding(before) || before.state === 'retired') return {}
   const size = before.isSizeFinal || command.size === undefined ? before.size : Math.max(before.size ?? 0, command.size)
   const reported: StoredRequest = { ...before, status, error, size, ...(status === 'pinned' && { isSizeFinal: true }) }
@@ -75,11 +82,11 @@ export const differs = (a: RequestRecord, b: RequestRecord): boolean => differin
 
 const OPTIONS: readonly (readonly [string, (request: RequestRecord) => unknown])[] = [
   ['name', ({ name }) => name],
-  ['mode', ({ mode }) => mode],
   ['replication', ({ replicationFactorMin: min, replicationFactorMax: max }) => [min, max]],
   ['expiry', ({ expiresAt }) => expiresAt],
   ['metadata', ({ metadata }) => metadata],
   ['origins', ({ origins }) => origins],
+  ['version', ({ keep, createdAt }) => keep && [keep, createdAt]],
 ]
 
 export const differingOptions = (a: RequestRecord, b: RequestRecord): readonly string[] =>
@@ -88,7 +95,8 @@ export const differingOptions = (a: RequestRecord, b: RequestRecord): readonly s
 /** A token that may not unpin must not be able to shorten or weaken a request either. */
 const extended = (before: RequestRecord, wanted: RequestRecord): RequestRecord => ({
   ...wanted,
-  mode: before.mode === 'recursive' ? before.mode : wanted.mode,
+  name: wanted.name || before.name,
+  metadata: Object.keys(wanted.metadata).length > 0 ? wanted.metadata : before.metadata,
   replicationFactorMin: higher(before.replicationFactorMin, wanted.replicationFactorMin),
   replicationFactorMax: higher(before.replicationFactorMax, wanted.replicationFactorMax),
   expiresAt: before.expiresAt && wanted.expiresAt && Math.max(before.expiresAt, wanted.expiresAt),
@@ -97,10 +105,11 @@ const extended = (before: RequestRecord, wanted: RequestRecord): RequestRecord =
 /** Clients paginate by creation time, so it must be unique, and later than all that they may have seen. */
 function createdAtOf(tables: Tables, { request, how }: CommandOf<'put'>, before: StoredRequest | undefined): number {
   const { account, name, createdAt, keep } = request
-  // Setting a name to an older version makes that version the newest.
-  const isRollback = keep !== undefined && how !== 'restore' && tables.versions(account, name)[0] !== before?.createdAt
-  if (before !== undefined && !isRollback) return before.createdAt
   if (how === 'restore' && tables.requestAt(account, createdAt) === undefined) return createdAt
+  // Setting a name to an older version makes that version the newest.
+  const isRollback =
+    keep !== undefined && how !== 'restore' && tables.named(account, name).versions[0] !== before?.createdAt
+  if (before !== undefined && !isRollback) return before.createdAt
   let free = Math.min(Math.max(createdAt, tables.usage(account).latest + 1), TIME_MAX)
   while (tables.requestAt(account, free) !== undefined) free--
   return free
@@ -117,7 +126,7 @@ function withProgress(
   const { type } = tx.pin(asked.cid) ?? {}
   // Such a pin is not recursive, and cannot be combined with a request.
   if (type === PinType.shard || type === PinType.clusterDag) return released(request, 'this CID cannot be pinned')
-  if (before === undefined || !isHolding(before) || before.mode !== asked.mode) return request
+  if (before === undefined || !isHolding(before)) return request
   const { size, isSizeFinal } = asked.isSizeFinal && !before.isSizeFinal ? asked : before
   const min = before.replicationFactorMin
   const isPinned = before.status === 'pinned' && higher(min, asked.replicationFactorMin) === min
@@ -187,10 +196,17 @@ function setReplaced(tx: Transaction, { account, id, replaces }: StoredRequest, 
   if (replaced?.state === 'replaced' && replaced.replacedBy === id) writeRequest(tx, replaced, { ...replaced, state })
 }
 
+/** A name has the `keep` of the version that was last written as its newest, even after that version is removed. */
+function configureName(tx: Transaction, { account, name }: StoredRequest, { isFrozen }: { isFrozen: boolean }): void {
+  const { versions } = tx.tables.named(account, name)
+  const { keep } = tx.tables.requestAt(account, versions[0] ?? 0) ?? {}
+  if (keep !== undefined) tx.set(KEYS.versions(account, name), { versions, keep, isFrozen })
+}
+
 /** Only pinned versions count, so that failed deployments never displace a good one. */
 function retireVersions(tx: Transaction, { account, name }: StoredRequest): void {
-  const versions = tx.tables.versions(account, name).flatMap((at) => tx.tables.requestAt(account, at) ?? [])
-  const keep = versions[0]?.keep ?? 1
+  const { keep, isFrozen, versions: times } = tx.tables.named(account, name)
+  const versions = isFrozen ? [] : times.flatMap((at) => tx.tables.requestAt(account, at) ?? [])
   let newerPinned = 0
   let newerOthers = 0
   for (const version of versions) {

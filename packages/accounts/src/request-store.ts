@@ -47,28 +47,32 @@ function updateVersions(tx: Transaction, { account, name }: StoredRequest, befor
     request?.keep !== undefined && isListed(request) ? request.createdAt : undefined,
   )
   if (was === is) return
-  const others = tx.tables.versions(account, name).filter((createdAt) => createdAt !== was)
+  const named = tx.tables.named(account, name)
+  const others = named.versions.filter((createdAt) => createdAt !== was)
   const versions = is === undefined ? others : [...others, is].sort((a, b) => b - a)
-  tx.set(KEYS.versions(account, name), versions.length === 0 ? undefined : versions)
+  tx.set(KEYS.versions(account, name), versions.length === 0 ? undefined : { ...named, versions })
 }
 
 /** Adds the history entry of the current log entry. Call this before the change. Returns false without an operation. */
 export function recordRequest(tx: Transaction, change: Former['change'], request: StoredRequest): boolean {
   const { operation } = tx
   if (operation === undefined) return false
+  const generation = tx.tables.account(request.account)?.createdAt ?? 0
   const allocations = tx.pin(request.cid)?.allocations ?? []
-  // Restored as a version, a request that its name has outgrown would be retired again at once.
-  const former = recordOf(request.state === 'retired' ? { ...request, keep: undefined } : request)
-  writeFormer(tx, request.account, tx.index, { operation, change, request: former, allocations })
+  writeFormer(tx, request.account, tx.index, { operation, change, generation, request: recordOf(request), allocations })
   return true
 }
 
+/** What an entry counts towards `StoredUsage.history`: one for each KiB that it has begun. */
+export const weightOf = (former: Former): number => Math.ceil(JSON.stringify(former).length / 1_024)
+
 /** Adds a history entry or, without `former`, drops it. */
 export function writeFormer(tx: Transaction, account: string, index: number, former?: Former): void {
-  const { operation } = former ?? tx.tables.former(account, index) ?? {}
-  if (operation === undefined) return
+  const entry = former ?? tx.tables.former(account, index)
+  if (entry === undefined) return
+  const { operation } = entry
   tx.set(KEYS.history(account, index), former)
   tx.setIndex(KEYS.operation(operation.slice(0, 12), account, index), former !== undefined)
   const usage = tx.tables.usage(account)
-  tx.set(KEYS.usage(account), { ...usage, history: usage.history + (former === undefined ? -1 : 1) })
+  tx.set(KEYS.usage(account), { ...usage, history: usage.history + (former === undefined ? -1 : 1) * weightOf(entry) })
 }

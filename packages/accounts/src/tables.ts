@@ -5,12 +5,20 @@ import type { Former, StoredAccount, StoredRequest, TokenRecord } from './record
 export interface StoredUsage extends Usage {
   /** The `createdAt` of the newest request so far. */
   readonly latest: number
-  /** The number of history entries. */
+  /** The size of the history, in KiB. */
   readonly history: number
 }
 
 /** For one CID: how many requests of an account ask for the same replication and depth. The latest come first. */
 export type Need = readonly [account: string, min: number, max: number, depth: number, requests: number]
+
+export interface NamedPin {
+  /** The `createdAt` of each version, newest first. */
+  readonly versions: readonly number[]
+  readonly keep: number
+  /** Set by a restore or an undo, whose versions must not be released at once. The next new version clears it. */
+  readonly isFrozen?: boolean
+}
 
 const NO_USAGE: StoredUsage = { pins: 0, bytes: 0, queued: 0, pinning: 0, pinned: 0, failed: 0, latest: 0, history: 0 }
 
@@ -62,9 +70,8 @@ export class Tables {
     return this.#read(KEYS.needs(cid)) ?? []
   }
 
-  /** The `createdAt` of each version of a named pin, newest first. */
-  versions(account: string, name: string): readonly number[] {
-    return this.#read(KEYS.versions(account, name)) ?? []
+  named(account: string, name: string): NamedPin {
+    return this.#read(KEYS.versions(account, name)) ?? { versions: [], keep: 1 }
   }
 
   former(account: string, index: number): Former | undefined {

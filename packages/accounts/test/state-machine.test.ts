@@ -46,7 +46,6 @@ const put = fc
     slot,
     name,
     metadata,
-    mode,
     factor,
     createdAt: time,
     expiresAt: maybe(time),
@@ -58,7 +57,15 @@ const put = fc
   .map(({ slot, factor, how, replaces, keep, ...rest }): Command => {
     const factors = { replicationFactorMin: factor, replicationFactorMax: factor }
     const version = slot < 3 ? { name: 'versions', keep } : {}
-    const request = { ...rest, ...factors, ...version, id: idOf(slot), cid: CIDS[slot % 3] ?? '', origins: [] }
+    const request = {
+      ...rest,
+      ...factors,
+      ...version,
+      id: idOf(slot),
+      cid: CIDS[slot % 3] ?? '',
+      mode: slot % 4 === 3 ? ('direct' as const) : ('recursive' as const),
+      origins: [],
+    }
     return {
       type: 'put',
       how,
@@ -79,7 +86,6 @@ const action = fc.oneof(
       type: fc.constant('report'),
       account,
       id,
-      mode,
       replicationFactorMin: factor,
       status: fc.constantFrom(...REQUEST_STATUSES),
       size: maybe(fc.nat(12)),

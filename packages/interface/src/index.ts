@@ -221,7 +221,7 @@ export {
   type ReplicaHealth,
   type Verdict,
 } from './replicas.ts'
-export { ownPinOf, REQUESTED_BY, requestersOf, withoutRequesters, withRequesters } from './requested-pin.ts'
+export { ownPinOf, REQUESTED_BY, requestersOf, VERSION_OF, withoutRequesters, withRequesters } from './requested-pin.ts'
 export type { AccountLog, Row, RowRange, Rows, RowWrite } from './rows.ts'
 export type {
   AbortOptions,

@@ -7,6 +7,9 @@ import { modeOfDepth, type Pin } from './pin.ts'
 export const REQUESTED_BY = 'pin-requested-by'
 const OWN_OPTIONS = 'pin-own-options'
 
+/** In an account's view, marks a pin that is only a version of a named pin, and will be released by a later one. */
+export const VERSION_OF = 'pin-version-of'
+
 type Marked = Pick<Pin, 'cid' | 'metadata'>
 
 const SECOND = 1_000_000_000n

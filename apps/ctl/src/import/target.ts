@@ -1,4 +1,4 @@
-import { type CidText, ownPinOf, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
+import { type CidText, ownPinOf, type Pin, type PinOptions, PinType, pinOf, VERSION_OF } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
@@ -29,6 +29,7 @@ export class Target {
     this.#dryRun = dryRun
   }
 
+  /** A version of a named pin does not count, since a later version releases it. */
   async get(cid: CidText): Promise<Pin | undefined> {
     // A consistent read takes as long as a write, so use it only when necessary.
     const consistent = !this.#isCaughtUp || this.#recent.has(cid)
@@ -40,7 +41,7 @@ export class Target {
       throw err
     })
     this.#isCaughtUp = true
-    return pin
+    return pin?.metadata[VERSION_OF] === undefined ? pin : undefined
   }
 
   /** Resolves to the resulting pin in a dry run, and otherwise to the requested pin once it is committed. */
@@ -67,12 +68,12 @@ export class Target {
 
   /**
    * Yields the pins whose CID is not in `known`. Shards and cluster DAGs are omitted, because unpinning the root of the
-   * sharded content removes them too. So are the pins that only accounts request.
+   * sharded content removes them too. So are the pins that only accounts request, and named pins.
    */
   async *others(known: ReadonlyMap<CidText, unknown>): AsyncGenerator<Pin> {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) {
       const own = known.has(pin.cid) ? undefined : ownPinOf(pin)
-      if (own !== undefined) yield own
+      if (own !== undefined && own.metadata[VERSION_OF] === undefined) yield own
     }
   }
 

@@ -29,6 +29,7 @@ import { catchUp } from '../common/consensus.ts'
 import { logAccountChange } from '../common/log-lines.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import type { AccountDeps } from './deps.ts'
+import { graceFor } from './grace.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
@@ -76,6 +77,11 @@ export class Accounts implements AccountsApi {
 
   get isEnabled(): boolean {
     return this.#isEnabled
+  }
+
+  whenKnown(): Promise<void> | undefined {
+    const { consensus, whenReadable } = this.#deps
+    return consensus.accountLog === undefined || consensus.readiness.isCaughtUp ? undefined : whenReadable({})
   }
 
   onChange(listener: () => void): () => void {
@@ -150,6 +156,7 @@ export class Accounts implements AccountsApi {
     )
     let requests = 0
     for await (const chunk of scanRequests(store.rows, name, to)) {
+      await store.commitAll((await Promise.all(chunk.map(({ cid }) => graceFor(deps, cid, operation)))).flat(), to)
       await store.commitAll(
         chunk.map(({ id }): Command => ({ type: 'remove', account: name, id, operation })),
         to,

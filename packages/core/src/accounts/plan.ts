@@ -4,7 +4,6 @@ import { hash } from 'node:crypto'
 import { type CommandOf, higher, KEEP_MAX, type RequestRecord, TIME_MAX } from '@cluster/accounts'
 import {
   type AbortOptions,
-  type CidText,
   ClusterError,
   errorText,
   isClusterError,
@@ -31,9 +30,14 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 
 const idOf = (...parts: readonly (string | number)[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 32)
 
-/** The ID of the one request that `ClusterApi.pin` maintains for a CID. */
-export const plainId = (account: string, cid: CidText): string => idOf('pin', account, cid)
-export const versionId = (account: string, name: string, cid: CidText): string => idOf('version', account, name, cid)
+/**
+ * The ID of the one request that `ClusterApi.pin` maintains for a CID. The mode is part of it, because a direct pin must
+ * survive if the whole DAG turns out to exceed the quota.
+ */
+export const plainId = (account: string, { cid, mode = 'recursive' }: WantedPin): string =>
+  idOf('pin', account, cid, mode)
+export const versionId = (account: string, { name = '', cid, mode = 'recursive' }: WantedPin): string =>
+  idOf('version', account, name, cid, mode)
 export const freshId = ({ self, clock, history, random }: AccountDeps): string =>
   idOf(self, clock.now(), history.nextSerial(), random.next())
 

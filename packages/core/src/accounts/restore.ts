@@ -1,8 +1,16 @@
 /** The accounts' part of an administrator's `restore` and `undo`. */
 
-import { type BackupLine, ownerNames, type RequestRecord, scanHistory, scanRequests } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from '@cluster/interface'
-import type { AccountRestore, AccountUndo, Plan } from '../pins/index.ts'
+import {
+  type BackupLine,
+  type Former,
+  isHolding,
+  ownerNames,
+  type RequestRecord,
+  scanHistory,
+  scanRequests,
+} from '@cluster/accounts'
+import type { AbortOptions, RestoreOptions, Rows } from '@cluster/interface'
+import type { AccountRestore, AccountUndo, Plan, Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { requestStep, restoreSteps, stepsOfLine } from './steps.ts'
 
@@ -16,6 +24,7 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
   steps: restoreSteps(deps, { isAdmin: true }),
   async begin(plan: Plan, options: RestoreOptions & AbortOptions) {
     const seen = await deps.history.stores.temporary()
+    const generations = new Map<string, number>()
     return {
       [Symbol.asyncDispose]: async () => seen[Symbol.asyncDispose](),
       async add(lines: readonly BackupLine[]) {
@@ -26,7 +35,8 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
           })
         const keys = lines.flatMap((line) => ('request' in line ? [keyOf(line.request)] : []))
         await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
-        await plan.add(lines.flatMap((line) => stepsOfLine(deps, line)))
+        for (const line of lines) if ('account' in line) generations.set(line.account.name, line.account.createdAt)
+        await plan.add(lines.flatMap((line) => stepsFor(deps, line, generations.get(ownerOf(line)))))
       },
       async end(rows: Rows) {
         const change = options.removesOthers ? 'remove' : 'keep'
@@ -35,7 +45,9 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
           for await (const requests of scanRequests(rows, name, to)) {
             const found = await seen.level.getMany(requests.map(keyOf))
             await plan.add(
-              requests.flatMap((request, i) => (found[i] === undefined ? requestStep(change, request) : [])),
+              requests.flatMap((request, i) =>
+                found[i] === undefined && isHolding(request) ? requestStep(change, request) : [],
+              ),
             )
           }
       },
@@ -47,28 +59,35 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
 export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo => ({
   steps: restoreSteps(deps, { isAdmin: account === undefined }),
   async plan(plan, operation, options) {
-    const since = account === undefined ? 0 : deps.store.account(account).since
     let isFound = false
     // The newest entry comes first, and a later step overwrites it, so each request gets its oldest version.
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
-      const entries = chunk.filter(({ index }) => index > since)
+      const entries = chunk.filter(
+        ({ owner, former }) => account === undefined || !isOther(deps, owner, former.generation),
+      )
       isFound ||= entries.length > 0
-      const lines = entries.map(
-        ({ former }): BackupLine =>
-          former.request === undefined
-            ? { account: former.account }
-            : { request: former.request, allocations: former.allocations },
-      )
-      // The name may belong to a new account by now, which must not inherit anything.
-      const taken = entries.find(
-        ({ owner, former }) => former.account && isOther(deps, owner, former.account.createdAt),
-      )
-      if (taken !== undefined) throw new ClusterError('ACCOUNT_EXISTS', { account: taken.owner })
-      await plan.add(lines.flatMap((line) => stepsOfLine(deps, line)))
+      await plan.add(entries.flatMap(({ former }) => stepsFor(deps, lineOf(former), former.generation)))
     }
     return isFound
   },
 })
 
-const isOther = ({ store }: AccountDeps, name: string, createdAt: number): boolean =>
-  (store.find(name)?.createdAt ?? createdAt) !== createdAt
+const lineOf = (former: Former): BackupLine =>
+  former.request === undefined
+    ? { account: former.account }
+    : { request: former.request, allocations: former.allocations }
+
+const ownerOf = (line: BackupLine): string =>
+  'account' in line ? line.account.name : 'token' in line ? line.token.account : line.request.account
+
+const isOther = ({ store }: AccountDeps, name: string, generation: number | undefined): boolean =>
+  generation !== undefined && (store.find(name)?.createdAt ?? generation) !== generation
+
+/** The name may belong to a new account by now, which must not inherit the former one's quota, tokens or pins. */
+function stepsFor(deps: AccountDeps, line: BackupLine, generation: number | undefined): readonly Step[] {
+  const steps = stepsOfLine(deps, line)
+  const owner = ownerOf(line)
+  if (!isOther(deps, owner, generation)) return steps
+  const error = `it belongs to a former account named ${JSON.stringify(owner)}: remove the current one to restore it`
+  return steps.map((step) => ({ ...step, error }))
+}

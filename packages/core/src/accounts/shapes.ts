@@ -12,6 +12,7 @@ import {
   type RequestStatus,
   type SizedPin,
   TrackerStatus,
+  VERSION_OF,
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
@@ -24,7 +25,16 @@ export const publicPage = (page: StoredPage): RequestPage => ({ ...page, request
 export function pinOfRequest(request: RequestRecord): SizedPin {
   const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
   const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
-  const pin = pinOf(cid, { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt })
+  const marked = request.keep === undefined ? metadata : { ...metadata, [VERSION_OF]: name }
+  const pin = pinOf(cid, {
+    name,
+    metadata: marked,
+    origins,
+    mode,
+    replicationFactorMin,
+    replicationFactorMax,
+    expireAt,
+  })
   return { ...pin, timestamp: nanosOf(request.createdAt), ...(size !== undefined && { size }) }
 }
 

@@ -12,6 +12,7 @@ import {
 import { type ChangeOptions, ClusterError, isClusterError, type PeerId, pinOf, QUOTA_NAMES } from '@cluster/interface'
 import type { AccountSteps, Step, StepOptions } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
+import { graceFor } from './grace.ts'
 import { place } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
@@ -69,11 +70,13 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
   return {
     ...committer(deps),
     handles: ({ account }) => account !== undefined,
-    async prepare({ account: { line, request } = {} }, options) {
+    graceFor: (cid, { operation }) => graceFor(deps, cid, operation),
+    async prepare({ pin, account: { line, request } = {} }, options) {
       deps.store.writableLog()
       const { operation } = options
-      if (line === undefined)
-        return { commands: request === undefined ? [] : [{ type: 'remove', ...request, operation }] }
+      if (request !== undefined)
+        return { commands: [...(await graceFor(deps, pin.cid, operation)), { type: 'remove', ...request, operation }] }
+      if (line === undefined) return { commands: [] }
       if ('account' in line) assertMayEnable(deps.store.tables, options)
       if (!('request' in line)) return { commands: [restoreCommandOf(line)] }
       const { allocations, isUnderReplicated } = await placeAgain(deps, line, options)

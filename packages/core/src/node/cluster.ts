@@ -240,7 +240,8 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.pins.restore(backup, options, this.#services.accounts.restore)
   }
 
-  readonly bulk: Api['bulk'] = (changes, options) => this.#services.pins.bulk(changes, options)
+  readonly bulk: Api['bulk'] = (changes, options) =>
+    this.#services.pins.bulk(changes, options, this.#services.accounts.restore.steps)
   readonly history: Api['history'] = (options) => this.#services.undo.list(options)
   readonly operations: Api['operations'] = (options) => this.#services.undo.operations(options)
   readonly undo: Api['undo'] = (operation, options) =>

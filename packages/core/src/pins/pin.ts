@@ -11,6 +11,7 @@ import {
   PIN_TYPE_NAMES,
   type Pin,
   PinType,
+  requestersOf,
   successorOf,
   type WriteOptions,
   withoutRequesters,
@@ -65,6 +66,9 @@ export async function planPin(
   if (from !== undefined) await catchUp(deps, options)
   const stored = await deps.state.get(request.cid)
   const existing = stored && ownPinOf(stored)
+  // Shards would take the place of the replicas that accounts have asked for.
+  if (stored?.type === PinType.data && request.type !== PinType.data && requestersOf(stored).length > 0)
+    throw new ClusterError('PIN_REQUESTED', { cid: stored.cid, accounts: [...requestersOf(stored)] })
   const wanted = from === undefined ? withoutRequesters(request) : await updatedPin(deps, from, request, existing)
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined

@@ -125,7 +125,7 @@ export class PinService {
     return restorePins(this.#deps, backup, options, accounts)
   }
 
-  /** With `accounts`, the changes apply to an account's requests instead of the administrator's pins. */
+  /** The changes that `accounts` handles apply to an account's requests instead of the administrator's pins. */
   bulk(
     changes: AsyncIterable<BulkLine>,
     options?: Parameters<Api['bulk']>[1],

@@ -2,6 +2,7 @@ import { type AccountView, type AddOptions, pinOf } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
+import { promptSources } from '../../src/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
 import { account, cidsOf, flat, onePeer, reaches } from './support.ts'
@@ -49,6 +50,37 @@ it('a pin that turns out too large fails with that reason and is released, whate
   expect((await alice.requests.get(id)).error).toMatch(/quota exceeded: the limit for bytes is 15/)
   await eventually(() => ipfs.journal.includes(`unpin ${b}`))
   expect([await cidsOf(cluster), (await alice.requests.account()).usage.bytes]).toEqual([[a], 10])
+})
+
+it('a direct pin survives when the whole DAG is too large', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice', { bytes: 5 })
+  await alice.pin(pinOf(a, { mode: 'direct' }))
+  await cluster.viewOf('alice', ['pin']).pin(pinOf(a))
+  await eventually(async () => expect((await alice.requests.account()).usage).toMatchObject({ pinned: 1, failed: 1 }))
+  expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
+})
+
+it('uploading the same content again needs no further pin', async () => {
+  const alice = await account((await onePeer()).cluster, 'alice', { pins: 1 })
+  expect(await upload(alice, 1, 'same')).toEqual(await upload(alice, 1, 'same'))
+  await expect(upload(alice, 1, 'other')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'pins' } })
+})
+
+it('an upload that stalls is ended, since it holds up garbage collection', async () => {
+  const clock = new VirtualClock()
+  async function* sources() {
+    yield {
+      type: 'file',
+      path: 'file',
+      content: { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) },
+    } as const
+  }
+  const read = async () => {
+    for await (const source of promptSources(sources(), clock))
+      if (source.type === 'file') await Array.fromAsync(source.content)
+  }
+  await Promise.all([expect(read()).rejects.toThrow('no data for 30 s'), clock.advance(30_000)])
 })
 
 it('a download is stopped as soon as it exceeds the quota', async () => {

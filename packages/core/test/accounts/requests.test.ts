@@ -86,10 +86,10 @@ describe('an account', () => {
 
   it('cannot shorten a request with a token that may not unpin', async () => {
     const { cluster } = await onePeer()
-    await (await account(cluster, 'alice')).pin(pinOf(a))
+    await (await account(cluster, 'alice')).pin(pinOf(a, { name: 'hers' }))
     const job = cluster.viewOf('alice', ['pin'])
-    const pin = await job.pin(pinOf(a, { mode: 'direct', expireAt: nanosOf(Date.now() + 1_000) }))
-    expect(pin).toMatchObject({ mode: 'recursive', expireAt: undefined })
+    const pin = await job.pin(pinOf(a, { expireAt: nanosOf(Date.now() + 1_000) }))
+    expect(pin).toMatchObject({ name: 'hers', expireAt: undefined })
     const lines = async function* () {
       yield { type: 'unpin', cid: a } as const
     }

@@ -72,12 +72,17 @@ it('removing an account needs force, keeps its content for the grace period, and
 })
 
 it('a new account with the name of a removed one inherits nothing', async () => {
-  const { cluster, token } = await filled()
+  const { cluster, token, backup } = await filled()
   const { operation } = await cluster.accounts.remove('alice', { isForced: true })
   const alice = await account(cluster, 'alice')
   expect(await flat(alice.history?.())).toEqual([])
   await expect(flat(alice.undo?.(operation))).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
-  await expect(flat(cluster.undo(operation, ROOT))).rejects.toMatchObject({ code: 'ACCOUNT_EXISTS' })
+  for (const attempt of [() => cluster.undo(operation, ROOT), () => cluster.restore(once(backup), ROOT)]) {
+    const errors = (await flat(attempt())).map(({ error }) => error)
+    expect(errors).toEqual(Array(3).fill(expect.stringContaining('a former account named "alice"')))
+  }
+  expect(await alice.requests.account()).toEqual(expect.objectContaining({ quota: {} }))
+  expect(await cidsOf(alice)).toEqual([])
   expect(() => cluster.accounts.authenticate(token.token)).toThrow('revoked')
 })
 
@@ -92,6 +97,48 @@ it("an account undoes its own unpin, and an administrator's undo leaves requests
   await alice.unpin(b)
   await flat(cluster.undo(unpinned?.operation ?? ''))
   expect(await cluster.pinGet(b)).toMatchObject({ name: 'own', metadata: {} })
+})
+
+it('a restore brings back the versions of a named pin, in their order, and releases none', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  const set = async (cid: string, keep?: number) =>
+    reaches(alice, (await alice.requests.set({ cid, name: 'site' }, { keep })).id, 'pinned')
+  const versions = async () => (await alice.requests.list({ statuses: ['pinned'] })).requests.map(({ cid }) => cid)
+  await set(a, 2)
+  await set(b)
+  const backup = await backupOf(cluster)
+  await set(a, 1)
+  await set(c)
+  await eventually(async () => expect(await cidsOf(cluster)).toEqual([c]))
+  await flat(cluster.restore(once(backup), ROOT))
+  await eventually(async () => expect(await versions()).toEqual([c, b, a]))
+  await set(a, 3)
+  await flat(cluster.restore(once(backup), { ...ROOT, removesOthers: true }))
+  expect(await versions()).toEqual([b, a])
+  await set(c)
+  await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
+})
+
+it("another account's direct pin does not cancel a grace period", async () => {
+  const { cluster } = await filled()
+  const bob = await account(cluster, 'bob')
+  for (const cid of [a, c]) await bob.pin(pinOf(cid, { mode: 'direct' }))
+  await cluster.pin(pinOf(c))
+  await cluster.accounts.remove('alice', { isForced: true })
+  await flat(
+    cluster.bulk(
+      (async function* () {
+        yield { type: 'unpin', cid: c } as const
+      })(),
+    ),
+  )
+  for (const cid of [a, c]) expect(await cluster.pinGet(cid)).toMatchObject({ mode: 'recursive' })
+  const kept = { account: 'admin', expiresAt: expect.any(Number) }
+  expect((await cluster.accounts.requests({ name: 'grace period', match: 'partial' })).requests).toMatchObject([
+    kept,
+    kept,
+  ])
 })
 
 it('old history entries are dropped', async () => {

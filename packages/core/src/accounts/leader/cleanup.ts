@@ -1,4 +1,4 @@
-import { type Command, expiredRequests, namesWithHistory, scanHistory } from '@cluster/accounts'
+import { type Command, expiredRequests, namesWithHistory, scanHistory, weightOf } from '@cluster/accounts'
 import { type AbortOptions, nanosOf, type Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { logUnpinned } from '../../common/log-lines.ts'
@@ -10,7 +10,7 @@ import { pinOfRequest } from '../shapes.ts'
 import { isLeader } from './watcher.ts'
 
 const INTERVAL_MAX_MS = 60_000
-/** An account with a quota of pins keeps twice as many history entries, but at least this many. */
+/** An account with a quota of pins keeps 4 KiB of history for each, but at least this many KiB. */
 const HISTORY_MIN = 10_000
 
 /** On the leader, removes expired requests and old history entries. */
@@ -45,12 +45,13 @@ async function pruneHistory(deps: AccountDeps, account: string, options: AbortOp
   const { store, settings, steadyClock } = deps
   const { retentionMs, gracePeriodMs } = settings.history ?? defaultHistorySettings
   const { pins = Number.POSITIVE_INFINITY } = store.find(account)?.quota ?? {}
-  let surplus = store.tables.usage(account).history - Math.max(HISTORY_MIN, 2 * pins)
+  let surplus = store.tables.usage(account).history - Math.max(HISTORY_MIN, 4 * pins)
   for await (const chunk of scanHistory(store.rows, { account, isOldestFirst: true }, options)) {
     const operations = new Set<string>()
     const isDone = chunk.some(({ former }) => {
       const { id = '', time = 0 } = parseOperation(former.operation) ?? {}
-      if (surplus-- <= 0 && time + Math.max(retentionMs, gracePeriodMs) > steadyClock.now()) return true
+      if (surplus <= 0 && time + Math.max(retentionMs, gracePeriodMs) > steadyClock.now()) return true
+      surplus -= weightOf(former)
       operations.add(id)
       return false
     })

@@ -59,12 +59,12 @@ export async function observe(
   const sizing = toSize.map((watched): [Watched, PeerId[]] => [watched, holdersOf(watched).slice(0, 1)])
   await ask(deps, reporter, sizing, ({ hasByteQuota }) => (hasByteQuota ? 'measured' : 'declared'), options)
   for (const watched of all) findings.set(watched.request, findingOf(watched, deps.clock.now()))
-  return [...findings].flatMap(([{ account, id, mode, replicationFactorMin, ...known }, finding]): Report[] => {
+  return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
       finding.status !== known.status ||
       finding.releases ||
       (!known.isSizeFinal && (finding.size ?? 0) > (known.size ?? 0))
-    return isNew ? [{ type: 'report', account, id, mode, replicationFactorMin, ...finding }] : []
+    return isNew ? [{ type: 'report', account, id, replicationFactorMin, ...finding }] : []
   })
 }
 

@@ -18,7 +18,7 @@ export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
     }
     requests.need('pin')
     const put = await requests.planPlain(pin, options)
-    const stored = requests.plain(pin.cid)
+    const stored = requests.deps.store.tables.request(requests.name, put.request.id)
     const result = stored && { change: 'change' as const, what: differingOptions(stored, put.request).join(', ') }
     return { commands: [{ ...put, operation }], result: result ?? {} }
   },

@@ -15,11 +15,16 @@ export async function* accountHistory(
   const { deps, name: account } = requests
   await requests.begin(['read'], options)
   await catchUp(deps, options)
-  const { since } = deps.store.account(account)
+  const { createdAt } = deps.store.account(account)
   for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
-    const entries = chunk.flatMap(({ index, former: { request, change, operation: text } }): HistoryEntry[] => {
+    const entries = chunk.flatMap(({ former: { request, change, generation, operation: text } }): HistoryEntry[] => {
       const parsed = parseOperation(text)
-      if (index <= since || request === undefined || parsed === undefined || (cid ?? request.cid) !== request.cid)
+      if (
+        generation !== createdAt ||
+        request === undefined ||
+        parsed === undefined ||
+        (cid ?? request.cid) !== request.cid
+      )
         return []
       const { id, command, time } = parsed
       return [{ operation: id, command, time, user: '', heldUntil: undefined, change, pin: pinOfRequest(request) }]

@@ -96,15 +96,16 @@ export class AccountRequests implements RequestApi {
     options: { readonly keep?: number | undefined } & ChangeOptions = {},
   ): Promise<PinRequest> {
     const { tables } = this.deps.store
-    const { name, cid } = wanted
+    const { name } = wanted
     await this.begin(['pin', 'unpin'], options)
     if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
     // An outdated `keep` could release versions.
     await catchUp(this.deps, options)
-    const [newest] = tables.versions(this.name, name)
+    const named = tables.named(this.name, name)
+    const [newest] = named.versions
     const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
-    const keep = checkKeep(options.keep ?? current?.keep ?? 1)
-    const put = await this.#plan(versionId(this.name, name, cid), wanted, 'update', options, current)
+    const keep = checkKeep(options.keep ?? named.keep)
+    const put = await this.#plan(versionId(this.name, wanted), wanted, 'update', options, current)
     return this.#write({ ...put, request: { ...put.request, keep } }, options)
   }
 
@@ -115,12 +116,13 @@ export class AccountRequests implements RequestApi {
     return publicRequest(request)
   }
 
-  /** No more peers than the request asks for, since further ones would reveal that others need the CID too. */
-  async delegates({ cid, replicationFactorMax: max }: PinRequest): Promise<readonly MultiaddrText[]> {
+  /** No more peers than the request asks for, and not the first ones: either would reveal that others need the CID too. */
+  async delegates({ id, cid, replicationFactorMax: max }: PinRequest): Promise<readonly MultiaddrText[]> {
     const { state, monitor, peerSet } = this.deps
     const pin = await state.get(cid)
     const peers = pin === undefined || isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
-    return (max < 0 ? peers : peers.slice(0, max)).flatMap(
+    const start = Number.parseInt(id.slice(0, 6), 16) % peers.length
+    return (max < 0 ? peers : [...peers.slice(start), ...peers.slice(0, start)].slice(0, max)).flatMap(
       (peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses,
     )
   }
@@ -130,7 +132,7 @@ export class AccountRequests implements RequestApi {
     wanted: WantedPin,
     options: { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions,
   ): Promise<Put> {
-    return this.#plan(plainId(this.name, wanted.cid), wanted, this.has('unpin') ? 'update' : 'extend', options)
+    return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
   }
 
   async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
@@ -157,7 +159,7 @@ export class AccountRequests implements RequestApi {
   }
 
   plain(cid: CidText): StoredRequest | undefined {
-    return this.#listed(plainId(this.name, cid))
+    return this.#listed(plainId(this.name, { cid })) ?? this.#listed(plainId(this.name, { cid, mode: 'direct' }))
   }
 
   async allFor(cid: CidText, options: AbortOptions): Promise<readonly StoredRequest[]> {

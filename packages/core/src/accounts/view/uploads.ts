@@ -1,4 +1,13 @@
-import { type AddedOutput, type AddOptions, type ChangeOptions, ClusterError } from '@cluster/interface'
+import {
+  type AddedOutput,
+  type AddOptions,
+  type AddSource,
+  type ChangeOptions,
+  type Clock,
+  ClusterError,
+} from '@cluster/interface'
+import { Deadline, unlessAborted } from '@cluster/runtime'
+import { sizeFromRoot } from '../../capacity/root-size.ts'
 import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, withoutPeers } from '../plan.ts'
 import type { AccountRequests } from './requests.ts'
@@ -11,6 +20,31 @@ const REFUSED: readonly (readonly [keyof AddOptions, string])[] = [
   ['local', 'local'],
   ['noPin', 'no-pin'],
 ]
+
+/** Garbage collection waits a minute for running uploads, and new uploads wait for the collection. */
+const IDLE_MAX_MS = 30_000
+
+/** Fails if the client keeps this peer waiting for the next item. Time spent storing the previous one does not count. */
+export async function* prompt<T>(items: AsyncIterable<T>, clock: Clock): AsyncGenerator<T> {
+  const expired = () =>
+    new ClusterError('BAD_REQUEST', { why: `the upload has sent no data for ${IDLE_MAX_MS / 1_000} s` })
+  const iterator = items[Symbol.asyncIterator]()
+  const next = async () => {
+    using deadline = new Deadline(clock, IDLE_MAX_MS, { expired })
+    return await unlessAborted(iterator.next(), deadline.signal)
+  }
+  try {
+    for (let item = await next(); !item.done; item = await next()) yield item.value
+  } finally {
+    // Not awaited: a source that has stalled would never finish. Its error would only repeat this one.
+    iterator.return?.().catch(() => undefined)
+  }
+}
+
+export async function* promptSources(sources: AsyncIterable<AddSource>, clock: Clock): AsyncGenerator<AddSource> {
+  for await (const source of prompt(sources, clock))
+    yield source.type === 'file' ? { ...source, content: prompt(source.content, clock) } : source
+}
 
 /** Runs an upload for an account. It stops as soon as its blocks exceed the quota. */
 export async function* upload(
@@ -26,13 +60,15 @@ export async function* upload(
     if (addOptions[option])
       throw new ClusterError('BAD_REQUEST', { why: `an account cannot add with the option ${text}` })
   const { replicationFactorMin, replicationFactorMax } = checkedPin(deps, name, { ...addOptions, cid: '' })
-  const assertRoom = (quota: 'pins' | 'bytes', more: number) => {
-    const limit = store.account(name).quota[quota]
-    const needed = store.tables.usage(name)[quota] + more
-    if (limit !== undefined && needed > limit) throw new ClusterError('QUOTA_EXCEEDED', { quota, limit, needed })
+  const assertRoom = (more: number) => {
+    const limit = store.account(name).quota.bytes
+    const needed = store.tables.usage(name).bytes + more
+    if (limit !== undefined && needed > limit)
+      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit, needed })
   }
-  assertRoom('pins', 1)
   let own = 0
+  /** In the end, the root block. */
+  let last: Uint8Array = new Uint8Array()
   const count = (bytes: number): number => {
     const total = (running.get(name) ?? 0) + bytes
     own += bytes
@@ -41,10 +77,16 @@ export async function* upload(
     return total
   }
   const owner: UploadOwner = {
-    onBlock: (bytes) => assertRoom('bytes', count(bytes)),
+    onBlock(block) {
+      last = block
+      assertRoom(count(block.length))
+    },
     async pin(pin, size) {
       // The DAG of a CAR file can link to blocks that are not in the file, so its size is only a lower bound.
-      const sized = size === undefined ? { size: own } : { size, isSizeFinal: true as const }
+      const sized =
+        size === undefined
+          ? { size: Math.max(own, sizeFromRoot(pin.cid, -1, last) ?? 0) }
+          : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
       const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations })

@@ -21,7 +21,7 @@ import { bulkSteps } from './bulk.ts'
 import type { RequestFeed } from './events.ts'
 import { accountHistory, accountOperations } from './history.ts'
 import type { AccountRequests } from './requests.ts'
-import { type RunningBytes, upload } from './uploads.ts'
+import { prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
 
 const adminOnly = (): never => {
   throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
@@ -79,11 +79,11 @@ export function accountView(
     },
     add: (sources, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.add(sources, own, { ...options, owner }),
+        content.add(promptSources(sources, deps.clock), own, { ...options, owner }),
       ),
     addCar: (car, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.addCar(car, own, { ...options, owner }),
+        content.addCar(prompt(car, deps.clock), own, { ...options, owner }),
       ),
     history: (options) => accountHistory(requests, options),
     operations: (options) => accountOperations(requests, options),

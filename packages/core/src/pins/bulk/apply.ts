@@ -14,6 +14,7 @@ import {
   type Pin,
   PinType,
   type RestoredPin,
+  requestersOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
@@ -68,8 +69,8 @@ interface Task {
   readonly result: { -readonly [K in keyof RestoredPin]: RestoredPin[K] }
   /** Set if the step is a plain write, which can be part of a batch. */
   write?: BatchedWrite
-  /** Set instead if the step is about an account. */
-  commands?: readonly Command[]
+  /** The step's commands for accounts. They are committed before `write`. */
+  commands?: readonly Command[] | undefined
   /** Carries out the step on its own. Undefined if there is nothing to write. */
   run?: () => Promise<void>
 }
@@ -232,6 +233,7 @@ export class BulkOperation implements Disposable {
     result.what = removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)
+    if (requestersOf(pin).length > 0) task.commands = await this.#accounts?.graceFor?.(cid, this.#writes)
     if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })
     // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
     task.run = () => unpinRoot(this.#deps, pin, { operation: this.#writes.operation })
@@ -257,7 +259,7 @@ export class BulkOperation implements Disposable {
     await this.#commitCommands(other)
     for (const task of remove) await this.#attempt(task, async () => this.#assertMayRemove())
     await this.#commitCommands(remove.filter(({ result }) => result.error === ''))
-    await this.#commitPins(tasks)
+    await this.#commitPins(tasks.filter(({ result }) => result.error === ''))
   }
 
   async #commitCommands(tasks: readonly Task[]): Promise<void> {

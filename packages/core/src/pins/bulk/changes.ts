@@ -54,9 +54,12 @@ export async function* applyChanges(
   using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
     accounts,
   })
-  const check = (pin: Pin): Promise<unknown> =>
-    accounts?.prepare(stepOf({ type: 'pin', pin }), { ...options, operation: '', isDryRun: true }) ??
-    planPin(deps, pin, { ...options, size: Promise.resolve(undefined) })
+  const check = (pin: Pin): Promise<unknown> => {
+    const step = stepOf({ type: 'pin', pin })
+    return accounts?.handles(step)
+      ? accounts.prepare(step, { ...options, operation: '', isDryRun: true })
+      : planPin(deps, pin, { ...options, size: Promise.resolve(undefined) })
+  }
   let isVerified = false
   const verify = async (current: readonly BulkLine[]) => {
     await backlog.readAll()
