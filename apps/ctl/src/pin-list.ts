@@ -8,7 +8,7 @@ import type { Session } from './commands/base-command.ts'
 import { type Confirm, terminalConfirm } from './confirm.ts'
 import { escapeError, escapeStrings } from './format/escape.ts'
 import { countOf } from './format/human.ts'
-import { NOT_RECORDED, restoredText } from './format/restored.ts'
+import { NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
 import { printSteps } from './steps.ts'
 
 /** No path is longer, so the input is not a list. */
@@ -136,7 +136,7 @@ async function rejectTruncated(list: AsyncIterable<Listed>): Promise<void> {
 
 /**
  * Fails the CIDs that are not pinned, as `pin rm CID` does, unless they are known to have been unpinned: by an earlier
- * line, or by an interrupted run of the same command. Their results come last.
+ * line, or by an interrupted run of the same command. Their results come last. CIDs that only accounts request fail too.
  */
 async function* failingIfNeverPinned(
   steps: AsyncIterable<RestoredPin>,
@@ -147,7 +147,9 @@ async function* failingIfNeverPinned(
   const already = { name: '', change: 'keep', what: 'already unpinned', error: '' } as const
   for await (const step of steps) {
     if (step.what === 'no undo' && step.error === '') unrecorded.add(step.cid)
-    if (step.what !== 'not pinned') yield step
+    if (step.change === 'keep' && step.what === REQUESTED)
+      yield { ...step, error: "there is no administrator's pin to remove", code: 'PIN_REQUESTED' }
+    else if (step.what !== 'not pinned') yield step
     else if (unrecorded.has(step.cid)) yield { ...already, cid: step.cid }
     else missing.add(step.cid)
   }

@@ -4,11 +4,13 @@ import { EXIT, SilentExit } from './client-error.ts'
 import {
   adviceLines,
   NOT_RECORDED,
+  REQUESTED,
   type RecordCounts,
   recordKindOf,
   recordLines,
   restoredText,
   type StepCounts,
+  stillRequestedWarning,
   undoHint,
   unheldWarning,
 } from './format/restored.ts'
@@ -32,12 +34,15 @@ export class Tally {
    * the peers that store the content keep no operation history.
    */
   unheld = 0
+  /** Number of removed pins whose content stays pinned for the requests of accounts. */
+  stillRequested = 0
 
   add(step: RestoredPin): void {
     const { change, what, error, operation, isUnderReplicated } = step
     const kind = recordKindOf(step)
     this.hasSteps = true
     this.unheld += Number(change === 'remove' && what === 'no grace period')
+    this.stillRequested += Number(change === 'remove' && what === REQUESTED && error === '')
     this.lacksUndo ||= change === 'remove' && what === 'no undo'
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
@@ -110,6 +115,7 @@ export async function printSteps(
   if (tally.lacksUndo || (!isDryRun && counts.remove > 0 && operation === undefined))
     process.stderr.write(`${NOT_RECORDED}\n`)
   if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld, isAccount)}\n`)
+  if (tally.stillRequested > 0) process.stderr.write(`${stillRequestedWarning(tally.stillRequested)}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, operation }))
   else
     out.line(

@@ -78,7 +78,8 @@ export interface RestoredPin {
    * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
    * `expired`. For the unpin of a CID that is not pinned: `not pinned`. For `remove`: `no undo` if the leader cannot
    * record the removal in the history, or `no grace period` if the pin's peers
-   * cannot retain the content. Otherwise empty.
+   * cannot retain the content. For the unpin of a CID that stays pinned for requests: `requested by accounts`. Otherwise
+   * empty.
    */
   readonly what: string
   /** Why the change failed. Empty on success. */

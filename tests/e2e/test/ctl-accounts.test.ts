@@ -81,6 +81,9 @@ it('--wait fails with the quota that a pin exceeds, and an import keeps to the r
       code: 1,
       stderr: expect.stringContaining('Cause: quota exceeded'),
     })
+  await admin('accounts update small --max-bytes unlimited')
+  expect(await small('pin import -', `${cid}\n`)).toContain('1 pinned')
+  await small(`status --wait ${cid}`)
   const pins = Array.from({ length: 25 }, (_, n) => ({ cid: cidOf(`${n}`), allocations: [cluster.peers[0]?.id] }))
   expect(await small('pin import -', JSON.stringify(pins))).toContain('25 pinned, 0 unchanged, 0 failed')
   await admin('accounts rm --force small')
@@ -104,12 +107,19 @@ it("an administrator's commands leave requests alone, and restore a removed acco
     code: 0,
     stderr: expect.stringContaining('stays pinned for the requests of accounts (bob)'),
   })
+  await admin(`pin add ${cid}`)
+  expect((await admin.run('pin rm -', `${cid}\n`)).stderr).toContain('1 removed pin, so it stays pinned')
+  expect(await admin.run('pin rm -', `${cid}\n`)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('1 failed'),
+  })
   await admin('backup pins.backup')
   expect(await admin.run('pin import --mirror pins.backup')).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/ 0 pinned, \d+ unchanged, 0 failed/),
     stderr: expect.stringContaining('restore" brings them back'),
   })
+  expect((await admin.run('accounts rm bob')).stderr).toContain('add --force')
   const removal = await admin('accounts rm --force bob')
   expect(await admin('restore --dry-run pins.backup')).toMatch(/^add +account bob\n[\s\S]*\(request of bob\)/m)
   expect(await admin(undoIn(removal))).toContain('Accounts: 1 added\nPin requests: 1 added')

@@ -1,5 +1,5 @@
 import { Flags, GoCommand } from '@cluster/cli'
-import { errorText, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
+import { ERRORS, type ErrorCode, errorText, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
@@ -44,6 +44,13 @@ export interface GlobalFlags {
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
 const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
+/** The API sends only the message of an error. For these errors, which Go lacks, the fix is not obvious from it. */
+const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
+  'ACCOUNT_NOT_EMPTY',
+  'ACCOUNTS_UNSUPPORTED',
+  'PIN_REQUESTED',
+  'QUOTA_EXCEEDED',
+])
 const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/
 const CA_HINT = 'For a private CA, set NODE_EXTRA_CA_CERTS to the absolute path of its certificate.'
 
@@ -211,6 +218,7 @@ export abstract class BaseCommand extends GoCommand {
       process.stderr.write(
         `The peer at ${this.#host} uses TLS. Add --https, or use an https:// address, and omit --force-http. ${CA_HINT}\n`,
       )
+    if (err.code !== undefined && EXPLAINED.has(err.code)) process.stderr.write(`Fix: ${ERRORS[err.code].fix}\n`)
     if (isUntrusted) process.stderr.write(`The peer's certificate is not trusted. ${CA_HINT}\n`)
     throw new SilentExit(err.status === 0 ? EXIT.client : EXIT.api)
   }

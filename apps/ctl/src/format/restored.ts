@@ -82,5 +82,11 @@ export function unheldWarning(pins: number, isAccount = false): string {
   return `warning: no grace period for ${countOf(pins, 'pin')}: the content ${why}, and can be garbage-collected immediately`
 }
 
+/** The `what` of an unpin after which the CID stays pinned. */
+export const REQUESTED = 'requested by accounts'
+
+export const stillRequestedWarning = (pins: number): string =>
+  `warning: accounts request the content of ${countOf(pins, 'removed pin')}, so it stays pinned: see \`ipfs-cluster-ctl requests ls\``
+
 export const undoHint = (operation: string): string =>
   `To restore the removed and changed pins: ipfs-cluster-ctl undo ${escapeForTerminal(operation)}`

@@ -2,7 +2,7 @@ import type { CidText, Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
-import { NOT_RECORDED, undoHint, unheldWarning } from '../format/restored.ts'
+import { NOT_RECORDED, REQUESTED, stillRequestedWarning, undoHint, unheldWarning } from '../format/restored.ts'
 import { uploadWithinRate } from '../rate-limit.ts'
 import { guarded, inParallel } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
@@ -116,11 +116,12 @@ export class Mirror {
     const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
     const steps = uploadWithinRate(() => client.bulk(changesOf(plan), options))
     let operation: string | undefined
-    let unheld = 0
+    let [unheld, requested] = [0, 0]
     try {
       for await (const { cid, change, error, ...step } of steps) {
         const planned = plan.pins.get(cid)
         if (change === 'remove' && step.what === 'no grace period') unheld++
+        if (change === 'remove' && step.what === REQUESTED && error === '') requested++
         if (error !== '') progress.fail(planned?.at ?? THE_CLUSTER, cid, error)
         else if (planned !== undefined) onPinned(cid, planned)
         else if (change === 'remove') progress.count('unpinned')
@@ -130,6 +131,7 @@ export class Mirror {
     } finally {
       if (operation !== undefined) log(undoHint(operation))
       else if (progress.tally.unpinned > 0) log(NOT_RECORDED)
+      if (requested > 0) log(stillRequestedWarning(requested))
       if (unheld > 0) log(unheldWarning(unheld, this.#deps.isAccount))
     }
   }

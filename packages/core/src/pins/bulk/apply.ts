@@ -230,7 +230,8 @@ export class BulkOperation implements Disposable {
     if (ownPinOf(pin) === undefined)
       return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
     result.name = pin.name
-    result.what = removalNote(this.#deps, pin, this.#withoutHistory)
+    result.what =
+      requestersOf(pin).length > 0 ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)
     if (requestersOf(pin).length > 0) task.commands = await this.#accounts?.graceFor?.(cid, this.#writes)
