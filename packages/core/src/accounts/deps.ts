@@ -13,7 +13,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly pins: PinService
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'explain'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'readBack'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly isConnected: (peer: PeerId) => boolean

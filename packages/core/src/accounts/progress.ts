@@ -1,4 +1,13 @@
-import { type AbortOptions, type CidText, depthOfMode, type Pin, pinOf, TrackerStatus } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  depthOfMode,
+  type Pin,
+  pinOf,
+  type ReadBack,
+  type ReadBackOptions,
+  TrackerStatus,
+} from '@cluster/interface'
 import { isSizedByRoot, sizeFromRoot } from '../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../rpc/progress.ts'
 import type { AccountDeps } from './deps.ts'
@@ -93,20 +102,33 @@ export class ProgressReporter {
   }
 
   async #read(): Promise<void> {
-    const { ipfs, logger } = this.#deps
+    const { logger } = this.#deps
     for (let next = this.#waiting.shift(); next && !this.#control.signal.aborted; next = this.#waiting.shift()) {
       const measurement = next
       const { pin } = measurement
       const onProgress = ({ bytes }: { bytes: number | undefined }) => {
         measurement.bytes = bytes ?? measurement.bytes
       }
-      const read = await ipfs
-        .readBack?.(pin, { isWhole: true, onProgress, signal: AbortSignal.any([this.#control.signal]) })
-        .catch((err: unknown) => void logger.debug('cannot measure a pin', { cid: pin.cid, err }))
+      const read = await this.#readWhole(pin, onProgress).catch(
+        (err: unknown) => void logger.debug('cannot measure a pin', { cid: pin.cid, err }),
+      )
       // The leader's next question starts the measurement again.
-      if (read === undefined || read.bad > 0) this.#measurements.delete(pin.cid)
+      if (read === undefined) this.#measurements.delete(pin.cid)
       else Object.assign(measurement, { bytes: read.bytes, sizing: read.notChecked ? 'impossible' : 'done' })
     }
+  }
+
+  /** A damaged replica is repaired. Until then it does not count as pinned, so the leader asks another peer. */
+  async #readWhole(pin: Pin, onProgress: NonNullable<ReadBackOptions['onProgress']>): Promise<ReadBack | undefined> {
+    const { ipfs, tracker } = this.#deps
+    const read = await ipfs.readBack?.(pin, {
+      isWhole: true,
+      onProgress,
+      signal: AbortSignal.any([this.#control.signal]),
+    })
+    if (read === undefined || read.bad === 0) return read
+    await tracker.repair(pin.cid)
+    return undefined
   }
 }
 
