@@ -7,6 +7,7 @@ import { Stops, systemRandom } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
+import { modeOf } from '../config/consensus.ts'
 import { clashOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { shownValues } from '../config/show.ts'
@@ -14,6 +15,7 @@ import { warningLine } from '../daemon/start-warnings.ts'
 import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
+import { accountsMarkerOf } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
@@ -101,7 +103,7 @@ async function startDaemonPeer(
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
-  const early = lateAccounts(join(configFolder, 'accounts.enabled'), logger.child('cluster'))
+  const early = lateAccounts(accountsMarkerOf(modeOf(config).folder), logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {

@@ -25,6 +25,9 @@ const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
 
 const markerFile = (folder: Folder): string => `${folder.path}.format`
 
+/** This file exists while the data has accounts, so that a starting peer knows before it has read its state. */
+export const accountsMarkerOf = (folder: Folder): string => `${folder.path}.accounts`
+
 /** Whether a peer has started in this directory, or `state import` or `state cleanup` has prepared it. */
 export const wasUsed = async (folder: Folder): Promise<boolean> => existsSync(markerFile(folder)) || folder.hasContent()
 

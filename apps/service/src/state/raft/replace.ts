@@ -1,10 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
+import { Tables } from '@cluster/accounts'
 import { importRecords, lastApplied, levelStores, PinState, type RaftFolder } from '@cluster/core'
 import type { Logger, PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
+import { onDisk, writeDurably } from '@cluster/runtime/files'
 import type { RaftMode } from '../../config/consensus.ts'
+import { accountsMarkerOf } from '../../upgrade/format-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -24,7 +27,10 @@ export async function replaceRaftState(
   try {
     await draft.create()
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
-    await buildState(draft, { self, meta }, pins, logger)
+    const { hasAccounts } = await buildState(draft, { self, meta }, pins, logger)
+    // Written first, so that no crash leaves accounts without it. The daemon removes a marker that is wrong.
+    const marker = accountsMarkerOf(target)
+    if (hasAccounts) await onDisk(marker, () => writeDurably(marker, ''))
     await cleanRaftFolder(mode, logger, draft)
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })
@@ -56,14 +62,16 @@ async function buildState(
   { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
   pins: AsyncIterable<readonly Uint8Array[]>,
   logger: Logger,
-): Promise<void> {
+): Promise<{ readonly hasAccounts: boolean }> {
   const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
   await storage.open()
   try {
     const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
     const sink = await storage.createSnapshot(meta)
+    let hasAccounts: boolean
     try {
       await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes))
+      hasAccounts = new Tables(state.rows).isEnabled
     } catch (err) {
       await sink.abort()
       throw err
@@ -76,6 +84,7 @@ async function buildState(
     // its id from its first leader instead.
     const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
     await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
+    return { hasAccounts }
   } finally {
     await storage.close()
   }
