@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers'
 import { describe, it } from 'vitest'
 import { COUNTERS } from './counters.ts'
 import { MUTANTS } from './mutants.ts'
+import { hasAccounts } from './seeds.ts'
 
 const SEEDS = 20
 /** The number of seeds to try if the seed recorded for an injected bug (a mutant) no longer triggers that bug. */
@@ -35,17 +36,18 @@ describe.concurrent('a simulated cluster', () => {
   })
 
   it('is deterministic for a seed, regardless of earlier runs', async ({ expect, signal }) => {
-    const output = await simulate(['--trace', 3, 4, 3], signal)
-    const [first, other, again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
+    const output = await simulate(['--trace', 3, 7, 3, 7], signal)
+    const [first, other, ...again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
     expect(first).toContain('the cluster has converged')
-    expect(again).toBe(first)
+    expect(again).toEqual([first, other])
     expect(other).not.toBe(first)
   })
 
   it.for(Object.entries(MUTANTS).map(([name, mutant]) => ({ name, ...mutant })))(
     'catches the mutant: $bug',
     async ({ name, seed, violates }, { expect, signal }) => {
-      const output = await simulate(['--mutant', name, seed, '--seeds', SEARCHED_SEEDS], signal)
+      const only = hasAccounts(seed) ? ['--accounts'] : []
+      const output = await simulate(['--mutant', name, seed, '--seeds', SEARCHED_SEEDS, ...only], signal)
       expect(output).toMatch(new RegExp(`violates (${violates.join('|')}) at`))
     },
   )

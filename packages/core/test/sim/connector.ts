@@ -102,6 +102,7 @@ export class Connector implements IpfsConnector {
       this.#world.note('ipfsUnpins', `${this.#host.name} unpins ${cid}`)
       this.#world.oracle.beforeUnpin(this.#host, cid)
       this.#node.pins.delete(cid)
+      this.#node.unpinnedAt.set(cid, this.#world.now)
       this.#node.detectedAt.delete(cid)
     }
     await this.#wait(options)

@@ -1,4 +1,4 @@
-import { type ClusterApi, isAllocatedTo, isEverywhere, type Pin } from '@cluster/interface'
+import { type ClusterApi, isAllocatedTo, isEverywhere, ownPinOf, type Pin, requestersOf } from '@cluster/interface'
 import { listPins } from './health.ts'
 import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
@@ -26,9 +26,17 @@ export async function converge(world: World): Promise<void> {
     index = commitIndex
     if (world.now - stillSince < STILL_MS) continue
     for (const _ of pins) world.count('convergedPins')
+    await compareRows(world)
     return world.trace('the cluster has converged')
   }
   world.violate('convergence', obstacle ?? 'the cluster keeps writing')
+}
+
+async function compareRows(world: World): Promise<void> {
+  for (const { name, process } of world.ready) {
+    const difference = process?.peer && (await world.requests.differenceOf(process.peer))
+    if (difference) world.violate('rows', `on ${name}, ${difference}`)
+  }
 }
 
 function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Generator<string, undefined> {
@@ -47,6 +55,9 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
 
   for (const { api, name } of running) if (api === undefined) yield `${name} is not ready`
   for (const { dag } of oracle.pinned) if (!byCid.has(dag.cid)) yield `${dag.cid} has vanished from the pinset`
+  yield* ownershipErrors(world, byCid)
+  const replicasOf = (cid: string) => active.filter(({ ipfs }) => ipfs.holds(world.dagOf(cid))).length
+  yield* world.requests.unfinished(replicasOf, running.length)
   for (const pin of pins) {
     const dag = world.dagOf(pin.cid)
     const holds = ({ ipfs }: Host) => ipfs.holds(dag)
@@ -73,5 +84,15 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
     for (const cid of held.keys()) if (!byCid.has(cid)) yield `${host.name} keeps ${cid}, which was unpinned`
     if (noteOf(host)?.isLeaving && ![...blocked].some((cid) => held.has(cid) || blocks.has(cid)))
       yield `${host.name} does not leave`
+  }
+}
+
+/** Requests must neither displace nor revive the administrator's pin of the same CID. */
+function* ownershipErrors({ oracle }: World, byCid: ReadonlyMap<string, Pin>): Generator<string, undefined> {
+  for (const { dag, pinnedAt, isUnpinned } of oracle.contents.values()) {
+    const pin = byCid.get(dag.cid)
+    if (pin === undefined || requestersOf(pin).length === 0) continue
+    if (ownPinOf(pin) === undefined ? pinnedAt !== undefined : isUnpinned)
+      yield `the administrator's pin of ${dag.cid} ${isUnpinned ? 'is back' : 'has vanished'}`
   }
 }

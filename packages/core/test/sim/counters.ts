@@ -4,6 +4,8 @@ export const COUNTERS = [
   ...(['add', 'pinLocal', 'pinUnretrievable', 'unpin', 'setFactors', 'drain', 'undrain', 'maintenance'] as const),
   ...(['remove', 'forceRemove', 'peerRemove', 'rebalance', 'recover', 'gc', 'verify', 'check'] as const),
   ...(['backup', 'rename', 'restore', 'restoreRemove', 'mirror', 'undo', 'purge'] as const),
+  ...(['createAccount', 'setQuota', 'removeAccount', 'undoAccount', 'accountAdd', 'accountPin', 'setName'] as const),
+  ...(['createRequest', 'replaceRequest', 'removeRequest', 'accountUnpin', 'accountBulk', 'accountUndo'] as const),
   // Other operator actions.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
   // Faults.
@@ -11,9 +13,10 @@ export const COUNTERS = [
   // Actions of the cluster.
   ...(['starts', 'transfers', 'ipfsPins', 'ipfsUnpins', 'collections', 'pinTimeouts', 'noSpaceErrors'] as const),
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
+  ...(['pinnedRequests', 'expiredRequests', 'releasedRequests', 'retiredReplacements', 'retiredVersions'] as const),
   // Invariant checks.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),
-  ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos'] as const),
+  ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos', 'sharedPins'] as const),
 ] as const
 
 export type Counter = (typeof COUNTERS)[number]

@@ -13,6 +13,11 @@ export type Invariant =
   | 'convergence'
   | 'bulk'
   | 'undo'
+  | 'hold'
+  | 'request'
+  | 'quota'
+  | 'status'
+  | 'rows'
   | 'failure'
 
 /** A machine (`Host`), as the oracle and the IPFS nodes see it. */

@@ -24,12 +24,14 @@ import { Connector, type IpfsEnvironment } from './connector.ts'
 import type { Machine } from './environment.ts'
 import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
 import type { Endpoint } from './network.ts'
+import type { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, type Scheduler } from './scheduler.ts'
 
 interface HostEnvironment extends IpfsEnvironment {
   readonly scheduler: Scheduler
   readonly clock: ProcessClock
   readonly settings: PeerSettings
+  readonly requests: RequestOracle
   loggerOf(host: Machine): Logger
   refreshMembers(): void
 }
@@ -191,6 +193,7 @@ export class Host {
     })
     process.peer = peer
     peer.state.onChange(() => world.note(undefined))
+    world.requests.watch(this, peer)
     peer.raft.onChange(() => world.refreshMembers())
     peer.session.onRemoved(() => {
       process.phase = 'stopping'

@@ -23,6 +23,8 @@ export class IpfsNode {
   readonly detectedAt = new Map<CidText, number>()
   /** For each pin that was lost when the disk was wiped, the time of the loss. */
   readonly lostAt = new Map<CidText, number>()
+  /** For each CID that was unpinned, the last time that this happened. */
+  readonly unpinnedAt = new Map<CidText, number>()
   /** Bytes that other programs use on the same disk. */
   foreignBytes = 0
   usedBytes = 0
@@ -48,6 +50,10 @@ export class IpfsNode {
   /** Whether the node has a complete, intact and pinned replica. */
   holds({ cid, blocks }: Dag): boolean {
     return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
+  }
+
+  hasPinnedSince(cid: CidText, time: number): boolean {
+    return this.pins.has(cid) || [this.unpinnedAt, this.lostAt].some((ends) => (ends.get(cid) ?? -Infinity) >= time)
   }
 
   /**

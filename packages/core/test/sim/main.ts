@@ -2,11 +2,13 @@ import './scheduler.ts'
 import { parseArgs } from 'node:util'
 import { COUNTERS, type Counts } from './counters.ts'
 import { MUTANTS, plant } from './mutants.ts'
+import { hasAccounts } from './seeds.ts'
 
 const usage = `Simulates whole clusters with an operator and faults, each generated from a seed.
   --seeds N      the number of clusters (100)
   --from S       the first seed (1; with --minutes: derived from the current time)
   --minutes M    runs for this long instead
+  --accounts     skips the seeds without accounts
   --trace        prints every event; one seed unless --seeds is given
   --mutant NAME  injects a bug into the sources, and stops when it is caught: ${Object.keys(MUTANTS).join(', ')}
   SEED...        runs these seeds, too`
@@ -18,6 +20,7 @@ const { values, positionals } = parseArgs({
     from: { type: 'string' },
     minutes: { type: 'string' },
     mutant: { type: 'string' },
+    accounts: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -36,7 +39,11 @@ function* seeds(): Generator<number> {
   const from = numberOf(values.from ?? String(isTimed ? Date.now() % 2 ** 31 : 1))
   const defaultCount = positionals.length > 0 ? 0 : values.trace ? 1 : 100
   const count = values.seeds !== undefined ? numberOf(values.seeds) : isTimed ? Infinity : defaultCount
-  for (let seed = from; seed < from + count && Date.now() < until; seed++) yield seed
+  for (let seed = from, left = count; left > 0 && Date.now() < until; seed++) {
+    if (values.accounts && !hasAccounts(seed)) continue
+    left--
+    yield seed
+  }
 }
 
 async function main(): Promise<void> {

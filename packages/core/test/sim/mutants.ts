@@ -123,6 +123,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1,
     edits: [{ file: '../../runtime/src/backup.ts', right: 'trailer.sha256 === sum.beforeLastLine()', wrong: 'true' }],
   },
+  'unpins-requested': {
+    bug: "an administrator's unpin removes a CID that accounts request",
+    violates: ['hold'],
+    seed: 37,
+    edits: [
+      {
+        file: '../../accounts/src/combine.ts',
+        right: 'if (needs.length === 0) {',
+        wrong: 'if (needs.length === 0 || written === undefined) {',
+      },
+    ],
+  },
+  'pinned-too-early': {
+    bug: 'a request is reported as pinned after its first replica',
+    violates: ['status'],
+    seed: 47,
+    edits: [
+      {
+        file: 'accounts/leader/observe.ts',
+        right: 'holdersOf(watched).length >= neededOf(watched)',
+        wrong: 'holdersOf(watched).length >= 1',
+      },
+    ],
+  },
 }
 
 /** Returns the patched source files of a mutant by URL. Throws if a patch no longer applies. */

@@ -1,8 +1,8 @@
-import { type BlockedPins, type PinOptions, pinOf } from '@cluster/interface'
+import { type AbortOptions, type BlockedPins, type ClusterApi, type PinOptions, pinOf } from '@cluster/interface'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { follow, request, type Work } from './command.ts'
 import type { Counter } from './counters.ts'
-import { CHUNK_BYTES } from './dag.ts'
+import { CHUNK_BYTES, type Dag } from './dag.ts'
 import type { Action, Faults } from './faults.ts'
 import type { Host } from './host.ts'
 import type { Content } from './oracle.ts'
@@ -24,6 +24,17 @@ const FACTORS = [
 const MEMBERS_MAX = 6
 /** The cluster may still consider a peer dead for this long after the peer was last unreachable. */
 const SUSPECT_MS = MINUTE
+
+export async function addDag(
+  api: ClusterApi,
+  { cid, bytes }: Dag,
+  pin: Partial<PinOptions>,
+  options: AbortOptions,
+): Promise<void> {
+  const format = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
+  const outputs = await collect(api.add(upload(file('file', bytes)), addOptions({ ...format, ...pin }), options))
+  if (outputs.at(-1)?.cid !== cid) throw new RangeError(`the add of ${cid} returned ${outputs.at(-1)?.cid}`)
+}
 
 /**
  * A simulated operator. The operator sends commands to any peer, sometimes interrupts or repeats a command, and
@@ -50,7 +61,7 @@ export class Operator {
     return [
       [8, () => this.add()],
       [2, () => this.#pinLocal(member())],
-      [1, () => this.#pin('pinUnretrievable', this.#newContent())],
+      [1, () => this.#pin('pinUnretrievable', this.newContent())],
       [2, () => this.#withContent((content) => this.#unpin(content))],
       [4, () => this.#withContent((content) => this.#pin('setFactors', content))],
       [3, () => this.#drain(member(), random.chance(0.2))],
@@ -61,24 +72,19 @@ export class Operator {
       [2, () => this.#join()],
       [2, () => this.#migrate(member())],
       [2, () => this.#removeWhileAdding(member())],
-      [2, () => this.#command('rebalance', '', (api, options) => follow(api.rebalance?.(options)))],
-      [1, () => this.#command('recover', '', (api, options) => follow(api.recoverAll(options)))],
-      [2, () => this.#command('gc', '', (api, options) => api.repoGc(options))],
+      [2, () => this.command('rebalance', '', (api, options) => follow(api.rebalance?.(options)))],
+      [1, () => this.command('recover', '', (api, options) => follow(api.recoverAll(options)))],
+      [2, () => this.command('gc', '', (api, options) => api.repoGc(options))],
       [2, () => this.verify()],
       [3, () => this.#check(member())],
     ]
   }
 
   async add(preferred?: Host): Promise<void> {
-    const content = this.#newContent()
-    const { cid, bytes } = content.dag
-    const format = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
-    const isAdded = await this.#write('add', content, preferred, async (api, options, placement) => {
-      const outputs = await collect(
-        api.add(upload(file('file', bytes)), addOptions({ ...format, ...placement }), options),
-      )
-      if (outputs.at(-1)?.cid !== cid) throw new RangeError(`the add of ${cid} returned ${outputs.at(-1)?.cid}`)
-    })
+    const content = this.newContent()
+    const isAdded = await this.#write('add', content, preferred, (api, options, placement) =>
+      addDag(api, content.dag, placement, options),
+    )
     if (isAdded) this.#world.oracle.afterAdd(content)
   }
 
@@ -93,7 +99,7 @@ export class Operator {
     const since = world.now
     const mayLose = () => this.#forced.has(host) || world.wasUnreachableSince(host, since - SUSPECT_MS)
     const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
-    const isRemoved = await this.#command(kind, host.name, async (api, options) => {
+    const isRemoved = await this.command(kind, host.name, async (api, options) => {
       if (kind === 'peerRemove') {
         // Go's peer removal call has no response body, so it cannot warn that pins are lost with an unreachable peer.
         // Tell the invariant checker not to expect a warning.
@@ -153,7 +159,7 @@ export class Operator {
 
   async #drain(host: Host, isForced: boolean): Promise<void> {
     host.mayBeDrained = true
-    await this.#command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
+    await this.command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
       const since = this.#world.now
       const last = await this.#watch(api.peerDrain?.(host.id, { ...options, isForced }))
       this.#world.oracle.afterHandover('drain', host, since, { short: isForced ? (last?.short ?? 0) : 0 })
@@ -164,7 +170,7 @@ export class Operator {
     const drained = this.#world.ready[0]?.api?.adminStates?.().filter(({ isDrained }) => isDrained) ?? []
     if (drained.length === 0) return
     const { peer } = this.#world.random.pick(drained)
-    await this.#command('undrain', peer, async (api, options) => api.peerUndrain?.(peer, options))
+    await this.command('undrain', peer, async (api, options) => api.peerUndrain?.(peer, options))
   }
 
   async #maintain(host: Host): Promise<void> {
@@ -176,7 +182,7 @@ export class Operator {
       this.#world.clock.schedule(forMs, () => this.#world.note(undefined))
       await api.peerMaintenance?.(host.id, forMs, options)
     }
-    const isSet = await this.#command('maintenance', `${host.name} ${forMs / MINUTE}m`, work)
+    const isSet = await this.command('maintenance', `${host.name} ${forMs / MINUTE}m`, work)
     if (isSet && forMs > 0) await this.#faults.restart(host)
   }
 
@@ -197,7 +203,7 @@ export class Operator {
 
   /** Adds content to a member's IPFS node without pinning it there, and then pins that content through the cluster. */
   async #pinLocal({ ipfs, name }: Host): Promise<void> {
-    const content = this.#newContent()
+    const content = this.newContent()
     if (!ipfs.isUp || ipfs.freeBytes < content.dag.size) return
     for (const block of content.dag.blocks) ipfs.store(block)
     this.#world.note(undefined, `the IPFS of ${name} gets ${content.dag.cid}`)
@@ -212,7 +218,10 @@ export class Operator {
 
   async #unpin(content: Content): Promise<void> {
     content.pinnedAt = undefined
-    await this.#command('unpin', content.dag.cid, (api, options) => api.unpin(content.dag.cid, options))
+    this.#world.oracle.afterRelease(content)
+    content.isUnpinned = await this.command('unpin', content.dag.cid, (api, options) =>
+      api.unpin(content.dag.cid, options),
+    )
   }
 
   /** Writes a pin with new replication factors. A failed write may still take effect at any later time. */
@@ -223,20 +232,28 @@ export class Operator {
     work: (...args: [...Parameters<Work<unknown>>, placement: Placement]) => Promise<unknown>,
   ): Promise<boolean> {
     const world = this.#world
-    const [min, max] = world.random.pick(this.#factors)
+    const [min, max] = this.someFactors()
     const named = preferred ?? (world.random.chance(0.2) ? world.random.pick(world.members) : undefined)
     const userAllocations = named === undefined || min === -1 ? [] : [named.id]
     const placement = { replicationFactorMin: min, replicationFactorMax: max, userAllocations }
-    const earlier = [...content.minimums]
+    const earlier = content.minimums.filter(({ isRequested }) => !isRequested)
     content.minimums.push({ min: Math.max(1, min), until: Infinity })
     const label = `${content.dag.cid} (${content.dag.size} bytes) ${min}..${max} ${userAllocations}`
-    if (!(await this.#command(counter, label, (api, options) => work(api, options, placement)))) return false
+    content.isUnpinned = false
+    content.isBusy = true
+    const isWritten = await this.command(counter, label, (api, options) => work(api, options, placement))
+    content.isBusy = false
+    if (!isWritten) return false
     for (const minimum of earlier) minimum.until = Math.min(minimum.until, world.now)
     content.pinnedAt ??= world.now
     return true
   }
 
-  #newContent(): Content {
+  someFactors(): (typeof FACTORS)[number] {
+    return this.#world.random.pick(this.#factors)
+  }
+
+  newContent(): Content {
     const dag = this.#world.newDag()
     const content = { dag, pinnedAt: undefined, minimums: [], isOnlyUploaded: false, hitAt: -Infinity, isBusy: false }
     this.#world.oracle.contents.set(dag.cid, content)
@@ -268,7 +285,7 @@ export class Operator {
   }
 
   /** Runs a command that may be interrupted. After a failure it may be repeated through another peer. */
-  async #command(counter: Counter, args: string, work: Work<unknown>): Promise<boolean> {
+  async command(counter: Counter, args: string, work: Work<unknown>): Promise<boolean> {
     const world = this.#world
     const { random } = world
     for (let repeats = 0; ; repeats++) {

@@ -8,13 +8,21 @@ import type { Environment, Machine } from './environment.ts'
  * may still count on a replica that was lost within this window. A peer may also overlook a pin or replica that was
  * created within this window.
  */
-const RACE_MS = 15_000
+export const RACE_MS = 15_000
 /**
  * The time window within which a new pin may be overlooked by a peer removal. If the removal does not wait for
  * replicas, it cannot warn about a pin that is written between its last replica check and its commit. On a slow link,
  * that gap lasts three round trips: one each for the replica check, the leader's quorum check, and the commit.
  */
 const REMOVAL_RACE_MS = 1_500
+
+/** A minimum replication factor, where -1 counts as 1. By `until`, a later write had certainly replaced it. */
+export interface Minimum {
+  readonly min: number
+  until: number
+  /** It is that of an account's request. */
+  readonly isRequested?: boolean
+}
 
 /** What the operator knows about a pin. */
 export interface Content {
@@ -24,11 +32,14 @@ export interface Content {
    * unpin.
    */
   pinnedAt: number | undefined
-  /**
-   * The minimum replication factors that the pin may have had. For each factor, `until` is the time by which a later
-   * write had certainly replaced it. Factor -1 counts as 1.
-   */
-  readonly minimums: { readonly min: number; until: number }[]
+  /** Since when accounts have requested the content without a break. */
+  requestedAt?: number | undefined
+  /** When the content last may have left the pinset. */
+  releasedAt?: number
+  /** The operator's last command for the content was an unpin, which succeeded. */
+  isUnpinned?: boolean
+  /** The minimum replication factors that the pin may have had. */
+  readonly minimums: Minimum[]
   /** True if the cluster has acknowledged adding this content, but no IPFS node has pinned the blocks yet. */
   isOnlyUploaded: boolean
   /** When an injected fault last destroyed or corrupted a replica of this content. */
@@ -61,7 +72,7 @@ export class Oracle {
 
   /** The pins that the cluster has to keep. */
   get pinned(): readonly Content[] {
-    return [...this.contents.values()].filter(({ pinnedAt }) => pinnedAt !== undefined)
+    return [...this.contents.values()].filter((content) => neededSince(content) < Infinity)
   }
 
   /**
@@ -71,7 +82,9 @@ export class Oracle {
   beforeUnpin(host: Machine, cid: CidText): void {
     const world = this.#world
     const content = this.contents.get(cid)
-    if (content?.pinnedAt === undefined || !world.isMember(host)) return
+    if (content === undefined || neededSince(content) === Infinity || !world.isMember(host)) return
+    // The peer may be carrying out a removal, unaware that the content has been pinned again.
+    if ((host.ipfs.pins.get(cid) ?? 0) < (content.releasedAt ?? -Infinity) + RACE_MS) return
     world.count('checkedDrops')
     const others = world.hosts.filter((other) => other !== host)
     if (host.ipfs.holds(content.dag)) {
@@ -85,6 +98,13 @@ export class Oracle {
   afterPin(host: Machine, cid: CidText): void {
     const content = this.contents.get(cid)
     if (content !== undefined && this.#world.isMember(host)) content.isOnlyUploaded = false
+  }
+
+  /** Called when the operator or the last account gives up the content. */
+  afterRelease(content: Content): void {
+    if (neededSince(content) < Infinity) return
+    content.releasedAt = this.#world.now
+    content.isOnlyUploaded = false
   }
 
   afterAdd(content: Content): void {
@@ -157,12 +177,14 @@ export class Oracle {
     // Accept a loss that was announced by the removal of any peer, not just this one. When two peers are removed
     // concurrently, the first removal may warn about content that is only lost with the second peer.
     const named = [...this.#announcements].flatMap(([other, each]) => (world.isMember(other) ? [] : [each.named]))
-    const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
+    const isAnnounced = (content: Content) =>
       announcement !== undefined &&
-      (named.some((cids) => cids.has(dag.cid)) || pinnedAt > removedAt - REMOVAL_RACE_MS || announcement.unnamed-- > 0)
+      (named.some((cids) => cids.has(content.dag.cid)) ||
+        neededSince(content) > removedAt - REMOVAL_RACE_MS ||
+        announcement.unnamed-- > 0)
     for (const content of lastCopies) {
-      const { dag, pinnedAt } = content
-      if (pinnedAt === undefined || this.hasSource(dag)) continue
+      const { dag } = content
+      if (neededSince(content) === Infinity || this.hasSource(dag)) continue
       if (isAnnounced(content)) world.count('announcedLosses')
       else world.violate('durability', `${host.name} was removed with the last copy of ${dag.cid}, without a warning`)
     }
@@ -205,8 +227,9 @@ export class Oracle {
   #lacking(host: Machine, minimumOf: (content: Content) => number, others: readonly Machine[]): readonly string[] {
     const settledAt = this.#world.now - RACE_MS
     return this.pinned.flatMap((content) => {
-      const { dag, pinnedAt = 0 } = content
-      if (!host.ipfs.holds(dag) || Math.max(pinnedAt, host.ipfs.pins.get(dag.cid) ?? 0) > settledAt) return []
+      const { dag } = content
+      if (!host.ipfs.holds(dag) || Math.max(neededSince(content), host.ipfs.pins.get(dag.cid) ?? 0) > settledAt)
+        return []
       const [held, needed] = [this.#replicas(dag.cid, others), minimumOf(content)]
       return held < needed ? [`the others hold ${held} of ${needed} replicas of ${dag.cid}`] : []
     })
@@ -225,6 +248,9 @@ export class Oracle {
     return hosts.filter(isCredible).length
   }
 }
+
+const neededSince = ({ pinnedAt = Infinity, requestedAt = Infinity }: Content): number =>
+  Math.min(pinnedAt, requestedAt)
 
 const minimumSince = ({ minimums }: Content, time: number): number =>
   Math.min(...minimums.filter(({ until }) => until >= time - RACE_MS).map(({ min }) => min))

@@ -7,6 +7,8 @@ import type { Action } from './faults.ts'
 import { Faults } from './faults.ts'
 import { auditHealth } from './health.ts'
 import { Operator } from './operator.ts'
+import { hasAccounts } from './seeds.ts'
+import { Tenants } from './tenants.ts'
 import { MINUTE, SECOND, World } from './world.ts'
 
 export interface Outcome {
@@ -23,12 +25,12 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail)
-  await world.scheduler.run(() => play(world)).catch(fail)
+  await world.scheduler.run(() => play(world, hasAccounts(seed))).catch(fail)
   process.off('unhandledRejection', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }
 }
 
-async function play(world: World): Promise<void> {
+async function play(world: World, withAccounts: boolean): Promise<void> {
   // Choose the actions with a separate random generator, and reseed the world's generator from it at each step. A
   // timing change in the cluster's code then leaves most of a simulation unchanged, so recorded seeds keep triggering
   // the same bugs.
@@ -40,17 +42,23 @@ async function play(world: World): Promise<void> {
   const mix = (actions: readonly Action[], scale: number) =>
     actions.flatMap(([weight, act]) => Array.from({ length: weight * scale * random.pick([0, 1, 1, 3]) }, () => act))
   const actions = [() => operator.add(), ...mix(operator.actions, 2), ...mix(faults.actions, random.pick([0, 1, 2, 4]))]
+  const tenants = withAccounts ? new Tenants(world, operator) : undefined
+  const requests = tenants?.actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act)) ?? []
 
   world.bootstrap(random.pick([1, 2, 3, 3, 3, 4, 4, 5]))
   void watchMembers(world)
   await world.sleep(20 * SECOND)
   for (let adds = random.int(2, 8); adds > 0; adds--) await operator.add()
+  await tenants?.begin()
   for (let rounds = random.int(1, 3); rounds > 0; rounds--) {
     faults.isCalm = false
     const pauseMaxMs = random.pick([2, 8, 20]) * SECOND
     for (let steps = random.int(8, 30); steps > 0; steps--) {
       world.random.reseed(random.int(0, 2 ** 31))
       void random.pick(actions)()
+      // Requests come in bursts, so that they race with each other and with the action.
+      for (let count = tenants ? random.int(0, 3) : 0; count > 0; count--)
+        world.clock.schedule(random.pick([0, 0, 30, 300, 3 * SECOND]), random.pick(requests))
       await world.sleep(random.chance(0.2) ? random.int(0, 200) : random.int(0, pauseMaxMs))
     }
     faults.isCalm = true
@@ -63,13 +71,15 @@ async function play(world: World): Promise<void> {
   faults.endAll()
   await world.sleep(90 * SECOND)
   for (const host of world.members) if (host.isDead && world.random.chance(0.7)) await operator.remove(host)
+  const bulk = new BulkOperator(world, faults, operator)
+  // The content of a removed account has a grace period.
+  if (withAccounts) await bulk.finish()
   await operator.verify()
   await converge(world)
   await auditHealth(world)
 
-  if (world.violations.size > 0 || random.chance(0.5)) return
+  if (withAccounts || world.violations.size > 0 || random.chance(0.5)) return
   world.trace('the bulk changes begin')
-  const bulk = new BulkOperator(world, faults, operator)
   for (let rounds = random.int(2, 4); rounds > 0; rounds--) {
     world.random.reseed(random.int(0, 2 ** 31))
     await bulk.round()

@@ -12,6 +12,7 @@ import { Host } from './host.ts'
 import type { IpfsSpec } from './ipfs-node.ts'
 import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
+import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
 
 export const SECOND = 1_000
@@ -37,6 +38,7 @@ export class World {
   readonly clock = new ProcessClock(this.scheduler)
   readonly network = new Network()
   readonly oracle = new Oracle(this)
+  readonly requests = new RequestOracle(this)
   readonly settings: PeerSettings
   readonly hosts: Host[] = []
   /** The committed peerset. */
