@@ -9,7 +9,7 @@ import {
   scanHistory,
   scanRequests,
 } from '@cluster/accounts'
-import type { AbortOptions, RestoreOptions, Rows } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from '@cluster/interface'
 import type { AccountRestore, AccountUndo, Plan, Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { requestStep, restoreSteps, stepsOfLine } from './steps.ts'
