@@ -12,14 +12,13 @@ import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from '
 import { replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { go, route, to } from './route.ts'
+import { SearchField } from './search-field.tsx'
 import { isUnreachable, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 import { VirtualList } from './virtual-list.tsx'
 
 const t = texts.pins
 const ROW = 58
-/** Debounce delay for the search field. */
-const DEBOUNCE_MS = 300
 /** Minimum interval between reloads, since a busy cluster changes many times a second. */
 const RELOAD_MS = 2_000
 const STATUS_POLL_MS = 4_000
@@ -39,29 +38,19 @@ const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
 })
 
 const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: ClusterOverview; onPin: () => void }) => {
-  const [search, setSearch] = useState(filter.search)
   const change = (changes: Partial<PinFilter>) => {
     const { search: text, holder: peer, state } = { ...filter, ...changes }
     const order = route.value.query.get('order') ?? undefined
     go(to(['pins'], { search: text, peer, state, order }), { replace: true })
   }
-  useEffect(() => {
-    if (search === filter.search) return
-    const timer = setTimeout(change, DEBOUNCE_MS, { search })
-    return () => clearTimeout(timer)
-  }, [search])
   return (
     <div class="toolbar">
-      <label class="search">
-        <Icon name="search" />
-        <input
-          type="search"
-          value={search}
-          placeholder={t.searchHint}
-          aria-label={t.search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
-        />
-      </label>
+      <SearchField
+        value={filter.search}
+        name={t.search}
+        hint={t.searchHint}
+        onSearch={(search) => change({ search })}
+      />
       <select
         aria-label={t.status}
         value={filter.state}
@@ -228,12 +217,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           {!source.hasMore ? texts.counts.pins(count) : count === 0 ? texts.loading : t.soFar(count)}
         </small>
       </div>
-      <Toolbar
-        key={filter.search === '' ? 'empty' : 'search'}
-        filter={filter}
-        overview={overview}
-        onPin={() => setDialog('pin')}
-      />
+      <Toolbar filter={filter} overview={overview} onPin={() => setDialog('pin')} />
       {cids.length > 0 && (
         <div class="selection">
           <button
