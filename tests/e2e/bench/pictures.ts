@@ -1,17 +1,19 @@
 import { join } from 'node:path'
+import { createClient } from '@cluster/rest-api/client'
 import type { Browser, Page } from 'playwright-core'
 import { openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
 /**
- * Regenerates the screenshots in docs/operations/dashboard.md, using three peers with sample content.
+ * Regenerates the screenshots in docs/operations/dashboard.md, using real peers with sample content.
  * `node --conditions=@cluster/source tests/e2e/bench/pictures.ts`. Needs a build and Chromium.
  */
 
 const FOLDER = join(import.meta.dirname, '../../../docs/operations/dashboard')
 const KINDS = ['archive', 'dataset', 'photos', 'release', 'website', 'notes']
 const NOBODY_HAS = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
+const ADMIN = { user: 'admin', password: 'example' }
 const LOOKS = [
   { suffix: '', viewport: { width: 1280, height: 860 }, colorScheme: 'light' },
   { suffix: '-phone', viewport: { width: 390, height: 780 }, colorScheme: 'dark' },
@@ -30,10 +32,20 @@ async function startPeers(cluster: TestCluster): Promise<readonly Peer[]> {
 }
 
 /** Adds files of the given sizes, and returns the CID of the directory that wraps them. */
-async function add({ restUrl }: Peer, query: string, files: Readonly<Record<string, number>>): Promise<string> {
+async function add(
+  { restUrl }: Peer,
+  query: string,
+  files: Readonly<Record<string, number>>,
+  token?: string,
+): Promise<string> {
   const body = new FormData()
   for (const [name, size] of Object.entries(files)) body.append('file', new Blob([Buffer.alloc(size, name)]), name)
-  const answer = await fetch(`${restUrl}/add?cid-version=1&wrap-with-directory=true&${query}`, { method: 'POST', body })
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  const answer = await fetch(`${restUrl}/add?cid-version=1&wrap-with-directory=true&${query}`, {
+    method: 'POST',
+    body,
+    headers,
+  })
   const [last = ''] = (await answer.text()).trimEnd().split('\n').slice(-1)
   return String(JSON.parse(last).cid)
 }
@@ -47,17 +59,56 @@ async function fill(peer: Peer): Promise<string> {
   return add(peer, 'name=website%20of%20the%20library&meta-team=web&meta-release=2026.12', site)
 }
 
-async function photograph(browser: Browser, [own, , last]: readonly Peer[], site: string): Promise<void> {
-  if (own === undefined || last === undefined) return
+const see = (text: string | RegExp) => (page: Page) => page.getByText(text).first().waitFor()
+
+/** Returns a function that takes a view's screenshot in every look. `authorization` logs in first. */
+async function cameraOn(browser: Browser, { restUrl }: Peer, authorization?: string) {
   const pages = await Promise.all(LOOKS.map(async (look) => ({ look, page: await browser.newPage(look) })))
-  const take = async (name: string, place: string, ready: (page: Page) => Promise<unknown>) => {
+  if (authorization !== undefined)
+    for (const { page } of pages) await page.request.post(`${restUrl}/login`, { headers: { authorization } })
+  return async (name: string, place: string, ready: (page: Page) => Promise<unknown>) => {
     for (const { look, page } of pages) {
-      await page.goto(`${own.restUrl}/ui/#/${place}`)
+      await page.goto(`${restUrl}/ui/#/${place}`)
       await ready(page)
       await page.screenshot({ path: join(FOLDER, `${name}${look.suffix}.png`) })
     }
   }
-  const see = (text: string | RegExp) => (page: Page) => page.getByText(text).first().waitFor()
+}
+
+/** Uses a cluster of its own, because accounts end anonymous access. */
+async function photographAccounts(browser: Browser): Promise<void> {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ name: 'amsterdam' })
+  await peer.configure({ 'api.restapi.basic_auth_credentials': { [ADMIN.user]: ADMIN.password } })
+  await cluster.startFixed()
+  const api = createClient({ host: peer.restUrl, auth: ADMIN })
+  await api.createAccount('archive')
+  await api.createAccount('ci', { pins: 1_000, bytes: 50e9, rate: 20 })
+  await api.createAccount('library', { pins: 20, bytes: 10e6, replication: 2 })
+  const tokenOf = async (account: string, label: string, expiresAt?: number) =>
+    (await api.createToken({ account, label, expiresAt, scopes: ['read', 'pin', 'unpin', 'add'] })).token
+  const film = await add(peer, 'name=film', { 'film.webm': 12_000_000 }, await tokenOf('archive', 'scanner'))
+  const token = await tokenOf('library', 'front desk', Date.now() + 100 * 86_400_000)
+  for (const [i, kind] of KINDS.slice(1, 5).entries())
+    await add(peer, `name=${kind}-2026`, { [`${kind}.tar`]: 650_000 * (i + 1) }, token)
+  await createClient({ host: peer.restUrl, auth: { token } }).pin(film, { name: 'film' })
+
+  const asLibrary = await cameraOn(browser, peer, `Bearer ${token}`)
+  await asLibrary('own-pins', 'pins', async (page) => {
+    await page.locator('.failure').waitFor()
+    await page.getByLabel('Status').filter({ hasText: 'Failed (1)' }).waitFor()
+  })
+  const asAdmin = await cameraOn(browser, peer, `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`)
+  await asAdmin('accounts', 'accounts', see('library'))
+  await asAdmin('account', 'accounts/library', (page) => Promise.all([see('front desk')(page), see('film')(page)]))
+}
+
+async function photographCluster(browser: Browser): Promise<void> {
+  await using cluster = await TestCluster.create()
+  const [own, , last] = await startPeers(cluster)
+  if (own === undefined || last === undefined) throw new Error('the cluster has too few peers')
+  const site = await fill(own)
+  const take = await cameraOn(browser, own)
   await take('overview', '', async (page) => {
     await see('Cluster is healthy')(page)
     await page.locator('.chart').waitFor({ timeout: 60_000 })
@@ -89,14 +140,10 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
   await take('attention', '', see(/pins are under-replicated/))
 }
 
-await using cluster = await TestCluster.create()
-const peers = await startPeers(cluster)
-const [first] = peers
-if (first === undefined) throw new Error('the cluster has no peers')
-const site = await fill(first)
 const browser = await openBrowser()
 try {
-  await photograph(browser, peers, site)
+  await photographAccounts(browser)
+  await photographCluster(browser)
 } finally {
   await browser.close()
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { eventually } from '@cluster/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
@@ -13,14 +13,6 @@ import { cidOf } from '../src/pins.ts'
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }
 const XSS = '<img src=x onerror=document.title=1>'
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
-
-/** An accessibility violation reported by axe. */
-interface Violation {
-  readonly id: string
-  readonly impact: string
-  readonly nodes: readonly { readonly html: string }[]
-}
 
 describe('the dashboard', NEEDS_CHROMIUM, () => {
   let cluster: TestCluster
@@ -50,13 +42,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await press('Log in')
   }
 
-  /** The serious accessibility violations on the current page. */
-  const violations = async (): Promise<readonly string[]> => {
-    const found = await page.evaluate<Violation[]>(`${AXE}; axe.run().then(({ violations }) => violations)`)
-    return found
-      .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-      .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
-  }
+  const violations = () => violationsOn(page)
 
   beforeAll(async () => {
     cluster = await TestCluster.create()

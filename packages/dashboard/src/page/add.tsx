@@ -19,6 +19,7 @@ import {
   type UploadState,
   upload,
 } from './upload.ts'
+import { may } from './viewer.ts'
 
 const t = texts.add
 /** Maximum number of files listed for an upload. */
@@ -110,7 +111,7 @@ const Holders = ({ cid }: { cid: string }) => {
         .sort(([, a], [, b]) => a.peername.localeCompare(b.peername))
         .map(([peer, { peername, status }]) => (
           <li key={peer}>
-            {peerName(peer, peername)}{' '}
+            {may('admin') && `${peerName(peer, peername)} `}
             <Badge level={levelOf(status)}>{texts.status[STATUS_NAMES[status]] ?? STATUS_NAMES[status]}</Badge>
           </li>
         ))}
@@ -123,12 +124,14 @@ const Result = ({ cid, isFile }: { cid: string; isFile: boolean }) => (
     <p class="mono">
       {cid} <CopyButton text={cid} name={texts.pin.copyCid} />
     </p>
-    <Holders cid={cid} />
+    {may('read') && <Holders cid={cid} />}
     <div class="actions">
-      <a class="button main" href={to(['pins', cid])}>
-        {t.show}
-      </a>
-      {isFile && (
+      {may('read') && (
+        <a class="button main" href={may('admin') ? to(['pins', cid]) : to(['pins'], { search: cid })}>
+          {t.show}
+        </a>
+      )}
+      {isFile && may('read') && (
         <a class="button" href={fileUrl([cid])} download="">
           <Icon name="link" />
           {t.link}

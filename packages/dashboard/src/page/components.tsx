@@ -7,6 +7,7 @@ const PATHS = {
   add: 'M12 5v14M5 12h14',
   peers:
     'M12 8.5 6.5 16M12 8.5l5.5 7.5M8 18h8M12 4a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM5.5 16a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM18.5 16a2 2 0 1 0 0 4 2 2 0 0 0 0-4Z',
+  account: 'M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8ZM4.5 20a7.5 5 0 0 1 15 0',
   search: 'M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14ZM16 16l4 4',
   check: 'm5 12 5 5 9-10',
   alert: 'M12 4 2.5 20h19zM12 10v4M12 17v.1',
@@ -53,3 +54,15 @@ export const Panel = ({
 )
 
 export const Empty = ({ children }: { children: ComponentChildren }) => <p class="empty">{children}</p>
+
+export const TableHead = ({ names }: { names: readonly string[] }) => (
+  <thead>
+    <tr>
+      {names.map((name) => (
+        <th key={name} scope="col">
+          {name}
+        </th>
+      ))}
+    </tr>
+  </thead>
+)

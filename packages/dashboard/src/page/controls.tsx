@@ -45,6 +45,14 @@ export const CopyButton = ({ text, name }: { text: string; name: string }) => (
   </button>
 )
 
+/** Text to paste into a terminal. */
+export const Command = ({ text, copyName }: { text: string; copyName: string }) => (
+  <p class="command">
+    <code>{text}</code>
+    <CopyButton text={text} name={copyName} />
+  </p>
+)
+
 /** Copies text to the clipboard. Browsers only allow this in secure contexts: over HTTPS or on localhost. */
 async function copy(text: string): Promise<void> {
   if (navigator.clipboard === undefined) throw new Error(texts.noClipboard)

@@ -1,52 +1,79 @@
 import { errorText } from '@cluster/interface'
-import { createClient, isTransportError, RestError } from '@cluster/rest-api/client'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { type Credentials, createClient, isTransportError, RestError } from '@cluster/rest-api/client'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
+import { textIn } from './form-dialog.tsx'
 import { API, loggedIn, withoutAuthPrompt } from './server.ts'
-import { texts } from './texts.ts'
+import { loadPreference, savePreference } from './storage.ts'
+import { sentence, texts } from './texts.ts'
+import { setViewer } from './viewer.ts'
 
 const t = texts.login
 
-const failureOf = (err: unknown): string => {
+const failureOf = (err: unknown, hasToken: boolean): string => {
   if (isTransportError(err)) return texts.connection.unreachable
-  return err instanceof RestError && err.status === 401 ? t.wrong : errorText(err)
+  if (!(err instanceof RestError && err.status === 401)) return errorText(err)
+  return hasToken ? sentence(err.message.replace('unauthorized: ', '')) : t.wrong
 }
 
-/** The login dialog. The password is sent once, in exchange for a cookie, and is not kept. */
+async function logIn(auth: Credentials): Promise<void> {
+  const client = createClient({ host: API.href, auth, transport: withoutAuthPrompt })
+  await client.login()
+  // Ask before the views behind the dialog resume their requests, which this user may not be allowed to make.
+  if (setViewer(await client.whoAmI())) loggedIn()
+}
+
+/** The login dialog. The password or token is exchanged for a cookie, and is not kept. */
 export const Login = () => {
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
+  const [hasToken, setHasToken] = useState(loadPreference('credentials') === 'token')
+  const toggle = () => {
+    savePreference('credentials', hasToken ? 'password' : 'token')
+    setHasToken(!hasToken)
+    setError('')
+  }
   const submit = async (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
     event.preventDefault()
     const entered = new FormData(event.currentTarget)
-    const auth = { user: String(entered.get('user')), password: String(entered.get('password')) }
+    const token = textIn(entered, 'token')
+    // The browser would refuse to send other characters in a header, which looks like an unreachable peer.
+    if (hasToken && !/^[!-~]+$/.test(token)) return setError(t.notToken)
+    const auth = hasToken ? { token } : { user: String(entered.get('user')), password: String(entered.get('password')) }
     setBusy(true)
-    try {
-      await createClient({ host: API.href, auth, transport: withoutAuthPrompt }).login()
-      loggedIn()
-    } catch (err) {
-      setError(failureOf(err))
-    }
+    await logIn(auth).catch((err: unknown) => setError(failureOf(err, hasToken)))
     setBusy(false)
   }
   const element = useRef<HTMLDialogElement>(null)
   const show = () => element.current?.showModal()
   useEffect(show, [])
+  useLayoutEffect(() => element.current?.querySelector('input')?.focus(), [hasToken])
   return (
     <dialog ref={element} class="login" aria-label={t.login} onClose={show}>
       <form onSubmit={submit}>
         <img src="icon.svg" alt="" width="44" height="44" />
         <h1>{texts.product}</h1>
         <p>{t.text}</p>
-        <Field name={t.user}>
-          <input name="user" autocomplete="username" required />
-        </Field>
-        <Field name={t.password}>
-          <input name="password" type="password" autocomplete="current-password" required />
-        </Field>
+        {hasToken ? (
+          <Field name={t.token}>
+            <input name="token" type="password" autocomplete="off" required />
+          </Field>
+        ) : (
+          <>
+            <Field name={t.user}>
+              <input name="user" autocomplete="username" required />
+            </Field>
+            <Field name={t.password}>
+              <input name="password" type="password" autocomplete="current-password" required />
+            </Field>
+          </>
+        )}
         <div role="alert">{error !== '' && <p class="banner">{error}</p>}</div>
         <button type="submit" class="button main" disabled={isBusy}>
           {t.login}
+        </button>
+        <button type="button" class="link-like" onClick={toggle}>
+          {hasToken ? t.usePassword : t.useToken}
         </button>
       </form>
     </dialog>

@@ -1,6 +1,5 @@
 import { options, render } from 'preact'
 import { App } from './app.tsx'
-import { followChanges } from './changes.ts'
 import { escapeText } from './escape-text.ts'
 import { applyTheme } from './theme.tsx'
 
@@ -13,4 +12,3 @@ options.vnode = (node) => {
 applyTheme()
 const root = document.querySelector('#app')
 if (root !== null) render(<App />, root)
-void followChanges()

@@ -1,7 +1,7 @@
 import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
-import { CopyButton, Dialog } from './controls.tsx'
+import { Command, Dialog } from './controls.tsx'
 import { PeerMap } from './peer-map.tsx'
 import { PeerTable } from './peer-table.tsx'
 import { usePolled } from './poll.ts'
@@ -24,10 +24,7 @@ const commandFor = (self: PeerInfo): string =>
 const HowToAdd = ({ self, onClose }: { self: PeerInfo; onClose: () => void }) => (
   <Dialog title={t.add} onClose={onClose}>
     <p>{t.addCommand}</p>
-    <p class="command">
-      <code>{commandFor(self)}</code>
-      <CopyButton text={commandFor(self)} name={t.copy} />
-    </p>
+    <Command text={commandFor(self)} copyName={t.copy} />
     <p>{t.addSecret}</p>
     <p>{t.addMore}</p>
   </Dialog>

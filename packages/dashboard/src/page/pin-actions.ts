@@ -1,6 +1,7 @@
-import { errorText, millisOf, type Pin, type PinOptions, type RestoredPin } from '@cluster/interface'
+import { errorText, millisOf, type Pin, type PinOptions, type RestoredPin, requestersOf } from '@cluster/interface'
+import { accountTexts } from './accounts/texts.ts'
 import { short } from './format.ts'
-import { notify } from './notices.tsx'
+import { type Notice, notify } from './notices.tsx'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -43,28 +44,32 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
 }
 
 /**
- * Reads the results of a bulk request. Calls `onDone` for each pin that was changed, and shows a notice about any
+ * Reads the results of a bulk request. Calls `onDone` for each step that succeeded, and shows a notice about any
  * failures.
  */
 async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: RestoredPin) => void): Promise<void> {
   const errors: string[] = []
   for await (const step of steps) {
     if (step.error !== '') errors.push(step.error)
-    else if (step.change !== 'keep') onDone(step)
+    else onDone(step)
   }
   if (errors[0] !== undefined) notify({ text: t.failed(errors.length, errors[0]), isError: true })
 }
 
-async function undo(operation: string): Promise<void> {
-  let count = 0
-  await applySteps(longRunningClient.undo(operation), () => count++)
-  notify({ text: t.restored(count) })
+/** The Undo button of a notice, if there is an operation. `describe` gets the number of restored items. */
+export function undoAction(operation: string | undefined, describe: (count: number) => string): Pick<Notice, 'action'> {
+  if (!operation) return {}
+  const run = async () => {
+    let count = 0
+    await applySteps(longRunningClient.undo(operation), ({ change }) => {
+      if (change !== 'keep') count++
+    })
+    notify({ text: count === 0 ? t.nothingRestored : describe(count) })
+  }
+  return { action: { name: t.undo, run } }
 }
 
-function notifyUnpinned(first: Pick<Pin, 'cid' | 'name'>, count: number, operation: string | undefined): void {
-  const text = count === 1 ? t.unpinnedOne(first.name || short(first.cid)) : t.unpinned(count)
-  notify({ text, ...(operation !== undefined && { action: { name: t.undo, run: () => undo(operation) } }) })
-}
+const nameOf = ({ name, cid }: Pick<Pin, 'cid' | 'name'>): string => name || short(cid)
 
 /** Unpins one pin and offers an undo. Its content becomes eligible for garbage collection. */
 export async function unpin(cid: string): Promise<void> {
@@ -77,19 +82,30 @@ export async function unpin(cid: string): Promise<void> {
       break
     }
   } finally {
-    notifyUnpinned(pin, 1, operation)
+    const accounts = requestersOf(pin).join(', ')
+    const text = accounts === '' ? t.unpinnedOne(nameOf(pin)) : accountTexts.pin.stays(nameOf(pin), accounts)
+    notify({ text, ...undoAction(operation, t.restored) })
   }
+}
+
+/** Describes what a bulk unpin has done. */
+function selectionText(steps: readonly RestoredPin[]): string {
+  const removed = steps.filter(({ change }) => change !== 'keep')
+  const staying = steps.filter(({ what }) => what === 'requested by accounts').length
+  if (staying > 0) return accountTexts.pin.someStay(removed.length, staying)
+  const [first] = removed
+  return first !== undefined && removed.length === 1 ? t.unpinnedOne(nameOf(first)) : t.unpinned(removed.length)
 }
 
 /** Unpins a selection as one operation and offers an undo, even if the operation fails midway. */
 export async function unpinSelection(cids: readonly string[]): Promise<void> {
   const changes = cids.map((cid) => ({ type: 'unpin', cid }) as const)
-  const removed: RestoredPin[] = []
+  const steps: RestoredPin[] = []
   try {
-    await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (step) => removed.push(step))
+    await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (step) => steps.push(step))
   } finally {
-    const [first] = removed
-    if (first !== undefined) notifyUnpinned(first, removed.length, first.operation)
+    const operation = steps.find(({ change }) => change !== 'keep')?.operation
+    if (steps.length > 0) notify({ text: selectionText(steps), ...undoAction(operation, t.restored) })
   }
 }
 

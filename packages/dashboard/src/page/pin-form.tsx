@@ -4,10 +4,12 @@ import {
   errorText,
   millisOf,
   nanosOf,
+  ownPinOf,
   type Pin,
   type PinOptions,
 } from '@cluster/interface'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { accountTexts } from './accounts/texts.ts'
 import { ActionButton, Dialog, Field } from './controls.tsx'
 import { peerName, short } from './format.ts'
 import { notify } from './notices.tsx'
@@ -76,7 +78,7 @@ function optionsIn(values: FormValues, before: Pin | undefined): Partial<PinOpti
 }
 
 /** Parses the user's input: a CID, a path, or a gateway URL. */
-function contentIn(text: string): { cid: string } | { path: string } | undefined {
+export function contentIn(text: string): { cid: string } | { path: string } | undefined {
   const path = text.trim() === '' ? undefined : contentPath(text)
   const cid = /^\/ipfs\/([^/]+)\/?$/.exec(path ?? '')?.[1]
   return cid !== undefined ? { cid } : path === undefined ? undefined : { path }
@@ -146,7 +148,8 @@ export const PinForm = ({ pin, overview, onClose }: { pin?: Pin; overview: Clust
     const content = contentIn(values.content)
     if (content === undefined) throw new Error(t.noContent)
     if (before !== undefined) {
-      const now = await server.allocation(before.cid)
+      const now = ownPinOf(await server.allocation(before.cid))
+      if (now === undefined) throw new Error(accountTexts.pin.onlyRequests)
       if (!isSame(now, before)) {
         setBefore(now)
         setValues(valuesOf(now))

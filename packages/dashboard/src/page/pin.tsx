@@ -2,15 +2,21 @@ import {
   type ClusterOverview,
   errorText,
   millisOf,
+  ownPinOf,
   type PeerExplanation,
   type Pin,
+  requestersOf,
   STATUS_NAMES,
+  withoutRequesters,
 } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
+import { Requesters } from './accounts/requesters.tsx'
+import { accountTexts } from './accounts/texts.ts'
 import { changes, onChange, type SeenChange, timeOf } from './changes.ts'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
-import { ActionButton, CopyButton, Dialog } from './controls.tsx'
+import { ActionButton, CopyButton } from './controls.tsx'
+import { FormDialog } from './form-dialog.tsx'
 import { ago, bytes, dateTime, number, peerName, short } from './format.ts'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -53,6 +59,14 @@ const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max 
 
 const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   <dl class="facts">
+    {requestersOf(pin).length > 0 && (
+      <>
+        <dt>{accountTexts.pin.requestedBy}</dt>
+        <dd>
+          <Requesters pin={pin} />
+        </dd>
+      </>
+    )}
     <dt>{t.size}</dt>
     <dd>{size === undefined ? t.sizeUnknown : bytes(size)}</dd>
     <dt>{t.replicationFactor}</dt>
@@ -75,7 +89,7 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
         </dd>
       </>
     )}
-    {Object.entries(pin.metadata).map(([key, value]) => (
+    {Object.entries(withoutRequesters(pin).metadata).map(([key, value]) => (
       <>
         <dt key={key}>{key}</dt>
         <dd>{value}</dd>
@@ -119,6 +133,21 @@ const History = ({ cid, pin }: { cid: string; pin: Pin | undefined }) => {
   )
 }
 
+const UnpinDialog = ({ pin, onClose }: { pin: Pin; onClose: () => void }) => {
+  const accounts = requestersOf(pin).join(', ')
+  return (
+    <FormDialog
+      title={texts.pins.unpinTitle(1)}
+      action={texts.pins.unpin}
+      kind="danger"
+      run={() => unpin(pin.cid)}
+      onClose={onClose}
+    >
+      <p>{accounts === '' ? texts.pins.unpinText : accountTexts.pin.unpinText(accounts)}</p>
+    </FormDialog>
+  )
+}
+
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
   const request = (signal: AbortSignal) =>
     Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
@@ -140,6 +169,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
     )
   const [{ pin, peers }, status] = value
   const summary = replicaStatusOf(status)
+  const own = pin && ownPinOf(pin)
   const name = pin?.name || short(cid, 14, 8)
   return (
     <>
@@ -152,9 +182,9 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
           </span>
         </div>
         <div class="actions">
-          {pin !== undefined && (
+          {pin && <ActionButton run={() => recover([cid]).then(refresh)}>{texts.pins.recover}</ActionButton>}
+          {own && (
             <>
-              <ActionButton run={() => recover([cid]).then(refresh)}>{texts.pins.recover}</ActionButton>
               <button type="button" class="button" onClick={() => setDialog('change')}>
                 {t.edit}
               </button>
@@ -169,6 +199,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
+      {pin && !own && <p class="banner calm">{accountTexts.pin.onlyRequests}</p>}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <ul class="holders">
           {byName(peers).map((peer) => (
@@ -185,21 +216,9 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         )}
         <History cid={cid} pin={pin} />
       </div>
-      {dialog === 'change' && pin && <PinForm pin={pin} overview={overview} onClose={() => setDialog(undefined)} />}
+      {dialog === 'change' && own && <PinForm pin={own} overview={overview} onClose={() => setDialog(undefined)} />}
       {dialog === 'version' && <VersionForm cid={cid} onClose={() => setDialog(undefined)} />}
-      {dialog === 'unpin' && (
-        <Dialog title={texts.pins.unpinTitle(1)} onClose={() => setDialog(undefined)}>
-          <p>{texts.pins.unpinText}</p>
-          <footer>
-            <button type="button" class="button" onClick={() => setDialog(undefined)}>
-              {texts.cancel}
-            </button>
-            <ActionButton kind="danger" run={() => unpin(cid).then(() => setDialog(undefined))}>
-              {texts.pins.unpin}
-            </ActionButton>
-          </footer>
-        </Dialog>
-      )}
+      {dialog === 'unpin' && pin && <UnpinDialog pin={pin} onClose={() => setDialog(undefined)} />}
     </>
   )
 }

@@ -1,6 +1,5 @@
 import { createClient, createFetchTransport, type Transport } from '@cluster/rest-api/client'
-import { effect, signal } from '@preact/signals'
-import { loadPreference, savePreference } from './storage.ts'
+import { signal } from '@preact/signals'
 
 /** The API is at the page's parent path, even behind a reverse proxy with a path prefix. */
 export const API = new URL('..', document.baseURI)
@@ -12,16 +11,12 @@ const TIMEOUT_MS = 60_000
 export const isUnreachable = signal(false)
 /** Whether the API has asked for credentials. */
 export const needsLogin = signal(false)
-/** Whether a user is logged in and can log out. */
-export const hasLogin = signal(loadPreference('login') === 'yes')
-effect(() => savePreference('login', hasLogin.value ? 'yes' : ''))
 
 let loggedInAt = Number.NEGATIVE_INFINITY
 
 /** Call this once the browser has a session cookie. */
 export const loggedIn = (): void => {
   loggedInAt = performance.now()
-  hasLogin.value = true
   needsLogin.value = false
 }
 
@@ -46,6 +41,9 @@ const transport: Transport = async (request) => {
 }
 
 export const server = createClient({ host: API.href, transport, timeoutMs: TIMEOUT_MS })
+
+/** A client with which an administrator acts as an account. */
+export const serverAs = (account: string) => createClient({ host: API.href, transport, timeoutMs: TIMEOUT_MS, account })
 
 /** A client without a timeout: a drain or a removal may take hours, and a peer check minutes. */
 export const longRunningClient = createClient({ host: API.href, transport })

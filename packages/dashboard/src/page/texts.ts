@@ -1,14 +1,23 @@
-/** All user-facing strings, grouped by view. They use the same terms as ipfs-cluster-ctl and the REST API. */
+/** The user-facing strings, grouped by view, except those in accounts/texts.ts. They use the same terms as ipfs-cluster-ctl and the REST API. */
 
-const count = (n: number, one: string, many: string): string => `${n.toLocaleString('en')} ${n === 1 ? one : many}`
+export const count = (n: number, one: string, many: string): string =>
+  `${n.toLocaleString('en')} ${n === 1 ? one : many}`
 
 /** Capitalizes a message from the API and ends it with a period. */
-const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
+export const sentence = (text: string): string =>
+  text.replace(/^./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
 
 export const texts = {
   product: 'IPFS Cluster',
   skip: 'Skip to content',
-  nav: { label: 'Main navigation', overview: 'Overview', pins: 'Pins', add: 'Add', peers: 'Peers' },
+  nav: {
+    label: 'Main navigation',
+    overview: 'Overview',
+    pins: 'Pins',
+    add: 'Add',
+    peers: 'Peers',
+    accounts: 'Accounts',
+  },
   theme: { label: 'Theme', auto: 'Theme: System', light: 'Theme: Light', dark: 'Theme: Dark' },
   loading: 'Loading…',
   close: 'Close',
@@ -126,6 +135,7 @@ export const texts = {
     unpinned: (n: number) => `Unpinned ${count(n, 'pin', 'pins')}.`,
     undo: 'Undo',
     restored: (n: number) => `Restored ${count(n, 'pin', 'pins')}.`,
+    nothingRestored: 'Nothing was restored.',
     recovering: (n: number) => `Retrying ${count(n, 'pin', 'pins')}.`,
   },
   pin: {
@@ -330,6 +340,10 @@ export const texts = {
     password: 'Password',
     login: 'Log in',
     wrong: 'Wrong username or password.',
+    token: 'Access token',
+    useToken: 'Use an access token',
+    usePassword: 'Use a password',
+    notToken: 'This is not an access token: those start with ipfsc_ and contain no spaces.',
     logout: 'Log out',
   },
   finding: {

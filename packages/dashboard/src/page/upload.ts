@@ -1,8 +1,10 @@
 import type { AddedOutput } from '@cluster/interface'
 import { parseJson, ROUTES } from '@cluster/rest-api/contract'
 import { signal } from '@preact/signals'
+import { exceededText } from './accounts/quota.ts'
 import { API, isUnreachable, needsLogin } from './server.ts'
-import { texts } from './texts.ts'
+import { sentence, texts } from './texts.ts'
+import { viewer } from './viewer.ts'
 
 export interface SelectedFile {
   /** The file's relative path, including its directories. */
@@ -55,12 +57,14 @@ export function startUpload(files: readonly SelectedFile[], name: string): void 
   xhr.upload.onload = () => update({ sent: size, phase: 'storing' })
   xhr.onabort = () => update({ phase: 'failed', error: texts.add.cancelled })
   xhr.onerror = () => {
-    isUnreachable.value = true
-    update({ phase: 'failed', error: texts.add.connectionLost })
+    // A peer that refuses an upload midway may close the connection before the browser has read the reason.
+    const refusal = quotaText(size)
+    if (refusal === undefined) isUnreachable.value = true
+    update({ phase: 'failed', error: refusal ?? texts.add.connectionLost })
   }
   xhr.onload = () => {
     if (xhr.status === 401) needsLogin.value = true
-    update(outcomeOf(xhr.responseText))
+    update(outcomeOf(xhr, size))
   }
   xhr.open('POST', new URL(`add?${query}`, API))
   xhr.setRequestHeader('accept', 'application/x-ndjson')
@@ -68,22 +72,29 @@ export function startUpload(files: readonly SelectedFile[], name: string): void 
   xhr.send(form)
 }
 
-/** Parses the response to an upload. Its last line contains either the root CID or an error. */
-function outcomeOf(answer: string): Partial<UploadState> {
+function quotaText(size: number): string | undefined {
+  const account = viewer.value?.account
+  return account && exceededText(account, size)
+}
+
+/** Parses the response to an upload of `size` bytes. Its last line contains either the root CID or an error. */
+function outcomeOf(xhr: XMLHttpRequest, size: number): Partial<UploadState> {
   try {
-    const json = parseJson(answer.trimEnd().split('\n').at(-1) ?? '')
-    const error = messageIn(json)
-    if (error !== undefined) return { phase: 'failed', error }
-    return { phase: 'done', root: ROUTES.add.answer.codec.decode(json) }
+    const json = parseJson(xhr.responseText.trimEnd().split('\n').at(-1) ?? '')
+    const error = errorIn(json, xhr.getResponseHeader('x-cluster-error'))
+    if (error === undefined) return { phase: 'done', root: ROUTES.add.answer.codec.decode(json) }
+    return { phase: 'failed', error: (error.code === 'QUOTA_EXCEEDED' && quotaText(size)) || sentence(error.message) }
   } catch {
     return { phase: 'failed', error: texts.add.connectionLost }
   }
 }
 
-function messageIn(json: unknown): string | undefined {
-  if (typeof json !== 'object' || json === null) return texts.add.connectionLost
-  if ('stream_error' in json) return messageIn(json.stream_error)
-  return 'message' in json && typeof json.message === 'string' ? json.message : undefined
+/** The error in a line. An error at the end of a stream has its own code, and any other has the `code` of the header. */
+function errorIn(json: unknown, code: unknown): { message: string; code: unknown } | undefined {
+  if (typeof json !== 'object' || json === null) return { message: texts.add.connectionLost, code }
+  if ('stream_error' in json) return errorIn(json.stream_error, code)
+  if (!('message' in json) || typeof json.message !== 'string') return undefined
+  return { message: json.message, code: 'error' in json ? json.error : code }
 }
 
 /**

@@ -1,0 +1,41 @@
+import type { Account } from '@cluster/interface'
+import { useEffect } from 'preact/hooks'
+import { AddPage } from '../add.tsx'
+import { route } from '../route.ts'
+import { server } from '../server.ts'
+import { type NavItem, Shell } from '../shell.tsx'
+import { texts } from '../texts.ts'
+import { upload } from '../upload.ts'
+import { may } from '../viewer.ts'
+import { Requests } from './requests.tsx'
+import { accountTexts } from './texts.ts'
+import { Usage } from './usage.tsx'
+
+const PINS: NavItem = { name: 'pins', icon: 'pins', path: ['pins'] }
+const ADD: NavItem = { name: 'add', icon: 'upload', path: ['add'] }
+
+/** The dashboard of an account. Any route that is not its own, such as an administrator's, shows its pins. */
+export const AccountApp = ({ account, onChange }: { account: Account; onChange: () => void }) => {
+  const pages = may('add') ? [PINS, ADD] : [PINS]
+  const current = pages.find(({ path }) => path[0] === route.value.path[0]) ?? PINS
+  const isAdded = upload.value?.phase === 'done'
+  useEffect(() => {
+    if (isAdded) onChange()
+  }, [isAdded])
+  return (
+    <Shell pages={pages} current={current} note={accountTexts.accounts.loggedInAs(account.name)}>
+      {current === ADD ? (
+        <>
+          <AddPage />
+          <Usage account={account} />
+        </>
+      ) : (
+        <>
+          <h1>{texts.pins.title}</h1>
+          <Usage account={account} />
+          <Requests client={server} account={account} onChange={onChange} />
+        </>
+      )}
+    </Shell>
+  )
+}

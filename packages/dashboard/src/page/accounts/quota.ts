@@ -1,0 +1,43 @@
+import { type Account, QUOTA_NAMES, type Quota, type QuotaChange, type QuotaName } from '@cluster/interface'
+import { bytes } from '../format.ts'
+import { accountTexts } from './texts.ts'
+
+const t = accountTexts.quota
+
+const SIZE = /^(\d+(?:\.\d+)?) *(?:([kmgtp])(i?))?b?$/i
+
+function sizeIn(text: string): number {
+  const [, amount, prefix, binary] = SIZE.exec(text) ?? []
+  const power = prefix === undefined ? 0 : 'kmgtp'.indexOf(prefix.toLowerCase()) + 1
+  return Math.round(Number(amount) * (binary ? 1024 : 1000) ** power)
+}
+
+/** A limit as the text of a form field. A size gets a unit only if that does not round it. */
+export function limitText(quota: Quota, name: QuotaName): string {
+  const limit = quota[name]
+  if (limit === undefined) return ''
+  return name === 'bytes' && sizeIn(bytes(limit)) === limit ? bytes(limit) : String(limit)
+}
+
+function limitIn(name: QuotaName, text: string): number | null {
+  if (text === '') return null
+  const limit = name === 'bytes' ? sizeIn(text) : Number(/^\d*\.?\d+$/.exec(text)?.[0])
+  if (name === 'rate' ? Number.isFinite(limit) : Number.isSafeInteger(limit)) return limit
+  throw new Error(t.invalid(t.names[name], text, t.examples[name]))
+}
+
+/** The limits that the user has edited. The others are left out, since someone else may have changed them meanwhile. */
+export const quotaChangeOf = (shown: Quota, entered: (name: QuotaName) => string): QuotaChange =>
+  Object.fromEntries(
+    QUOTA_NAMES.filter((name) => entered(name) !== limitText(shown, name)).map((name) => [
+      name,
+      limitIn(name, entered(name)),
+    ]),
+  )
+
+/** Says which limit keeps an account from pinning `size` more bytes, if any does. */
+export function exceededText({ quota, usage }: Pick<Account, 'quota' | 'usage'>, size: number): string | undefined {
+  if (quota.pins !== undefined && usage.pins >= quota.pins) return t.pinsExceeded(quota.pins)
+  if (quota.bytes === undefined || usage.bytes + size <= quota.bytes) return undefined
+  return t.bytesExceeded(bytes(Math.max(0, quota.bytes - usage.bytes)), bytes(quota.bytes))
+}

@@ -1,0 +1,71 @@
+import type { PinRequest, RequestStatus } from '@cluster/interface'
+import { Badge, TableHead } from '../components.tsx'
+import { CopyButton } from '../controls.tsx'
+import { ago, bytes, short } from '../format.ts'
+import type { Level } from '../replica-status.ts'
+import { sentence, texts } from '../texts.ts'
+import { may } from '../viewer.ts'
+import { nameOf } from './request-forms.tsx'
+import { accountTexts } from './texts.ts'
+
+const t = accountTexts.requests
+const { pins } = texts
+
+const LEVELS: Readonly<Record<RequestStatus, Level>> = { queued: 'busy', pinning: 'busy', pinned: 'ok', failed: 'bad' }
+
+export interface RequestAction {
+  readonly kind: 'download' | 'remove'
+  readonly request: PinRequest
+}
+
+const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (action: RequestAction) => void }) => {
+  const { cid, status, error, size, createdAt, expiresAt } = request
+  const button = (kind: RequestAction['kind']) => (
+    <button
+      type="button"
+      class={kind === 'remove' ? 'button danger' : 'button'}
+      aria-label={t[`${kind}One`](nameOf(request))}
+      onClick={() => onAction({ kind, request })}
+    >
+      {t[kind]}
+    </button>
+  )
+  return (
+    <tr>
+      <th scope="row">
+        {request.name}
+        <small class="mono">
+          {short(cid, 14, 8)} <CopyButton text={cid} name={texts.pin.copyCid} />
+        </small>
+        {error && <small class="failure">{sentence(error)}</small>}
+      </th>
+      <td>
+        <Badge level={LEVELS[status]}>{t.statuses[status]}</Badge>
+      </td>
+      <td>
+        <small>{size === undefined ? '–' : bytes(size)}</small>
+      </td>
+      <td>
+        <small>
+          {ago(createdAt)}
+          {expiresAt !== undefined && `, ${t.expires(ago(expiresAt))}`}
+        </small>
+      </td>
+      <td class="buttons">
+        {status === 'pinned' && button('download')}
+        {may('unpin') && button('remove')}
+      </td>
+    </tr>
+  )
+}
+
+export const RequestTable = (props: { requests: readonly PinRequest[]; onAction: (action: RequestAction) => void }) => (
+  <table class="records">
+    <TableHead names={[pins.name, pins.status, pins.size, pins.created, t.actions]} />
+    <tbody>
+      {props.requests.map((request) => (
+        <RequestRow key={request.id} request={request} onAction={props.onAction} />
+      ))}
+    </tbody>
+  </table>
+)

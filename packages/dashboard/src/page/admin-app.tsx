@@ -1,0 +1,68 @@
+import type { ClusterOverview, PeerInfo } from '@cluster/interface'
+import { useEffect } from 'preact/hooks'
+import { AccountPage } from './accounts/account.tsx'
+import { AccountsPage } from './accounts/accounts.tsx'
+import { AddPage } from './add.tsx'
+import { followChanges } from './changes.ts'
+import { Failover } from './failover.tsx'
+import { peerName } from './format.ts'
+import { OverviewPage } from './overview.tsx'
+import { PeerPage } from './peer.tsx'
+import { PeersPage } from './peers.tsx'
+import { Pending } from './pending.tsx'
+import { PinPage } from './pin.tsx'
+import { PinsPage } from './pins.tsx'
+import { usePolled } from './poll.ts'
+import { route } from './route.ts'
+import { server } from './server.ts'
+import { type NavItem, Shell } from './shell.tsx'
+import { texts } from './texts.ts'
+
+const OVERVIEW_MS = 5_000
+
+const PAGES: readonly NavItem[] = [
+  { name: 'overview', icon: 'overview', path: [] },
+  { name: 'pins', icon: 'pins', path: ['pins'] },
+  { name: 'add', icon: 'upload', path: ['add'] },
+  { name: 'peers', icon: 'peers', path: ['peers'] },
+  { name: 'accounts', icon: 'account', path: ['accounts'] },
+]
+
+const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | undefined }) => {
+  const [page, item] = route.value.path
+  switch (page) {
+    case undefined:
+      return <OverviewPage overview={overview} />
+    case 'pins':
+      return item === undefined ? <PinsPage overview={overview} /> : <PinPage cid={item} overview={overview} />
+    case 'add':
+      return <AddPage />
+    case 'peers':
+      return item === undefined ? (
+        <PeersPage overview={overview} self={self} />
+      ) : (
+        <PeerPage peer={item} overview={overview} />
+      )
+    case 'accounts':
+      return item === undefined ? <AccountsPage /> : <AccountPage key={item} name={item} />
+    default:
+      return <p class="empty">{texts.notFound}</p>
+  }
+}
+
+/** The dashboard of an administrator. It stays mounted until the page is reloaded. */
+export const AdminApp = () => {
+  const { value: overview, error } = usePolled((signal) => server.overview({ signal }), OVERVIEW_MS)
+  const { value: self } = usePolled((signal) => server.id({ signal }), 60_000)
+  useEffect(() => void followChanges(), [])
+  return (
+    <Shell
+      pages={PAGES}
+      current={PAGES.find(({ path }) => path[0] === route.value.path[0])}
+      note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
+      failover={overview && <Failover overview={overview} self={self?.id} />}
+    >
+      {overview === undefined ? <Pending error={error} /> : <Page overview={overview} self={self} />}
+    </Shell>
+  )
+}

@@ -1,0 +1,62 @@
+import { errorText } from '@cluster/interface'
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { Dialog } from './controls.tsx'
+import { sentence, texts } from './texts.ts'
+
+/** Returns the trimmed text of a form field. */
+export const textIn = (entered: FormData, name: string): string => String(entered.get(name) ?? '').trim()
+
+/** Returns the time in a `datetime-local` field, if there is one. */
+export const timeIn = (entered: FormData, name: string): number | undefined =>
+  textIn(entered, name) === '' ? undefined : new Date(textIn(entered, name)).getTime()
+
+/** A form or a confirmation. It closes when `run` succeeds, and otherwise shows the error and keeps the input. */
+export const FormDialog = ({
+  title,
+  action,
+  kind = 'main',
+  run,
+  describe = (err) => sentence(errorText(err)),
+  onClose,
+  children,
+}: {
+  title: string
+  action: string
+  kind?: 'main' | 'danger'
+  run: (entered: FormData) => Promise<unknown>
+  describe?: (err: unknown) => string
+  onClose: () => void
+  children: ComponentChildren
+}) => {
+  const [error, setError] = useState('')
+  const [isBusy, setBusy] = useState(false)
+  const submit = async (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
+    event.preventDefault()
+    if (isBusy) return
+    setBusy(true)
+    setError('')
+    await run(new FormData(event.currentTarget)).then(onClose, (err: unknown) => setError(describe(err)))
+    setBusy(false)
+  }
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <form onSubmit={submit}>
+        {children}
+        {error !== '' && (
+          <p class="plan bad" role="alert">
+            {error}
+          </p>
+        )}
+        <footer>
+          <button type="button" class="button" onClick={onClose}>
+            {texts.cancel}
+          </button>
+          <button type="submit" class={`button ${kind}`} aria-busy={isBusy}>
+            {action}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  )
+}

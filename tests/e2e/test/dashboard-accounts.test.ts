@@ -1,0 +1,266 @@
+import { readFileSync } from 'node:fs'
+import type { Scope } from '@cluster/interface'
+import { createClient, type RestClient } from '@cluster/rest-api/client'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { violationsOn } from '../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf } from '../src/pins.ts'
+
+const ADMIN = { user: 'root', password: 'correct horse' }
+const NOTES = Buffer.from('some notes')
+const CID = cidOf(NOTES)
+const GIB = 2 ** 30
+
+/** The actions of one user. `faults` collects script errors and forbidden requests. */
+function userOf(page: Page, faults: string[]) {
+  page.setDefaultTimeout(15_000)
+  page.on('pageerror', (err) => faults.push(err.message))
+  page.on('response', (response) => response.status() === 403 && faults.push(response.url()))
+  const dialog = page.getByRole('dialog')
+  return {
+    page,
+    dialog,
+    see: (text: string | RegExp) => page.getByText(text).first().waitFor(),
+    press: (name: string) => page.getByRole('button', { name, exact: true }).click(),
+    confirm: (name: string) => dialog.getByRole('button', { name, exact: true }).click(),
+    follow: (name: string) => page.getByRole('link', { name, exact: true }).first().click(),
+    row: (text: string) => page.getByRole('row').filter({ hasText: text }),
+    /** Replaces a field's text key by key. The keys go wherever the focus is. */
+    type: async (label: string, text: string) => {
+      await page.getByLabel(new RegExp(`^${label}`)).selectText()
+      await page.keyboard.press('Delete')
+      await page.keyboard.type(text)
+    },
+    upload: (name: string, buffer: Buffer) =>
+      page.getByLabel('Choose files').setInputFiles({ name, mimeType: 'text/plain', buffer }),
+    checkLayout: async () => {
+      expect(await violationsOn(page)).toEqual([])
+      expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+    },
+  }
+}
+
+describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
+  let cluster: TestCluster
+  let peer: Peer
+  let browser: Browser
+  let api: RestClient
+  let admin: ReturnType<typeof userOf>
+  /** Uses a phone in dark mode. */
+  let alice: typeof admin
+  let token = ''
+  const faults: string[] = []
+
+  const open = ({ page }: typeof admin, path: string) => page.goto(`${peer.restUrl}/ui/#/${path}`)
+  const logIn = async (text: string) => {
+    await alice.type('Access token', text)
+    await alice.page.keyboard.press('Enter')
+  }
+  const tokenWith = async (...scopes: Scope[]) => (await api.createToken({ account: 'alice', scopes })).token
+  const navigation = () => alice.page.getByRole('navigation').getByRole('link').allTextContents()
+
+  beforeAll(async () => {
+    cluster = await TestCluster.create()
+    peer = await cluster.addPeer()
+    await peer.configure({ 'api.restapi.basic_auth_credentials': { [ADMIN.user]: ADMIN.password } })
+    ;[, browser] = await Promise.all([cluster.startFixed(), openBrowser()])
+    api = createClient({ host: peer.restUrl, auth: ADMIN })
+    admin = userOf(await browser.newPage({ viewport: { width: 1280, height: 900 } }), faults)
+    alice = userOf(await browser.newPage({ viewport: { width: 390, height: 780 }, colorScheme: 'dark' }), faults)
+  })
+
+  afterAll(async () => {
+    await browser?.close()
+    await cluster?.[Symbol.asyncDispose]()
+  })
+
+  it('warns before the first account, and keeps the form after an error', async () => {
+    await open(admin, 'accounts')
+    await admin.type('Username', ADMIN.user)
+    await admin.type('Password', ADMIN.password)
+    await admin.press('Log in')
+    await admin.press('Create account')
+    await admin.see('The first account ends anonymous access')
+    await admin.type('Name', 'alice')
+    await admin.type('Storage', 'lots')
+    await admin.confirm('Create account')
+    await admin.see('Storage: "lots" is not valid.')
+    await admin.checkLayout()
+    await admin.type('Storage', '1 GiB')
+    await admin.page.keyboard.press('Enter')
+    await admin.see('of 1.1 GB')
+    expect((await api.account('alice')).quota).toEqual({ bytes: GIB })
+  })
+
+  it('changes only the limits that were edited', async () => {
+    await admin.press('Edit quota')
+    await api.setQuota('alice', { bytes: 100_000, replication: 1 })
+    await admin.type('Pins', '30')
+    await admin.confirm('Save')
+    await admin.see('of 30')
+    expect((await api.account('alice')).quota).toEqual({ pins: 30, bytes: 100_000, replication: 1 })
+  })
+
+  it('shows a new token once, with a command whose URL accepts it', async () => {
+    await admin.press('Create token')
+    await admin.type('Label', 'laptop')
+    await admin.page.getByLabel('Expires').fill('2099-01-02T03:04')
+    await admin.confirm('Create token')
+    const command = await admin.page.getByText(/^ipfs pin remote service add alice http/).textContent()
+    const [url, secret = ''] = String(command).split(' ').slice(-2)
+    token = secret
+    expect((await fetch(`${url}/pins`, { headers: { authorization: `Bearer ${token}` } })).status).toBe(200)
+    expect(await api.tokens()).toMatchObject([
+      { label: 'laptop', scopes: ['read', 'pin', 'unpin', 'add'], expiresAt: new Date('2099-01-02T03:04').getTime() },
+    ])
+    await admin.confirm('Done')
+    await admin.row('laptop').getByText('Active').waitFor()
+    expect(await admin.page.content()).not.toContain(token)
+  })
+
+  it('logs in with a token, and shows only the pages of the account', async () => {
+    await open(alice, 'peers')
+    await alice.press('Use an access token')
+    await logIn('ipfsc_wrong')
+    await alice.see('The token is not valid.')
+    await logIn(token)
+    await alice.see('Nothing is pinned yet.')
+    expect(await navigation()).toEqual(['Pins', 'Add'])
+    expect(JSON.stringify(await alice.page.context().storageState())).not.toContain(token)
+  })
+
+  it('uploads within the quota, and downloads', async () => {
+    await alice.follow('Add')
+    await alice.upload('film', Buffer.alloc(8_000_000, 'film'))
+    await alice.see("This does not fit in the account's storage quota: 100 kB of 100 kB are free.")
+    await alice.press('Try again')
+    await alice.upload('notes', NOTES)
+    await alice.follow('View pin')
+    await alice.press('Download notes')
+    const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('notes')])
+    expect(readFileSync(await download.path())).toEqual(NOTES)
+    await alice.confirm('Close')
+    await alice.checkLayout()
+  })
+
+  it("separates the administrator's pin from the requests", async () => {
+    await open(admin, `pins/${CID}`)
+    await admin.see('Only requests of accounts keep this CID pinned.')
+    expect(await admin.page.getByRole('button', { name: /Edit|Unpin/ }).count()).toBe(0)
+    await api.pin(CID, { name: 'mine', metadata: { team: 'web' }, expireAt: 4_102_444_800n * 10n ** 9n })
+    await admin.press('Edit')
+    // The request never expires, so neither does the combined pin.
+    expect(await admin.page.getByLabel('Expires').inputValue()).not.toBe('')
+    expect(await admin.page.getByLabel('Metadata').inputValue()).toBe('team=web')
+    await admin.confirm('Cancel')
+    expect(await admin.page.content()).not.toContain('pin-requested-by')
+    await admin.press('Unpin')
+    await admin.confirm('Unpin')
+    await admin.see(/Removed your pin of .* It stays pinned for alice\./)
+
+    await admin.press('Undo')
+    await admin.see('Restored 1 pin.')
+    await open(admin, 'pins')
+    await admin.page.getByLabel('Search pins').click()
+    await admin.page.keyboard.type('mi')
+    await admin.page.waitForURL(/search=mi$/)
+    await admin.page.keyboard.type('ne')
+    await admin.page.waitForURL(/search=mine$/)
+    await admin.page.getByLabel('Select mine').check()
+    await admin.press('Unpin')
+    await admin.confirm('Unpin')
+    await admin.see('1 CID stays pinned for accounts.')
+    await open(admin, `pins/${CID}`)
+    await admin.follow('alice')
+    await admin.row('notes').waitFor()
+    await admin.checkLayout()
+  })
+
+  it('shows why a request has failed, and removes it', async () => {
+    const form = new FormData()
+    form.append('file', new Blob([Buffer.alloc(200_000, 1)]), 'large')
+    const authorization = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
+    await (
+      await fetch(`${peer.restUrl}/add?cid-version=1`, { method: 'POST', body: form, headers: { authorization } })
+    ).text()
+    await alice.follow('Pins')
+    await alice.press('Pin')
+    await alice.type('Content', cidOf(Buffer.alloc(200_000, 1)))
+    await alice.type('Name$', 'large')
+    await alice.confirm('Pin')
+    await alice.page.getByLabel('Status').selectOption('failed')
+    await alice.row('large').getByText(/quota/i).waitFor()
+    expect(await alice.row('notes').count()).toBe(0)
+    await alice.press('Remove large')
+    await alice.confirm('Remove')
+    await alice.see('No matching pins.')
+  })
+
+  it('pages through requests, and keeps the focus while searching', async () => {
+    const own = createClient({ host: peer.restUrl, auth: { token } })
+    await Promise.all(Array.from({ length: 25 }, (_, i) => own.pin(cidOf(`${i}`), { name: `photo ${i}` })))
+    await alice.follow('Pins')
+    await alice.press('Older')
+    await alice.row('notes').waitFor()
+    expect(await alice.row('photo').count()).toBe(0)
+    await alice.type('Search pins', 'Photo')
+    await alice.see('No pin has exactly this name or CID.')
+    await alice.page.keyboard.type(' 2')
+    await alice.row('photo 2').waitFor()
+    expect(await alice.row('photo').count()).toBe(1)
+    await alice.page.getByLabel('Name match').selectOption('part')
+    await alice.row('photo 24').waitFor()
+    expect(await alice.row('photo').count()).toBe(6)
+  })
+
+  it('returns to the login after a revocation, and offers only what the next token allows', async () => {
+    await admin.press('Revoke laptop')
+    await admin.confirm('Revoke')
+    await admin.row('laptop').getByText('Revoked').waitFor()
+    await logIn(token)
+    await alice.see('The token was revoked.')
+    await Promise.all([alice.page.waitForEvent('load'), logIn(await tokenWith('read'))])
+    await alice.row('photo 24').waitFor()
+    expect(await navigation()).toEqual(['Pins'])
+    expect(await alice.page.getByRole('button', { name: /^(Pin|Remove)/ }).count()).toBe(0)
+
+    await alice.press('Log out')
+    await logIn(await tokenWith('add'))
+    await alice.see('This token cannot list pins')
+    await alice.follow('Add')
+    await alice.upload('more', Buffer.from('more'))
+    await alice.see('Added')
+    expect(await alice.page.getByRole('main').getByRole('link').count()).toBe(0)
+  })
+
+  it('removes an account only after a confirmation that covers its pins', async () => {
+    await admin.follow('Accounts')
+    await admin.row('alice').getByText('of 30').waitFor()
+    await admin.follow('alice')
+    await admin.press('Remove account')
+    await admin.page.getByLabel('Also remove its 27 pins.').check()
+    await admin.confirm('Remove account')
+    await admin.see('No accounts yet.')
+    await admin.page.locator('.notice', { hasText: 'Removed alice.' }).getByRole('button', { name: 'Undo' }).click()
+    await admin.see('Restored alice.')
+    expect((await api.account('alice')).usage.pins).toBe(27)
+  })
+
+  it('says why a cluster cannot have accounts', async () => {
+    await using other = await TestCluster.create()
+    const crdt = await other.addPeer({ consensus: 'crdt' })
+    crdt.start()
+    await crdt.ready()
+    await admin.page.goto(`${crdt.restUrl}/ui/#/accounts`)
+    await admin.press('Create account')
+    await admin.see('You are not logged in')
+    await admin.type('Name', 'bob')
+    await admin.confirm('Create account')
+    expect(await admin.dialog.getByRole('alert').textContent()).toMatch(/crdt.*Accounts need raft/i)
+  })
+
+  it('makes no forbidden request, and has no script error', () => expect(faults).toEqual([]))
+})
