@@ -1,3 +1,4 @@
+import { ClusterError } from '@cluster/interface'
 /** The accounts' part of an administrator's `restore` and `undo`. */
 
 import {
