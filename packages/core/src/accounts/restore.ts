@@ -1,4 +1,3 @@
-import { ClusterError } from '@cluster/interface'
 /** The accounts' part of an administrator's `restore` and `undo`. */
 
 import {
