@@ -2,7 +2,8 @@ import { errorText } from '@cluster/interface'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from './controls.tsx'
-import { sentence, texts } from './texts.ts'
+import { ErrorMessage } from './error-message.tsx'
+import { texts } from './texts.ts'
 
 /** Returns the trimmed text of a form field. */
 export const textIn = (entered: FormData, name: string): string => String(entered.get(name) ?? '').trim()
@@ -17,7 +18,7 @@ export const FormDialog = ({
   action,
   kind = 'main',
   run,
-  describe = (err) => sentence(errorText(err)),
+  describe = errorText,
   onClose,
   children,
 }: {
@@ -43,11 +44,7 @@ export const FormDialog = ({
     <Dialog title={title} onClose={onClose}>
       <form onSubmit={submit}>
         {children}
-        {error !== '' && (
-          <p class="plan bad" role="alert">
-            {error}
-          </p>
-        )}
+        {error !== '' && <ErrorMessage class="plan bad" role="alert" error={error} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             {texts.cancel}

@@ -1,6 +1,7 @@
 import { errorText } from '@cluster/interface'
 import { signal } from '@preact/signals'
 import { Icon } from './components.tsx'
+import { ErrorMessage } from './error-message.tsx'
 import { texts } from './texts.ts'
 
 export interface Notice {
@@ -47,7 +48,7 @@ export const Notices = () => (
   <div class="notices" role="status">
     {notices.value.map(({ id, text, isError, action }) => (
       <div key={id} class={isError ? 'notice bad' : 'notice'}>
-        <span>{text}</span>
+        {isError ? <ErrorMessage error={text} /> : <span>{text}</span>}
         {action && (
           <button
             type="button"

@@ -1,7 +1,8 @@
-import { type Account, cidIn, errorText, isCommonCid, REQUEST_STATUSES, type RequestQuery } from '@cluster/interface'
+import { type Account, cidIn, isCommonCid, REQUEST_STATUSES, type RequestQuery } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { useEffect, useState } from 'preact/hooks'
 import { Empty, Icon } from '../components.tsx'
+import { ErrorMessage } from '../error-message.tsx'
 import { number } from '../format.ts'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
@@ -91,7 +92,9 @@ const Pages = (props: {
   const next = page?.next
   return (
     <>
-      {page !== undefined && error !== undefined && !isUnreachable.value && <p class="banner">{errorText(error)}</p>}
+      {page !== undefined && error !== undefined && !isUnreachable.value && (
+        <ErrorMessage class="banner" error={error} />
+      )}
       <div class="panel listing">
         {page === undefined && <Pending error={error} />}
         {page?.requests.length === 0 && <Empty>{cursor === undefined ? emptyText(query) : t.noOlder}</Empty>}

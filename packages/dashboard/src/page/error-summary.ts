@@ -1,0 +1,20 @@
+import { errorText } from '@cluster/interface'
+import { short, span } from './format.ts'
+import { sentence } from './texts.ts'
+
+const SUMMARY_MAX = 160
+/** A peer ID or a CID. */
+const ID = /\b(?:12D3Koo|Qm|ba)[A-Za-z0-9]{40,}/g
+
+const readable = (ms: number): string => (ms < 60_000 ? `${ms / 1000} s` : span(ms))
+
+/** Reduces an error to its first sentence. `details` is the raw text, or empty if the summary omits nothing. */
+export function summarize(error: unknown): { readonly summary: string; readonly details: string } {
+  const raw = errorText(error).trim()
+  const [first = ''] = raw.split(/\n|[.;] /)
+  let text = first.replace(ID, (id) => short(id)).replace(/\b(\d{4,}) ms\b/g, (_, ms) => readable(Number(ms)))
+  // Each colon introduces a deeper cause, so drop the deepest first.
+  const colon = text.lastIndexOf(': ', SUMMARY_MAX)
+  if (text.length > SUMMARY_MAX) text = colon > 0 ? text.slice(0, colon) : `${text.slice(0, SUMMARY_MAX)}…`
+  return { summary: text.endsWith('…') ? text : sentence(text), details: text === raw ? '' : raw }
+}
