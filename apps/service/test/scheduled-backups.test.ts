@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { AddOptions } from '@cluster/interface'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { keepBackups, ScheduledBackups } from '../src/backup/scheduled.ts'
+import { backupStatus, keepBackups, ScheduledBackups } from '../src/backup/scheduled.ts'
 import { temporaryFolder } from './folder.ts'
 
 const HOUR_MS = 3_600_000
@@ -23,7 +23,9 @@ function started(more: { isPinned?: boolean; folder?: string } = {}) {
   })
   cluster.added = () => [{ name: '', cid: CID, bytes: 1n, size: 1n, allocations: [] }]
   const settings = { intervalMs: HOUR_MS, folder, keep: 2, isPinned: false, ...more }
-  const ended = keepBackups({ cluster, settings, clock, logger }, control.signal)
+  const configFolder = temporaryFolder()
+  const status = () => backupStatus({ settings, configFolder, clock }, HOUR_MS)
+  const ended = keepBackups({ cluster, settings, configFolder, clock, logger }, control.signal)
   const stop = async () => {
     control.abort()
     await ended
@@ -32,7 +34,7 @@ function started(more: { isPinned?: boolean; folder?: string } = {}) {
   const files = () => readdirSync(folder).sort()
   /** Waits until a backup file exists. Files are written in real time, so advancing the virtual clock is not enough. */
   const until = (name: string) => eventually(() => files().includes(name), { intervalMs: 1 })
-  return { folder, clock, cluster, logger, files, until, stop }
+  return { folder, clock, cluster, logger, files, until, stop, status }
 }
 
 it('backs up the pinset immediately and at every interval, and deletes the oldest files', async () => {
@@ -58,7 +60,7 @@ it('applies new settings immediately', async () => {
   const { folder, clock, cluster, logger, files } = started()
   const control = new AbortController()
   onTestFinished(() => control.abort())
-  const backups = new ScheduledBackups({ cluster, clock, logger }, control.signal)
+  const backups = new ScheduledBackups({ cluster, configFolder: temporaryFolder(), clock, logger }, control.signal)
   const other = join(folder, 'other')
   const settings = { intervalMs: 0, folder: other, keep: 1, isPinned: false }
   backups.configure(settings)
@@ -70,16 +72,18 @@ it('applies new settings immediately', async () => {
   expect(readdirSync(other)).toEqual([name])
 })
 
-it('a failed backup leaves no file, is logged, and is retried', async () => {
-  const { cluster, clock, logger, files, until } = started()
+it('a failed backup leaves no file, is reported, and is retried', async () => {
+  const { cluster, clock, logger, files, until, status } = started()
   await until('pins-20261220T100000Z.backup')
   cluster.fails = true
   await clock.advance(HOUR_MS)
   await eventually(() => logger.lines.some(({ level }) => level === 'error'), { intervalMs: 1 })
   expect(files()).toEqual(['pins-20261220T100000Z.backup'])
+  expect(await status()).toEqual({ intervalMs: HOUR_MS, lastSuccessMs: clock.now() - HOUR_MS, error: 'no leader' })
   cluster.fails = false
   await clock.advance(HOUR_MS / 6)
   await until('pins-20261220T111000Z.backup')
+  await expect.poll(status).toEqual({ intervalMs: HOUR_MS, lastSuccessMs: clock.now(), error: undefined })
 })
 
 it('a backup can be pinned in the cluster, for as long as its file is kept', async () => {
@@ -97,10 +101,11 @@ it('the new backup is kept although others are dated in the future', async () =>
   const future = ['pins-20300101T000000Z.backup', 'pins-20310101T000000Z.backup']
   const old = ['pins-20200101T000000Z.backup', 'pins-20210101T000000Z.backup']
   for (const name of [...old, ...future]) writeFileSync(join(folder, name), '')
-  const { clock, files } = started({ folder })
+  const { clock, files, status } = started({ folder })
   const schedule = vi.spyOn(clock, 'schedule')
   await eventually(() => schedule.mock.calls.length === 1, { intervalMs: 1 })
   await clock.advance(HOUR_MS)
   await eventually(() => schedule.mock.calls.length === 2, { intervalMs: 1 })
   expect(files()).toEqual([old[1], 'pins-20261220T110000Z.backup', ...future])
+  expect((await status()).lastSuccessMs).toBe(clock.now())
 })

@@ -68,6 +68,7 @@ export { withMethods } from '@cluster/runtime'
 export { adoptionStore } from './adoption/folder-store.ts'
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'
+export { measureSpace } from './capacity/space.ts'
 export * from './deprecated.ts'
 export { type HistoryStores, levelHistoryStores } from './history/stores.ts'
 export {

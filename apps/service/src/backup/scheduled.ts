@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { readdir, rm } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import {
@@ -9,10 +9,11 @@ import {
   type ClusterApi,
   ClusterError,
   defaultPinOptions,
+  errorText,
   type Logger,
   nanosOf,
 } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
+import { pause, within } from '@cluster/runtime'
 import { makeFolder, onDisk, writeStream } from '@cluster/runtime/files'
 
 export interface BackupSettings {
@@ -27,6 +28,7 @@ export interface BackupSettings {
 export interface BackupDeps {
   readonly cluster: Pick<ClusterApi, 'backup' | 'add'>
   readonly settings: BackupSettings
+  readonly configFolder: string
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -38,6 +40,37 @@ const timeOf = (name: string): number => Date.parse(name.replace(NAME, '$1-$2-$3
 
 /** Delay before a failed backup is retried. */
 const RETRY_MS = 10 * 60_000
+
+/**
+ * Exists while the last backup has failed, and holds the error. It is not in the backup directory, which may be the
+ * cause.
+ */
+const errorFileIn = (configFolder: string): string => join(configFolder, 'backup-error.txt')
+const MAX_ERROR_LENGTH = 1_000
+
+export interface BackupStatus {
+  readonly intervalMs: number
+  /** The time of the newest backup file; undefined if there is none. */
+  readonly lastSuccessMs: number | undefined
+  /** Why the last backup failed; undefined if it succeeded. */
+  readonly error: string | undefined
+}
+
+/** Reads the outcome of scheduled backups from the disk, so it survives restarts and `doctor` sees it too. */
+export async function backupStatus(
+  { settings: { intervalMs, folder }, configFolder, clock }: Pick<BackupDeps, 'settings' | 'configFolder' | 'clock'>,
+  timeoutMs: number,
+): Promise<BackupStatus> {
+  const orNothing = <T>(read: () => Promise<T>) => within(clock, timeoutMs, {}, read).catch(() => undefined)
+  const [names, error] = await Promise.all([
+    orNothing(() => namesIn(folder)),
+    orNothing(() => readFile(errorFileIn(configFolder), 'utf8')),
+  ])
+  // A file that a wrong clock dated in the future would hide that backups have stopped.
+  const lastSuccessMs = names?.map(timeOf).find((ms) => ms <= clock.now())
+  // On a full disk, the file is created but stays empty.
+  return { intervalMs, lastSuccessMs, error: error === '' ? 'see the log' : error?.slice(0, MAX_ERROR_LENGTH) }
+}
 
 /** Runs `keepBackups`, and restarts it when the settings change. */
 export class ScheduledBackups {
@@ -68,6 +101,7 @@ export class ScheduledBackups {
 export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const { settings, clock, logger } = deps
   const { intervalMs, folder } = settings
+  const errorFile = errorFileIn(deps.configFolder)
   if (intervalMs === 0) return
   while (!signal.aborted) {
     try {
@@ -75,9 +109,13 @@ export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promis
       const dueMs = latest === undefined ? 0 : timeOf(latest) + intervalMs - clock.now()
       // If the clock was set back, the newest backup is dated in the future: wait at most one interval.
       if (dueMs > 0) await pause(clock, Math.min(dueMs, intervalMs), signal)
-      if (!signal.aborted) await saveNow(deps, signal)
+      if (signal.aborted) return
+      await saveNow(deps, signal)
+      await rm(errorFile, { force: true })
     } catch (err) {
       if (signal.aborted) return
+      // If this fails too, the log and the age of the last backup still tell.
+      await writeFile(errorFile, errorText(err), { mode: 0o600 }).catch(() => undefined)
       logger.error('pinset backup failed, will retry', { folder, err })
       // `pause` only rejects when `signal` aborts, which also ends the loop.
       await pause(clock, Math.min(RETRY_MS, intervalMs), signal).catch(() => undefined)
@@ -85,9 +123,13 @@ export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promis
   }
 }
 
-/** Returns the names of the backup files, newest first. */
 async function backupsIn(folder: string): Promise<readonly string[]> {
   await onDisk(folder, () => makeFolder(folder))
+  return namesIn(folder)
+}
+
+/** Returns the names of the backup files, newest first. */
+async function namesIn(folder: string): Promise<readonly string[]> {
   return (await readdir(folder))
     .filter((name) => NAME.test(name))
     .sort()

@@ -5,6 +5,8 @@ import type { RequestRecord } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import { registerAccountGauges } from './account-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
+import { registerFactGauges } from './fact-gauges.ts'
+import type { DaemonFacts } from './facts.ts'
 import { registerPinGauges } from './pin-gauges.ts'
 
 /**
@@ -52,7 +54,8 @@ export class PeerMetrics {
   }
 
   /** Registers the metrics of the peer. Call this once, after the peer has been created. */
-  follow({ cluster, session }: Peer, host: Pick<Host, 'getConnections' | 'peerId'>): void {
+  follow({ cluster, session }: Peer, host: Pick<Host, 'getConnections' | 'peerId'>, facts: DaemonFacts): void {
+    registerFactGauges(this.#registry, facts)
     collectDefaultMetrics({ register: this.#registry })
     registerPinGauges(this.#registry, { state: session.pinset, cluster })
     registerAccountGauges(this.#registry, cluster)

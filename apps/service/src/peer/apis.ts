@@ -21,6 +21,7 @@ import { createIpfsProxy } from '@cluster/rest-api/proxy'
 import { Stops } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
 import { parseIdentity } from '../identity.ts'
+import type { CertificateFacts } from '../metrics/facts.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { ownIps } from '../reachable.ts'
 import { dashboardUrls } from './dashboard-urls.ts'
@@ -42,6 +43,7 @@ export class Apis {
   readonly #deps: ApiDeps
   readonly #stops = new Stops()
   readonly #servers = new Map<'restapi' | 'pinsvcapi', RestServer>()
+  readonly #certificates = new Map<CertificateFacts['api'], CertificateFacts>()
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
   /** The current users of the REST API, whom the proxy accepts too. */
@@ -55,6 +57,11 @@ export class Apis {
   /** The URLs of the dashboard. Empty if it is disabled. */
   get dashboards(): readonly string[] {
     return this.#dashboards
+  }
+
+  /** The TLS certificates in use. */
+  get certificates(): readonly CertificateFacts[] {
+    return [...this.#certificates.values()]
   }
 
   /**
@@ -128,8 +135,9 @@ export class Apis {
     const changes: ConfigChange[] = []
     for (const [name, server] of this.#servers) {
       const section = api[name]
-      if (section !== undefined && (await server.configure(httpSection(section))))
-        changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has a new certificate' })
+      if (section === undefined || !(await server.configure(httpSection(section)))) continue
+      changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has a new certificate' })
+      await this.#noteCertificate(name, section)
     }
     const rest = this.#servers.get('restapi')
     if (api.restapi && rest) this.#users = api.restapi.basic_auth_credentials
@@ -140,6 +148,12 @@ export class Apis {
   /** Stops all APIs. It is safe to call this more than once. */
   stop(): Promise<void> {
     return this.#stops.run()
+  }
+
+  async #noteCertificate(api: CertificateFacts['api'], { ssl_cert_file: file }: HttpSection): Promise<void> {
+    if (file === '') return
+    const expiresMs = new X509Certificate(await readFile(file)).validToDate.getTime()
+    this.#certificates.set(api, { api, file, expiresMs })
   }
 
   async #updateDashboards(
@@ -160,6 +174,7 @@ export class Apis {
     onStop: OnStop,
   ): Promise<void> {
     const { clock, logger } = this.#deps
+    await this.#noteCertificate(name, section)
     const title = name.toUpperCase()
     const scheme = section.basic_auth_credentials === null ? 'HTTP' : 'HTTP - authenticated'
     for (const address of service.addresses) logger.child(name).info(`${title} (${scheme}): ${address}`)

@@ -14,6 +14,7 @@ import { shownValues } from '../config/show.ts'
 import { warningLine } from '../daemon/start-warnings.ts'
 import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
+import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { accountsMarkerOf } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
@@ -103,6 +104,7 @@ async function startDaemonPeer(
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
+  const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(accountsMarkerOf(modeOf(config).folder), logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
@@ -153,7 +155,7 @@ async function startDaemonPeer(
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
   early.open(peer.cluster.accounts, peer.ready)
   late.open(peer.cluster)
-  metrics?.follow(peer, network.host)
+  metrics?.follow(peer, network.host, facts)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }
 }
 
@@ -231,7 +233,7 @@ async function serve(options: RunPeerOptions, peer: Peer, ipfs: Ipfs, signal: Ab
   if (options.formerData !== undefined && peer.session.pinset.count === 0)
     logger.warn(warningLine(emptyPinsetWarning(options.formerData)))
   ipfs.onDoubt(() => void recoverLocalPins(peer).catch((err: unknown) => logger.warn(errorText(err))))
-  backups = new ScheduledBackups({ cluster, clock, logger }, signal)
+  backups = new ScheduledBackups({ cluster, configFolder: options.configFolder, clock, logger }, signal)
   backups.configure(backupSettingsOf((live?.config ?? options.config).cluster))
   // Startup does not wait for IPFS, because the peer can vote and replicate the pinset without it.
   void reportIpfs(ipfs, logger)
