@@ -110,8 +110,9 @@ function createdAtOf(tables: Tables, { request, how }: CommandOf<'put'>, before:
   const isRollback =
     keep !== undefined && how !== 'restore' && tables.named(account, name).versions[0] !== before?.createdAt
   if (before !== undefined && !isRollback) return before.createdAt
-  let free = Math.min(Math.max(createdAt, tables.usage(account).latest + 1), TIME_MAX)
-  while (tables.requestAt(account, free) !== undefined) free--
+  const { latest } = tables.usage(account)
+  let free = Math.min(Math.max(createdAt, latest + 1), TIME_MAX)
+  while (free <= latest && tables.requestAt(account, free) !== undefined) free--
   return free
 }
 

@@ -14,6 +14,8 @@ const DELAY_MIN_MS = 50
 const DELAY_MAX_MS = 2_000
 /** The pause between rounds is this many times as long as a round, so that checking never crowds out pinning. */
 const PAUSE_FACTOR = 4
+/** An account that has made more requests since its last turn is in a burst. Until that ends, it gets the minimum share. */
+const BURST = 200
 /** How often a peer looks whether it has become the leader. */
 const IDLE_MS = 1_000
 const UNUSED_MS = 3_600_000
@@ -25,6 +27,8 @@ interface Turn {
   before: number | undefined
   /** Counts the writes to the account's requests. */
   writes: number
+  /** The number of its requests at its last turn. */
+  pins?: number
 }
 
 export const isLeader = ({ self, consensus }: AccountDeps): boolean => consensus.status().leader === self
@@ -119,7 +123,10 @@ export class RequestWatcher implements Startable {
     const requests: StoredRequest[] = []
     for (const [account, turn] of due) {
       const { writes } = turn
-      const own = await this.#pick(account, turn, Math.floor(PROGRESS_MAX / due.length), options)
+      const { pins } = deps.store.tables.usage(account)
+      const share = pins - (turn.pins ?? pins) > BURST ? SHARE_MIN : Math.floor(PROGRESS_MAX / due.length)
+      turn.pins = pins
+      const own = await this.#pick(account, turn, share, options)
       if (own.length === 0 && turn.writes === writes) turns.delete(account)
       requests.push(...own)
       turn.dueAt = deps.clock.monotonic() + turn.delayMs
