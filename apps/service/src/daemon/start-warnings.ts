@@ -5,6 +5,7 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
+import { hasAccounts } from '../upgrade/format-marker.ts'
 
 export interface RuntimeEnvironment {
   container: boolean
@@ -38,7 +39,7 @@ export function startWarnings(
   const mode = modeOf(config)
   return [
     ...(mode.name === 'raft' ? peersetWarnings(mode.section, id) : crdtWarnings(mode.section, config.cluster)),
-    ...openApiWarnings(config),
+    ...(hasAccounts(config) ? [] : openApiWarnings(config)),
     ...addressWarnings(config, environment),
     ...containerWarnings(config, environment),
   ]

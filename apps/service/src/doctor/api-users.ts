@@ -1,7 +1,18 @@
 import { errorText, type PeerInfo } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
+import { openApiWarnings } from '../daemon/start-warnings.ts'
+import { hasAccounts } from '../upgrade/format-marker.ts'
 import { type Finding, warn } from './finding.ts'
+
+export function checkApiAccess(config: ServiceConfig): readonly Finding[] {
+  if (!hasAccounts(config))
+    return [...openApiWarnings(config).map(({ text, fix }) => warn('API', text, fix)), ...checkApiUsers(config)]
+  if (config.api.restapi?.basic_auth_credentials !== null) return []
+  const text =
+    'the cluster has accounts, but this peer has no users: it cannot be administered while there is no leader'
+  return [warn('API', text, `set ${USERS_KEY}`)]
+}
 
 /** Warns about APIs that bypass the users of the REST API. Even on loopback, every local user can reach them. */
 export function checkApiUsers({ api: { restapi, pinsvcapi, ipfsproxy } }: ServiceConfig): readonly Finding[] {

@@ -3,6 +3,7 @@ import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf } from '../status/own-client.ts'
 import { syncText } from '../status/sync-text.ts'
+import { hasAccounts } from '../upgrade/format-marker.ts'
 import { checkPeerUsers } from './api-users.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
@@ -37,7 +38,7 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
       ? syncFindings(status)
       : [...historyFindings(status, self), ...voterFindings(status, raft, members)]),
     ...replicaFindings(status),
-    ...(await checkPeerUsers(client)),
+    ...(hasAccounts(config) ? [] : await checkPeerUsers(client)),
   ]
 }
 

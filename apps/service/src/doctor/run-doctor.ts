@@ -1,10 +1,10 @@
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { addressWarnings, containerWarnings, openApiWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
+import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { Levels, LineLogger } from '../logging.ts'
-import { checkApiUsers } from './api-users.ts'
+import { checkApiAccess } from './api-users.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
 import {
   checkConfig,
@@ -59,8 +59,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   const { config } = loaded.value
   yield* checkSecret(loaded.value)
   yield* await checkTls(loaded.value, systemClock.now())
-  for (const { text, fix } of openApiWarnings(config)) yield warn('API', text, fix)
-  yield* checkApiUsers(config)
+  yield* checkApiAccess(config)
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
   if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
