@@ -120,7 +120,10 @@ export async function printSteps(
   else
     out.line(
       [
-        summary(counts),
+        // A summary of zero pins would read like a failure if only requests have changed.
+        ...(Object.keys(records).length > 0 && Object.values(counts).every((count) => count === 0)
+          ? []
+          : [summary(counts)]),
         ...recordLines(records, isDryRun),
         ...adviceLines(counts),
         ...(operation ? [undoHint(operation)] : []),
