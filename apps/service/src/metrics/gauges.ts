@@ -17,7 +17,7 @@ export const gaugesIn =
         const reading = await read()
         this.reset()
         // Without labels, `reset` leaves a sample of 0.
-        this.remove()
+        if (labelNames.length === 0) this.remove()
         if (typeof reading === 'number') this.set(reading)
         else for (const [value, labels = {}] of reading ?? []) this.set(labels, value)
       },
