@@ -8,12 +8,12 @@ import { accountRecord, isHolding, recordOf, requestRecord, type StoredRequest, 
 import { ownerNames, scanAccounts, scanRequests, scanTokens } from './scans.ts'
 import type { Transaction } from './transaction.ts'
 
-const line = z.union([
-  z.object({ account: accountRecord }),
-  z.object({ token: tokenRecord }),
-  z.object({ request: requestRecord, allocations: z.array(z.string()).readonly() }),
-])
-export type BackupLine = z.infer<typeof line>
+const LINES = {
+  account: z.object({ account: accountRecord }),
+  token: z.object({ token: tokenRecord }),
+  request: z.object({ request: requestRecord, allocations: z.array(z.string()).readonly() }),
+}
+export type BackupLine = z.infer<(typeof LINES)[keyof typeof LINES]>
 
 const textOf = (lines: readonly BackupLine[]): string => lines.map((each) => `${JSON.stringify(each)}\n`).join('')
 
@@ -56,8 +56,10 @@ export function linesOfWrites(tx: Transaction): string {
 
 /** Throws if the line is invalid. */
 export function parseBackupLine(value: unknown): BackupLine {
-  const parsed = line.safeParse(value)
-  if (!parsed.success) throw new TypeError('it is not a valid account, token or request')
+  const has = (key: string) => typeof value === 'object' && value !== null && key in value
+  const parsed = LINES[has('request') ? 'request' : has('token') ? 'token' : 'account'].safeParse(value)
+  if (!parsed.success)
+    throw new TypeError(parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '))
   parseCommand(restoreCommandOf(parsed.data))
   return parsed.data
 }

@@ -24,8 +24,9 @@ export const isAccountLine = (line: unknown): line is object =>
   typeof line === 'object' &&
   line !== null &&
   !('cid' in line) &&
-  ['account', 'token', 'request'].includes(Object.keys(line)[0] ?? '') &&
-  typeof Object.values(line)[0] === 'object'
+  Object.entries(line).some(
+    ([key, value]) => ['account', 'token', 'request'].includes(key) && typeof value === 'object',
+  )
 
 /** Parses a trailer. Returns undefined for a pin line. Throws if a newer version wrote the backup. */
 export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
