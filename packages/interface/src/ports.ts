@@ -349,6 +349,11 @@ export interface AddOptions extends PinOptions {
   hamtSizeEstimation?: 'links' | 'block' | undefined
   /** The approximate upload size in bytes. Peers with enough free space are preferred. */
   sizeHint?: number | undefined
+  /**
+   * If the root is already pinned, that pin keeps its options, except that a direct pin becomes recursive. Not for
+   * sharded adds. It has no effect for an account, whose requests never overwrite a pin.
+   */
+  keepExisting?: boolean | undefined
 }
 
 export interface AddedOutput {
@@ -357,6 +362,8 @@ export interface AddedOutput {
   bytes: bigint | undefined
   size: bigint | undefined
   allocations: readonly PeerId[] | undefined
+  /** Set on an extra, last output if `keepExisting` has kept the pin of this root. */
+  existed?: true
 }
 
 /** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */

@@ -92,6 +92,7 @@ export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
       ? choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const)
       : undefined,
     sizeHint: sizeHintOf(query.get('size-hint')),
+    keepExisting: is('keep-existing') || undefined,
   }
   return { options, lateError: lateErrorOf(version, options) }
 }

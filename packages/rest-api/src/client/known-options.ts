@@ -23,6 +23,7 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   ...{ local: true, recursive: true, hidden: true, wrap: true, shard: true, noPin: true, streamChannels: true },
   ...{ progress: true, format: true, layout: true, chunker: true, rawLeaves: true, hashFunction: true },
   ...{ cidVersion: true, noCopy: true, sizeHint: true, maxFileLinks: true, hamtSizeEstimation: true },
+  keepExisting: true,
 }
 
 /**
@@ -31,7 +32,7 @@ const ADD_OPTIONS: Keys<AddOptions> = {
  */
 const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   ...{ cid: true, type: true, allocations: true, maxDepth: true, reference: true, timestamp: true, size: true },
-  ...{ created: true, peerMap: true, replicas: true, bytes: true },
+  ...{ created: true, peerMap: true, replicas: true, bytes: true, existed: true },
 }
 
 /**

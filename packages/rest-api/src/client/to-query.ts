@@ -46,6 +46,7 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['recursive', options.recursive],
   ['hidden', options.hidden],
   ['size-hint', options.sizeHint],
+  ['keep-existing', options.keepExisting],
 ]
 
 /**

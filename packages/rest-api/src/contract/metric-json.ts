@@ -57,9 +57,10 @@ export const token: Codec<string> = {
 /** One line of the response to `POST /add`. Progress lines have no CID. */
 export const addedOutput: Codec<AddedOutput> = {
   name: 'AddedOutput',
-  encode: ({ name, cid, bytes, size, allocations }) =>
+  encode: ({ name, cid, bytes, size, allocations, existed }) =>
     `{"name":${jsonString(name)},"cid":${cid === undefined ? 'null' : `"${cid}"`}${bytes ? `,"bytes":${bytes}` : ''}` +
-    `${size ? `,"size":${size}` : ''}${allocations?.length ? `,"allocations":${jsonIdList(allocations)}` : ''}}`,
+    `${size ? `,"size":${size}` : ''}${allocations?.length ? `,"allocations":${jsonIdList(allocations)}` : ''}` +
+    `${existed ? ',"existed":true' : ''}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -68,6 +69,7 @@ export const addedOutput: Codec<AddedOutput> = {
       bytes: o.bytes === undefined ? undefined : asBigInt(o.bytes),
       size: o.size === undefined ? undefined : asBigInt(o.size),
       allocations: Array.isArray(o.allocations) ? asStrings(o.allocations) : undefined,
+      ...(o.existed === true && { existed: true }),
     }
   },
 }

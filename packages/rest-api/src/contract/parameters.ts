@@ -118,6 +118,10 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   boolean('progress', 'also report the number of bytes read so far'),
   boolean('stream-channels', 'stream the response line by line while adding; the default is true'),
   boolean('no-pin', 'store the blocks without pinning them'),
+  boolean(
+    'keep-existing',
+    'if the root is already pinned, keep the options of that pin, and end with a line that has `existed`; a direct pin becomes recursive',
+  ),
   boolean('nocopy', 'reference the files instead of copying them; not supported'),
   boolean('shard', 'split the content into shards, each with its own pin and allocations'),
   integer(

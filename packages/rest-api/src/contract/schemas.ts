@@ -331,6 +331,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     bytes: int64.optional(),
     size: int64.optional(),
     allocations: z.array(peerId).optional(),
+    existed: z.literal(true).optional(),
   }),
   RepoGC,
   GlobalRepoGC: z.strictObject({ peer_map: mapOf(RepoGC) }),

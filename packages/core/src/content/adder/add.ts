@@ -5,7 +5,9 @@ import {
   type ChangeOptions,
   ClusterError,
   isAllocatedTo,
+  ownPinOf,
   type Pin,
+  PinType,
   type Requester,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -27,6 +29,8 @@ import { Sharder } from './sharding.ts'
 const OUTPUTS_MAX = 16
 /** With more links, a node of a file could exceed the 2 MiB that Bitswap transfers. */
 const FILE_LINKS_MAX = 16_384
+/** Without `pinUpdate`, which would copy the options of another pin. */
+const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as const
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
@@ -90,7 +94,8 @@ export async function* addCar(
   })
 }
 
-function refuseUnsupported({ noCopy }: AddOptions): void {
+function refuseUnsupported({ noCopy, keepExisting, shard }: AddOptions): void {
+  if (keepExisting && shard) refuse('keep-existing cannot be combined with shard: omit one of them')
   if (noCopy) refuse("missing file path or URL, can't create filestore reference")
 }
 
@@ -160,6 +165,22 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
+      const stored = addOptions.keepExisting && owner === undefined ? await deps.state.get(cid) : undefined
+      const existing = stored && ownPinOf(stored)
+      if (existing !== undefined) {
+        // A direct pin would leave the uploaded blocks to the garbage collector.
+        if (existing.type === PinType.data && existing.maxDepth === 0)
+          await deps.pins.pin({ ...existing, ...RECURSIVE }, { signal, ...(by && { by }) })
+        await emit({
+          name: '',
+          cid,
+          bytes: undefined,
+          size: undefined,
+          allocations: existing.allocations,
+          existed: true,
+        })
+        continue
+      }
       const wanted = pinFor(cid)
       const pin = await (owner?.pin(wanted, size).then(() => wanted) ??
         deps.pins.pin(wanted, { signal, ...(by && { by }) }))

@@ -1,4 +1,4 @@
-import type { Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet } from '@cluster/interface'
+import type { CidText, Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet, Pin } from '@cluster/interface'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { AdminStates } from '../../peers/index.ts'
 import type { PinService } from '../../pins/index.ts'
@@ -15,6 +15,7 @@ export interface AddDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly state: { get(cid: CidText): Promise<Pin | undefined> }
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly capacity: Pick<Capacity, 'sizes'>
