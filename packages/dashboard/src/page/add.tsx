@@ -1,12 +1,18 @@
-import { STATUS_NAMES } from '@cluster/interface'
-import { useState } from 'preact/hooks'
+import { STATUS_NAMES, TrackerStatus } from '@cluster/interface'
+import { signal } from '@preact/signals'
+import { useRef, useState } from 'preact/hooks'
 import { Badge, Icon, Panel } from './components.tsx'
 import { fileUrl } from './content.tsx'
 import { CopyButton, Field } from './controls.tsx'
+import { ErrorMessage } from './error-message.tsx'
 import { bytes, peerName } from './format.ts'
 import { attempt } from './notices.tsx'
+import { entering, Metadata, ReplicationAndExpiry } from './pin-fields.tsx'
+import { pinTexts } from './pin-texts.ts'
+import { isSame } from './pin-values.ts'
 import { usePolled } from './poll.ts'
-import { levelOf } from './replica-status.ts'
+import { levelOf, replicaStatusOf } from './replica-status.ts'
+import { ReplicaBadge } from './replicas.tsx'
 import { to } from './route.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -19,21 +25,70 @@ import {
   type UploadState,
   upload,
 } from './upload.ts'
+import { DEFAULT_UPLOAD, UPLOAD_FLAGS, type UploadValues } from './upload-options.ts'
 import { may } from './viewer.ts'
 
 const t = texts.add
 /** Maximum number of files listed for an upload. */
 const MAX_LISTED = 100
+/** With more replicas, only their number is shown. */
+const MAX_HOLDERS = 8
 const STATUS_MS = 1_500
 
-const selectedIn = (input: HTMLInputElement): readonly SelectedFile[] =>
-  [...(input.files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
+/** The form's values outlive it, so that a failed upload can be repeated with them. */
+const entered = signal(DEFAULT_UPLOAD)
+const change = (changes: Partial<UploadValues>) => {
+  entered.value = { ...entered.value, ...changes }
+}
+const enter = entering(change)
+
+const Options = () => {
+  const values = entered.value
+  const { options, cidVersion, versions, hash, chunker, flags } = pinTexts.add
+  // Options that remain from the previous upload must be visible.
+  const [isOpen] = useState(!isSame({ ...values, name: '' }, DEFAULT_UPLOAD))
+  return (
+    <details open={isOpen}>
+      <summary>{options}</summary>
+      <div class="fields">
+        <ReplicationAndExpiry values={values} onChange={change} />
+        <Metadata values={values} onChange={change} />
+        <Field name={cidVersion}>
+          <select value={values.cidVersion} onChange={enter('cidVersion')}>
+            <option value="1">{versions[1]}</option>
+            <option value="0">{versions[0]}</option>
+          </select>
+        </Field>
+        <div class="row">
+          <Field name={hash}>
+            <input value={values.hash} placeholder="sha2-256" onInput={enter('hash')} spellcheck={false} />
+          </Field>
+          <Field name={chunker}>
+            <input value={values.chunker} placeholder="size-262144" onInput={enter('chunker')} spellcheck={false} />
+          </Field>
+        </div>
+        {UPLOAD_FLAGS.filter((flag) => flag !== 'local' || may('admin')).map((flag) => (
+          <label key={flag} class="tick">
+            <input type="checkbox" checked={values[flag]} onChange={() => change({ [flag]: !values[flag] })} />
+            {flags[flag]}
+          </label>
+        ))}
+      </div>
+    </details>
+  )
+}
 
 const DropZone = () => {
   const [isOver, setOver] = useState(false)
-  const [name, setName] = useState('')
+  const form = useRef<HTMLFormElement>(null)
   const start = (files: readonly SelectedFile[]) => {
-    if (files.length > 0) startUpload(files, name)
+    if (files.length > 0 && form.current?.reportValidity()) startUpload(files, entered.value)
+  }
+  const choose = ({ currentTarget: input }: { currentTarget: HTMLInputElement }) => {
+    const files = [...(input.files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
+    // Otherwise, choosing the same files after correcting an option would not count as a change.
+    input.value = ''
+    void attempt(async () => start(files))
   }
   const drop = (event: DragEvent) => {
     event.preventDefault()
@@ -57,7 +112,7 @@ const DropZone = () => {
       <div class="actions">
         <label class="button main">
           {t.files}
-          <input class="unseen" type="file" multiple onChange={(event) => start(selectedIn(event.currentTarget))} />
+          <input class="unseen" type="file" multiple onChange={choose} />
         </label>
         <label class="button">
           {t.folder}
@@ -65,13 +120,16 @@ const DropZone = () => {
             class="unseen"
             type="file"
             ref={(input) => input?.setAttribute('webkitdirectory', '')}
-            onChange={(event) => start(selectedIn(event.currentTarget))}
+            onChange={choose}
           />
         </label>
       </div>
-      <Field name={t.name} hint={t.nameHint}>
-        <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
-      </Field>
+      <form ref={form} class="fields" onSubmit={(event) => event.preventDefault()}>
+        <Field name={t.name} hint={t.nameHint}>
+          <input value={entered.value.name} onInput={enter('name')} autocomplete="off" />
+        </Field>
+        <Options />
+      </form>
     </section>
   )
 }
@@ -105,9 +163,11 @@ const Files = ({ files, sent }: UploadState) => {
 
 const Holders = ({ cid }: { cid: string }) => {
   const { value } = usePolled((signal) => server.status(cid, { signal }), STATUS_MS, cid)
+  const holders = [...(value?.peerMap ?? [])].filter(([, { status }]) => status !== TrackerStatus.remote)
+  if (value !== undefined && holders.length > MAX_HOLDERS) return <ReplicaBadge {...replicaStatusOf(value)} />
   return (
     <ul class="chips" aria-label={t.holders}>
-      {[...(value?.peerMap ?? [])]
+      {holders
         .sort(([, a], [, b]) => a.peername.localeCompare(b.peername))
         .map(([peer, { peername, status }]) => (
           <li key={peer}>
@@ -119,8 +179,14 @@ const Holders = ({ cid }: { cid: string }) => {
   )
 }
 
-const Result = ({ cid, isFile }: { cid: string; isFile: boolean }) => (
+const addMore = () => {
+  change({ name: '' })
+  forgetUpload()
+}
+
+const Result = ({ cid, isFile, existed }: { cid: string; isFile: boolean; existed: boolean }) => (
   <div class="result">
+    {existed && <p class="banner">{pinTexts.add.exists}</p>}
     <p class="mono">
       {cid} <CopyButton text={cid} name={texts.pin.copyCid} />
     </p>
@@ -137,7 +203,7 @@ const Result = ({ cid, isFile }: { cid: string; isFile: boolean }) => (
           {t.link}
         </a>
       )}
-      <button type="button" class="button" onClick={forgetUpload}>
+      <button type="button" class="button" onClick={addMore}>
         {t.more}
       </button>
     </div>
@@ -147,6 +213,7 @@ const Result = ({ cid, isFile }: { cid: string; isFile: boolean }) => (
 const Upload = (state: UploadState) => {
   const { phase, sent, size, root, error, files } = state
   const title = { sending: t.sending, storing: t.storing, done: t.done, failed: t.failed }[phase]
+  const isPlain = !entered.value.car && !entered.value['wrap-with-directory']
   const isRunning = phase === 'sending' || phase === 'storing'
   return (
     <Panel
@@ -163,7 +230,7 @@ const Upload = (state: UploadState) => {
     >
       {error !== undefined && (
         <div class="result">
-          <p class="banner">{error}</p>
+          <ErrorMessage class="banner" error={error} />
           <button type="button" class="button" onClick={forgetUpload}>
             {t.again}
           </button>
@@ -183,7 +250,11 @@ const Upload = (state: UploadState) => {
         </div>
       )}
       {root?.cid !== undefined && (
-        <Result cid={root.cid} isFile={files.length === 1 && files[0]?.path.includes('/') === false} />
+        <Result
+          cid={root.cid}
+          existed={root.existed === true}
+          isFile={isPlain && files.length === 1 && files[0]?.path.includes('/') === false}
+        />
       )}
       <Files {...state} />
     </Panel>

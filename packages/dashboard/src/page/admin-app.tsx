@@ -6,6 +6,7 @@ import { AddPage } from './add.tsx'
 import { followChanges } from './changes.ts'
 import { Failover } from './failover.tsx'
 import { peerName } from './format.ts'
+import { HistoryPage } from './history.tsx'
 import { OverviewPage } from './overview.tsx'
 import { PeerPage } from './peer.tsx'
 import { PeersPage } from './peers.tsx'
@@ -24,6 +25,7 @@ const PAGES: readonly NavItem[] = [
   { name: 'overview', icon: 'overview', path: [] },
   { name: 'pins', icon: 'pins', path: ['pins'] },
   { name: 'add', icon: 'upload', path: ['add'] },
+  { name: 'history', icon: 'history', path: ['history'] },
   { name: 'peers', icon: 'peers', path: ['peers'] },
   { name: 'accounts', icon: 'account', path: ['accounts'] },
 ]
@@ -37,6 +39,8 @@ const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | 
       return item === undefined ? <PinsPage overview={overview} /> : <PinPage cid={item} overview={overview} />
     case 'add':
       return <AddPage />
+    case 'history':
+      return <HistoryPage />
     case 'peers':
       return item === undefined ? (
         <PeersPage overview={overview} self={self} />

@@ -1,6 +1,7 @@
-import { type ContentEntry, errorText } from '@cluster/interface'
+import type { ContentEntry } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
+import { ErrorMessage } from './error-message.tsx'
 import { bytes } from './format.ts'
 import { useOnce } from './once.ts'
 import { API, server } from './server.ts'
@@ -43,7 +44,11 @@ export const Content = ({ cid, name }: { cid: string; name: string }) => {
       }
     >
       {listing === undefined ? (
-        <Empty>{error === undefined ? texts.loading : t.failed(errorText(error))}</Empty>
+        error === undefined ? (
+          <Empty>{texts.loading}</Empty>
+        ) : (
+          <ErrorMessage class="empty" summary={t.failed} error={error} />
+        )
       ) : (
         <ul class="feed files">
           {listing.entries.map((entry) => {

@@ -1,28 +1,19 @@
-import { errorText, millisOf, type Pin, type PinOptions, type RestoredPin, requestersOf } from '@cluster/interface'
+import { errorText, type Pin, type RestoredPin, requestersOf } from '@cluster/interface'
 import { accountTexts } from './accounts/texts.ts'
+import { csvOf } from './csv.ts'
 import { short } from './format.ts'
 import { type Notice, notify } from './notices.tsx'
+import { matchingPins, type PinFilter } from './pin-source.ts'
+import { pinTexts } from './pin-texts.ts'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.pinActions
 /** Maximum number of concurrent requests. */
 const CONCURRENCY = 8
-
-/**
- * Returns the request options that recreate a pin. They name the pin's currently allocated peers as the preferred
- * peers.
- */
-export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
-  name: pin.name,
-  mode: pin.mode,
-  replicationFactorMin: pin.replicationFactorMin,
-  replicationFactorMax: pin.replicationFactorMax,
-  userAllocations: pin.allocations,
-  metadata: pin.metadata,
-  origins: pin.origins,
-  ...(pin.expireAt !== undefined && millisOf(pin.expireAt) > Date.now() && { expireAt: pin.expireAt }),
-})
+/** Maximum size of a selection, which the browser keeps in memory and sends as one request. */
+const SELECTED_MAX = 100_000
+const DOWNLOAD_MS = 60_000
 
 /** Runs a request for each item. Returns the successful results and shows a notice about any failures. */
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
@@ -56,20 +47,21 @@ async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: Rest
   if (errors[0] !== undefined) notify({ text: t.failed(errors.length, errors[0]), isError: true })
 }
 
-/** The Undo button of a notice, if there is an operation. `describe` gets the number of restored items. */
-export function undoAction(operation: string | undefined, describe: (count: number) => string): Pick<Notice, 'action'> {
-  if (!operation) return {}
-  const run = async () => {
-    let count = 0
-    await applySteps(longRunningClient.undo(operation), ({ change }) => {
-      if (change !== 'keep') count++
-    })
-    notify({ text: count === 0 ? t.nothingRestored : describe(count) })
-  }
-  return { action: { name: t.undo, run } }
+/** Undoes an operation and shows the result. `describe` gets the number of restored items. */
+export async function undo(operation: string, describe: (count: number) => string): Promise<void> {
+  let count = 0
+  await applySteps(longRunningClient.undo(operation), ({ change }) => {
+    if (change !== 'keep') count++
+  })
+  notify({ text: count === 0 ? t.nothingRestored : describe(count) })
 }
 
-const nameOf = ({ name, cid }: Pick<Pin, 'cid' | 'name'>): string => name || short(cid)
+/** The Undo button of a notice, if there is an operation. */
+export function undoAction(operation: string | undefined, describe: (count: number) => string): Pick<Notice, 'action'> {
+  return operation ? { action: { name: t.undo, run: () => undo(operation, describe) } } : {}
+}
+
+export const nameOf = ({ name, cid }: Pick<Pin, 'cid' | 'name'>): string => name || short(cid)
 
 /** Unpins one pin and offers an undo. Its content becomes eligible for garbage collection. */
 export async function unpin(cid: string): Promise<void> {
@@ -107,6 +99,23 @@ export async function unpinSelection(cids: readonly string[]): Promise<void> {
     const operation = steps.find(({ change }) => change !== 'keep')?.operation
     if (steps.length > 0) notify({ text: selectionText(steps), ...undoAction(operation, t.restored) })
   }
+}
+
+/** The names of all matching pins, by CID. Actions apply to exactly these pins, never to any that match later. */
+export async function selectMatching(filter: PinFilter): Promise<ReadonlyMap<string, string>> {
+  const names = new Map<string, string>()
+  for await (const { cid, name } of matchingPins(longRunningClient, filter))
+    if (names.set(cid, name).size > SELECTED_MAX) throw new Error(pinTexts.list.tooMany(SELECTED_MAX))
+  return names
+}
+
+/** Downloads all matching pins. If the listing fails midway, there is no file. */
+export async function exportMatching(filter: PinFilter): Promise<void> {
+  const { file, count } = await csvOf(matchingPins(longRunningClient, filter))
+  const href = URL.createObjectURL(file)
+  Object.assign(document.createElement('a'), { href, download: 'pins.csv' }).click()
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS)
+  notify({ text: pinTexts.list.exported(count) })
 }
 
 export async function recover(cids: readonly string[]): Promise<void> {

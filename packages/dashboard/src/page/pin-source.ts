@@ -38,6 +38,32 @@ const MAX_CACHED_PAGES = 200
 const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
 
+const isByStatus = ({ state }: PinFilter): boolean => state !== '' && state !== 'expiring'
+
+/** The request options that select the pins of a filter, except by their status. */
+const criteriaOf = ({ search, holder, state }: PinFilter) => ({
+  ...(search !== '' && { search }),
+  ...(holder !== '' && { holder }),
+  ...(state === 'expiring' && { expiresBefore: nanosOf(Date.now() + EXPIRING_MS) }),
+})
+
+const statusMaskOf = ({ state }: PinFilter): number => (state === 'error' ? FAILED : state === 'waiting' ? WAITING : 0)
+
+const replicasOf = ({ state }: PinFilter) => ({
+  isUnderReplicated: state === 'under-replicated',
+  isUnavailable: state === 'unavailable',
+})
+
+/** Streams every pin that matches a filter. A status lacks most options, so the pins always come from the pinset. */
+export async function* matchingPins(server: PinLists, filter: PinFilter): AsyncIterable<SizedPin> {
+  const criteria = criteriaOf(filter)
+  const cids = isByStatus(filter) ? new Set<string>() : undefined
+  if (cids)
+    for await (const { cid } of server.statusAll(statusMaskOf(filter), { ...criteria, ...replicasOf(filter) }))
+      cids.add(cid)
+  for await (const pin of server.allocations(PinType.all, criteria)) if (cids?.has(pin.cid) ?? true) yield pin
+}
+
 /**
  * The pins that match a filter, loaded lazily as pages become visible. An unfiltered list allows random access. A
  * filtered list is paged with a cursor, so its length is unknown until the last page.
@@ -77,7 +103,7 @@ export class PinSource {
 
   /** Whether the list is filtered by pin status, in which case its rows can change while the pinset stays the same. */
   get isByStatus(): boolean {
-    return this.#filter.state !== '' && this.#filter.state !== 'expiring'
+    return isByStatus(this.#filter)
   }
 
   /** The number of rows known so far. `inPinset` is the size of the pinset. */
@@ -206,33 +232,28 @@ export class PinSource {
 
   /** Yields rows starting at `page`. `last` is the preceding row, if known. */
   async *#rows(page: number, last: PinRow | undefined, limit: number): AsyncIterable<PinRow> {
-    const { search, holder, state } = this.#filter
     const cursor = last?.cid
     const options = {
       limit,
       signal: this.#control.signal,
       ...(cursor !== undefined && { cursor }),
-      ...(search !== '' && { search }),
-      ...(holder !== '' && { holder }),
+      ...criteriaOf(this.#filter),
     }
     if (!this.isByStatus) {
       const skip = cursor === undefined ? page * PAGE : 0
       const isNewestFirst = this.#filter.isNewestFirst
       const before = isNewestFirst && last !== undefined ? { before: last.created ?? 0n } : {}
-      const expiresBefore = nanosOf(Date.now() + EXPIRING_MS)
       const selection = {
         ...options,
         ...before,
         isNewestFirst,
         ...(skip > 0 && { skip }),
-        ...(state !== '' && { expiresBefore }),
       }
       for await (const pin of this.#server.allocations(PinType.all, selection)) yield rowOf(pin)
       return
     }
-    const replicas = { isUnderReplicated: state === 'under-replicated', isUnavailable: state === 'unavailable' }
-    const filter = state === 'error' ? FAILED : state === 'waiting' ? WAITING : 0
-    for await (const info of this.#server.statusAll(filter, { ...options, ...replicas })) {
+    const filter = statusMaskOf(this.#filter)
+    for await (const info of this.#server.statusAll(filter, { ...options, ...replicasOf(this.#filter) })) {
       // With a status filter, `info` lists only the peers that match the filter. Do not cache such an incomplete
       // status.
       if (filter === 0) this.statuses.set(info.cid, info)

@@ -1,64 +1,43 @@
 import {
   type ClusterOverview,
-  errorText,
   millisOf,
   ownPinOf,
-  type PeerExplanation,
   type Pin,
+  type PinsetCheck,
   requestersOf,
-  STATUS_NAMES,
   withoutRequesters,
 } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { Requesters } from './accounts/requesters.tsx'
 import { accountTexts } from './accounts/texts.ts'
-import { changes, onChange, type SeenChange, timeOf } from './changes.ts'
-import { Badge, Empty, Icon, Panel } from './components.tsx'
+import { onChange } from './changes.ts'
+import { Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { FormDialog } from './form-dialog.tsx'
-import { ago, bytes, dateTime, number, peerName, short } from './format.ts'
+import { ago, bytes, dateTime, short } from './format.ts'
+import { PinHistory } from './history.tsx'
+import { Pending } from './pending.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
+import { PinPeers, Verification } from './pin-peers.tsx'
+import { pinTexts } from './pin-texts.ts'
 import { usePolled } from './poll.ts'
-import { levelOf, replicaStatusOf } from './replica-status.ts'
+import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { to } from './route.ts'
-import { server } from './server.ts'
+import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 import { VersionForm } from './version-form.tsx'
 
 const t = texts.pin
 const EXPLAIN_MS = 3_000
 
-const progressOf = ({ tracker }: PeerExplanation): string | undefined => {
-  const { blocks, bytes: read, blockRate } = tracker?.operation ?? {}
-  if (blocks === undefined) return undefined
-  const rate = blockRate === undefined ? '' : t.rate(number(Math.round(blockRate)))
-  return t.progress(number(blocks), read === undefined ? '' : bytes(read), rate)
-}
-
-const PeerRow = (peer: PeerExplanation) => (
-  <li class="holder">
-    <a href={to(['peers', peer.peer])}>{peerName(peer.peer, peer.peername)}</a>
-    <Badge level={levelOf(peer.status)}>{texts.status[STATUS_NAMES[peer.status]] ?? STATUS_NAMES[peer.status]}</Badge>
-    <span>
-      {peer.cause !== '' && <b>{peer.cause}</b>}
-      {peer.fix !== '' && <span>{t.fix(peer.fix)}</span>}
-      {peer.cause === '' && progressOf(peer) && <span>{progressOf(peer)}</span>}
-      <small>{peer.allocation}</small>
-    </span>
-  </li>
-)
-
-const byName = (peers: readonly PeerExplanation[]): readonly PeerExplanation[] =>
-  peers.toSorted((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true }))
-
 const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
   min < 0 ? t.everywhere : min === max ? texts.counts.replicas(min) : t.between(min, max)
 
 const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
-  <dl class="facts">
+  <dl class="facts options">
     {requestersOf(pin).length > 0 && (
       <>
         <dt>{accountTexts.pin.requestedBy}</dt>
@@ -89,6 +68,12 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
         </dd>
       </>
     )}
+    {pin.origins.length > 0 && (
+      <>
+        <dt>{texts.form.origins}</dt>
+        <dd class="mono">{pin.origins.join('\n')}</dd>
+      </>
+    )}
     {Object.entries(withoutRequesters(pin).metadata).map(([key, value]) => (
       <>
         <dt key={key}>{key}</dt>
@@ -97,41 +82,6 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
     ))}
   </dl>
 )
-
-/**
- * Returns the changes to a pin that were seen since the page was opened. If the pin was created earlier, the result
- * also has an entry for the creation, with the pin's timestamp as its time.
- */
-function historyOf(cid: string, pin: Pin | undefined): readonly SeenChange[] {
-  const seen = changes.value.filter(
-    ({ change }) => change.type !== 'replaced' && (change.type === 'pin' ? change.pin.cid : change.cid) === cid,
-  )
-  if (pin === undefined || seen.some(({ change }) => change.type === 'pin')) return seen
-  return [...seen, { change: { type: 'pin', index: 0, pin }, seenAt: undefined }]
-}
-
-const History = ({ cid, pin }: { cid: string; pin: Pin | undefined }) => {
-  const own = historyOf(cid, pin)
-  return (
-    <Panel title={t.history}>
-      {own.length === 0 ? (
-        <Empty>{t.noHistory}</Empty>
-      ) : (
-        <ul class="feed">
-          {own.map((seen) => {
-            const time = timeOf(seen)
-            return (
-              <li key={`${seen.change.index} ${time}`}>
-                {texts.change[seen.change.type]}
-                <time>{time === undefined ? t.before : ago(time)}</time>
-              </li>
-            )
-          })}
-        </ul>
-      )}
-    </Panel>
-  )
-}
 
 const UnpinDialog = ({ pin, onClose }: { pin: Pin; onClose: () => void }) => {
   const accounts = requestersOf(pin).join(', ')
@@ -153,7 +103,20 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
     Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
   const { value, error, refresh } = usePolled(request, EXPLAIN_MS, cid)
   const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
-  useEffect(() => onChange(refresh), [refresh])
+  const [verified, setVerified] = useState<{ cid: string; checks: readonly PinsetCheck[] } | undefined>(undefined)
+  const verify = async () => {
+    setVerified(undefined)
+    setVerified({ cid, checks: await Array.fromAsync(longRunningClient.verify({ cid })) })
+  }
+  // Each request queries every peer, so ignore the changes of other pins.
+  useEffect(
+    () =>
+      onChange(
+        (change) =>
+          (change.type === 'replaced' || (change.type === 'pin' ? change.pin : change).cid === cid) && refresh(),
+      ),
+    [refresh],
+  )
   const back = (
     <a class="back" href={to(['pins'])}>
       <Icon name="back" />
@@ -164,11 +127,12 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
     return (
       <>
         {back}
-        <p class={error === undefined ? 'empty' : 'banner'}>{error === undefined ? texts.loading : errorText(error)}</p>
+        <Pending error={error} />
       </>
     )
   const [{ pin, peers }, status] = value
-  const summary = replicaStatusOf(status)
+  const inMaintenance = peersInMaintenance(overview)
+  const summary = replicaStatusOf(status, inMaintenance)
   const own = pin && ownPinOf(pin)
   const name = pin?.name || short(cid, 14, 8)
   return (
@@ -183,6 +147,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
         <div class="actions">
           {pin && <ActionButton run={() => recover([cid]).then(refresh)}>{texts.pins.recover}</ActionButton>}
+          {pin && <ActionButton run={verify}>{pinTexts.verify.run}</ActionButton>}
           {own && (
             <>
               <button type="button" class="button" onClick={() => setDialog('change')}>
@@ -200,12 +165,9 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
       {pin && !own && <p class="banner calm">{accountTexts.pin.onlyRequests}</p>}
+      {verified?.cid === cid && <Verification checks={verified.checks} />}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
-        <ul class="holders">
-          {byName(peers).map((peer) => (
-            <PeerRow key={peer.peer} {...peer} />
-          ))}
-        </ul>
+        <PinPeers peers={peers} inMaintenance={inMaintenance} />
       </Panel>
       {summary.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
       <div class="columns">
@@ -214,7 +176,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
             <Options pin={pin} size={status.size} />
           </Panel>
         )}
-        <History cid={cid} pin={pin} />
+        <PinHistory cid={cid} pin={pin} />
       </div>
       {dialog === 'change' && own && <PinForm pin={own} overview={overview} onClose={() => setDialog(undefined)} />}
       {dialog === 'version' && <VersionForm cid={cid} onClose={() => setDialog(undefined)} />}

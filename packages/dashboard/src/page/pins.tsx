@@ -1,15 +1,18 @@
-import { type ClusterOverview, errorText, millisOf } from '@cluster/interface'
-import { useSignal } from '@preact/signals'
+import { type ClusterOverview, millisOf, type PeerId } from '@cluster/interface'
+import { type Signal, signal } from '@preact/signals'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { onChange } from './changes.ts'
 import { Icon } from './components.tsx'
-import { ActionButton, Dialog } from './controls.tsx'
+import { ActionButton, CopyButton } from './controls.tsx'
+import { ErrorMessage } from './error-message.tsx'
 import { workOf } from './findings.ts'
+import { FormDialog } from './form-dialog.tsx'
 import { ago, bytes, peerName, short } from './format.ts'
-import { recover, unpinSelection } from './pin-actions.ts'
+import { exportMatching, recover, selectMatching, unpinSelection } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from './pin-source.ts'
-import { replicaStatusOf } from './replica-status.ts'
+import { pinTexts } from './pin-texts.ts'
+import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { go, route, to } from './route.ts'
 import { SearchField } from './search-field.tsx'
@@ -74,6 +77,7 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
           </option>
         ))}
       </select>
+      <ActionButton run={() => exportMatching(filter)}>{pinTexts.list.export}</ActionButton>
       <button type="button" class="button main" onClick={onPin}>
         <Icon name="add" />
         {t.pin}
@@ -85,16 +89,18 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
 const Cells = ({
   row,
   source,
+  inMaintenance,
   isSelected,
   select,
 }: {
   row: PinRow
   source: PinSource
+  inMaintenance: ReadonlySet<PeerId>
   isSelected: boolean
   select: () => void
 }) => {
   const info = source.statuses.get(row.cid)
-  const summary = info && replicaStatusOf(info)
+  const summary = info && replicaStatusOf(info, inMaintenance)
   const size = info?.size ?? row.size
   const name = row.name || short(row.cid, 14, 8)
   return (
@@ -103,18 +109,26 @@ const Cells = ({
         <input type="checkbox" checked={isSelected} aria-label={t.select(name)} onChange={select} />
       </span>
       <span role="cell" class="what">
-        <a href={to(['pins', row.cid])}>{name}</a>
+        <a href={to(['pins', row.cid])} title={name}>
+          {name}
+        </a>
         {row.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>}
       </span>
-      <span role="cell">{summary ? <ReplicaBadge {...summary} /> : <small>…</small>}</span>
-      <span role="cell" class="wide">
+      <span role="cell" class="copy">
+        <CopyButton text={row.cid} name={pinTexts.list.copy(name)} />
+      </span>
+      <span role="cell" class="replicas">
+        {summary ? <ReplicaBadge {...summary} /> : <small>…</small>}
+      </span>
+      <span role="cell" class="size">
         <small>{size === undefined ? '–' : bytes(size)}</small>
       </span>
       <span role="cell" class="wide">
         <small>{row.created === undefined ? '' : ago(millisOf(row.created))}</small>
       </span>
       <span role="cell" class="wide">
-        <small>{row.expireAt === undefined ? t.never : ago(millisOf(row.expireAt))}</small>
+        {/* A listing by status does not include the expiry. */}
+        <small>{source.isByStatus ? '–' : row.expireAt === undefined ? t.never : ago(millisOf(row.expireAt))}</small>
       </span>
     </>
   )
@@ -168,12 +182,61 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
   }, [source])
 }
 
+/** The names of the selected pins, by CID. */
+type Selected = Signal<ReadonlyMap<string, string>>
+
+const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: PinFilter; hasMore: boolean }) => {
+  const [isConfirming, setConfirming] = useState(false)
+  const { size } = selected.value
+  const clear = () => {
+    selected.value = new Map()
+  }
+  const selectAll = async () => {
+    const before = selected.value
+    const all = await selectMatching(filter)
+    // The search may be slow. Do not replace a selection that the user has changed or is confirming meanwhile.
+    if (selected.value === before && document.querySelector('dialog[open]') === null) selected.value = all
+  }
+  return (
+    <div class="selection">
+      <button type="button" class="plain" aria-label={t.clearSelection} onClick={clear}>
+        <Icon name="close" />
+      </button>
+      <b>{t.selected(size)}</b>
+      {hasMore && <ActionButton run={selectAll}>{pinTexts.list.selectAll}</ActionButton>}
+      <ActionButton run={() => recover([...selected.value.keys()])}>{t.recover}</ActionButton>
+      <button type="button" class="button danger" onClick={() => setConfirming(true)}>
+        {t.unpin}
+      </button>
+      {isConfirming && (
+        <FormDialog
+          title={t.unpinTitle(size)}
+          action={t.unpin}
+          kind="danger"
+          run={() => unpinSelection([...selected.value.keys()]).then(clear)}
+          onClose={() => setConfirming(false)}
+        >
+          <p>{t.unpinSelectionText}</p>
+          <ul class="plain-list">
+            {[...selected.value].slice(0, MAX_LISTED).map(([cid, name]) => (
+              <li key={cid}>{name || short(cid, 14, 8)}</li>
+            ))}
+            {size > MAX_LISTED && <li>{t.andMore(size - MAX_LISTED)}</li>}
+          </ul>
+        </FormDialog>
+      )}
+    </div>
+  )
+}
+
 export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
   const filter = filterIn(route.value.query, overview.pins)
   const key = JSON.stringify(filter)
   const source = useMemo(() => new PinSource(server, filter), [key])
-  const selected = useSignal<ReadonlyMap<string, string>>(new Map())
-  const [dialog, setDialog] = useState<'pin' | 'unpin' | undefined>(undefined)
+  // Each filter starts with an empty selection, so that no action applies to pins that the list does not show.
+  const selected: Selected = useMemo(() => signal(new Map()), [filter.search, filter.holder, filter.state])
+  const [isPinning, setPinning] = useState(false)
+  const inMaintenance = peersInMaintenance(overview)
   useLiveRows(source, overview)
   const onRange = useCallback(
     (first: number, last: number) => {
@@ -202,12 +265,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
     const { search, holder: peer, state, isNewestFirst } = filter
     go(to(['pins'], { search, peer, state, order: isNewestFirst ? 'cid' : 'newest' }), { replace: true })
   }
-  const cids = [...selected.value.keys()]
-  const unpinSelected = async () => {
-    await unpinSelection(cids)
-    selected.value = new Map()
-    setDialog(undefined)
-  }
+  const isComplete = selected.value.size >= count && (!source.hasMore || selected.value.size > loaded.length)
 
   return (
     <>
@@ -217,25 +275,9 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           {!source.hasMore ? texts.counts.pins(count) : count === 0 ? texts.loading : t.soFar(count)}
         </small>
       </div>
-      <Toolbar filter={filter} overview={overview} onPin={() => setDialog('pin')} />
-      {cids.length > 0 && (
-        <div class="selection">
-          <button
-            type="button"
-            class="plain"
-            aria-label={t.clearSelection}
-            onClick={() => (selected.value = new Map())}
-          >
-            <Icon name="close" />
-          </button>
-          <b>{t.selected(cids.length)}</b>
-          <ActionButton run={() => recover(cids)}>{t.recover}</ActionButton>
-          <button type="button" class="button danger" onClick={() => setDialog('unpin')}>
-            {t.unpin}
-          </button>
-        </div>
-      )}
-      {source.error !== undefined && !isUnreachable.value && <p class="banner">{errorText(source.error)}</p>}
+      <Toolbar filter={filter} overview={overview} onPin={() => setPinning(true)} />
+      {selected.value.size > 0 && <Selection selected={selected} filter={filter} hasMore={!isComplete} />}
+      {source.error !== undefined && !isUnreachable.value && <ErrorMessage class="banner" error={source.error} />}
       {filter.state === 'error' && workOf(overview).failed > 0 && (
         <p class="note">
           {t.retrying}{' '}
@@ -258,7 +300,12 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
               />
             </span>
             <span role="columnheader">{t.name}</span>
-            <span role="columnheader">{t.replicas}</span>
+            <span role="columnheader" class="wide">
+              <span class="unseen">{texts.pin.copyCid}</span>
+            </span>
+            <span role="columnheader" class="wide">
+              {t.replicas}
+            </span>
             <span role="columnheader" class="wide">
               {t.size}
             </span>
@@ -291,32 +338,19 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
                 )
               const isSelected = selected.value.has(row.cid)
               return (
-                <Cells row={row} source={source} isSelected={isSelected} select={() => select(row.cid, row.name)} />
+                <Cells
+                  row={row}
+                  source={source}
+                  inMaintenance={inMaintenance}
+                  isSelected={isSelected}
+                  select={() => select(row.cid, row.name)}
+                />
               )
             }}
           </VirtualList>
         )}
       </div>
-      {dialog === 'pin' && <PinForm overview={overview} onClose={() => setDialog(undefined)} />}
-      {dialog === 'unpin' && (
-        <Dialog title={t.unpinTitle(cids.length)} onClose={() => setDialog(undefined)}>
-          <p>{t.unpinSelectionText}</p>
-          <ul class="plain-list">
-            {[...selected.value].slice(0, MAX_LISTED).map(([cid, name]) => (
-              <li key={cid}>{name || short(cid, 14, 8)}</li>
-            ))}
-            {cids.length > MAX_LISTED && <li>{t.andMore(cids.length - MAX_LISTED)}</li>}
-          </ul>
-          <footer>
-            <button type="button" class="button" onClick={() => setDialog(undefined)}>
-              {texts.cancel}
-            </button>
-            <ActionButton kind="danger" run={unpinSelected}>
-              {t.unpin}
-            </ActionButton>
-          </footer>
-        </Dialog>
-      )}
+      {isPinning && <PinForm overview={overview} onClose={() => setPinning(false)} />}
     </>
   )
 }

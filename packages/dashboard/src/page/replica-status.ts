@@ -1,10 +1,12 @@
 import {
+  type ClusterOverview,
   type GlobalPinInfo,
   isUnderReplicated,
   type PeerId,
   type PeerPinStatus,
   TrackerStatus,
 } from '@cluster/interface'
+import { pinTexts } from './pin-texts.ts'
 import { texts } from './texts.ts'
 
 /** The severity of a state, which determines its colour. */
@@ -45,18 +47,26 @@ type Status = Pick<GlobalPinInfo, 'allocations' | 'replicas'> & {
   readonly peerMap: ReadonlyMap<PeerId, Pick<PeerPinStatus, 'status'>>
 }
 
+export const peersInMaintenance = ({ peers }: ClusterOverview): ReadonlySet<PeerId> =>
+  new Set(peers.flatMap(({ peer, state }) => (state === 'maintenance' ? peer : [])))
+
 /**
  * Summarizes a pin's status across all peers. The severity (`level`) is derived from the replica count, so that it
  * agrees with the counts on the overview page.
  */
-export function replicaStatusOf({ allocations, peerMap, replicas }: Status): ReplicaStatus {
+export function replicaStatusOf(
+  { allocations, peerMap, replicas }: Status,
+  inMaintenance: ReadonlySet<PeerId> = new Set(),
+): ReplicaStatus {
   // An unreachable peer does not matter for a pin that is not allocated to it.
-  const statuses = [...peerMap]
-    .filter(
-      ([peer, { status }]) =>
-        status !== TrackerStatus.clusterError || allocations.length === 0 || allocations.includes(peer),
-    )
-    .map(([, { status }]) => status)
+  const relevant = [...peerMap].filter(
+    ([peer, { status }]) =>
+      status !== TrackerStatus.clusterError || allocations.length === 0 || allocations.includes(peer),
+  )
+  const statuses = relevant.map(([, { status }]) => status)
+  const excused = relevant.filter(
+    ([peer, { status }]) => status === TrackerStatus.clusterError && inMaintenance.has(peer),
+  ).length
   const count = (mask: number) => statuses.filter((status) => (status & mask) !== 0).length
   const expected = statuses.length - count(NOT_ALLOCATED)
   const { confirmed, required } = replicas ?? { confirmed: count(TrackerStatus.pinned), required: 0 }
@@ -69,7 +79,8 @@ export function replicaStatusOf({ allocations, peerMap, replicas }: Status): Rep
   const [failed, inProgress] = [count(FAILED), count(IN_PROGRESS)]
   const causes = [
     [failed, t.failed],
-    [count(TrackerStatus.clusterError), t.unreachable],
+    [count(TrackerStatus.clusterError) - excused, t.unreachable],
+    [excused, pinTexts.inMaintenance],
     [count(TrackerStatus.unexpectedlyUnpinned), t.missing],
     [inProgress, t.inProgress],
   ] as const

@@ -2,8 +2,9 @@ import type { AddedOutput } from '@cluster/interface'
 import { parseJson, ROUTES } from '@cluster/rest-api/contract'
 import { signal } from '@preact/signals'
 import { exceededText } from './accounts/quota.ts'
-import { API, isUnreachable, needsLogin } from './server.ts'
-import { sentence, texts } from './texts.ts'
+import { API, isUnreachable, needsLogin, server } from './server.ts'
+import { texts } from './texts.ts'
+import { type UploadValues, uploadQuery } from './upload-options.ts'
 import { viewer } from './viewer.ts'
 
 export interface SelectedFile {
@@ -37,15 +38,14 @@ const pathOf = (selected: SelectedFile): string => selected.path.split('/')[0] ?
  * Uploads files with XMLHttpRequest, because `fetch` reports no upload progress. The browser streams the files from
  * disk, so they may be of any size.
  */
-export function startUpload(files: readonly SelectedFile[], name: string): void {
+export function startUpload(files: readonly SelectedFile[], values: UploadValues): void {
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
   const tops = new Set(files.map(pathOf))
   const form = new FormData()
   // Percent-encode the file names, because the server decodes the names that any client sends.
   for (const { path, file } of files) form.append('file', file, path.split('/').map(encodeURIComponent).join('/'))
-  const query = new URLSearchParams({ 'cid-version': '1', 'wrap-with-directory': String(tops.size > 1) })
   const [top = ''] = tops
-  query.set('name', name.trim() || (tops.size === 1 ? top : texts.add.defaultName(files.length)))
+  const query = uploadQuery(values, tops.size === 1 ? top : texts.add.defaultName(files.length), tops.size)
   const xhr = new XMLHttpRequest()
   request = xhr
   const update = (changes: Partial<UploadState>) => {
@@ -64,7 +64,10 @@ export function startUpload(files: readonly SelectedFile[], name: string): void 
   }
   xhr.onload = () => {
     if (xhr.status === 401) needsLogin.value = true
-    update(outcomeOf(xhr, size))
+    const outcome = outcomeOf(xhr, size)
+    update(outcome)
+    // The existing pin may have failed for lack of this content. If this request fails, the next retry finds it.
+    if (outcome.root?.existed && outcome.root.cid) server.recover(outcome.root.cid).catch(() => undefined)
   }
   xhr.open('POST', new URL(`add?${query}`, API))
   xhr.setRequestHeader('accept', 'application/x-ndjson')
@@ -83,7 +86,7 @@ function outcomeOf(xhr: XMLHttpRequest, size: number): Partial<UploadState> {
     const json = parseJson(xhr.responseText.trimEnd().split('\n').at(-1) ?? '')
     const error = errorIn(json, xhr.getResponseHeader('x-cluster-error'))
     if (error === undefined) return { phase: 'done', root: ROUTES.add.answer.codec.decode(json) }
-    return { phase: 'failed', error: (error.code === 'QUOTA_EXCEEDED' && quotaText(size)) || sentence(error.message) }
+    return { phase: 'failed', error: (error.code === 'QUOTA_EXCEEDED' && quotaText(size)) || error.message }
   } catch {
     return { phase: 'failed', error: texts.add.connectionLost }
   }

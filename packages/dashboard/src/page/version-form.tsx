@@ -1,7 +1,9 @@
-import { contentPath } from '@cluster/interface'
-import { useState } from 'preact/hooks'
-import { ActionButton, Dialog, Field } from './controls.tsx'
+import { Field } from './controls.tsx'
+import { FormDialog, textIn } from './form-dialog.tsx'
 import { notify } from './notices.tsx'
+import { nameOf } from './pin-actions.ts'
+import { contentIn, lookUp } from './pin-form.tsx'
+import { pinTexts } from './pin-texts.ts'
 import { go, to } from './route.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -10,36 +12,20 @@ const t = texts.version
 
 /** Pins another CID on the same peers and with the same options, so that IPFS fetches only what differs. */
 export const VersionForm = ({ cid, onClose }: { cid: string; onClose: () => void }) => {
-  const [text, setText] = useState('')
-  const path = text.trim() === '' ? undefined : contentPath(text)
-  const save = async () => {
-    if (path === undefined) return
-    const pin = await server.pinPath(path, { pinUpdate: cid })
-    notify({ text: t.done })
-    onClose()
+  const save = async (entered: FormData) => {
+    const content = contentIn(textIn(entered, 'content'))
+    if (content === undefined) throw new Error(texts.form.noContent)
+    const { cid: next, existing } = await lookUp(content)
+    const pin = existing ?? (await server.pin(next, { pinUpdate: cid }))
+    notify({ text: existing ? pinTexts.form.exists(nameOf(existing)) : t.done })
     go(to(['pins', pin.cid]))
   }
   return (
-    <Dialog title={t.title} onClose={onClose}>
-      <form onSubmit={(event) => event.preventDefault()}>
-        <p>{t.text}</p>
-        <Field name={texts.form.content} hint={texts.form.contentHint}>
-          <input
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-            spellcheck={false}
-            autocomplete="off"
-          />
-        </Field>
-        <footer>
-          <button type="button" class="button" onClick={onClose}>
-            {texts.cancel}
-          </button>
-          <ActionButton kind="main" run={save} disabled={path === undefined}>
-            {texts.form.pin}
-          </ActionButton>
-        </footer>
-      </form>
-    </Dialog>
+    <FormDialog title={t.title} action={texts.form.pin} run={save} onClose={onClose}>
+      <p>{t.text}</p>
+      <Field name={texts.form.content} hint={texts.form.contentHint}>
+        <input name="content" required spellcheck={false} autocomplete="off" />
+      </Field>
+    </FormDialog>
   )
 }

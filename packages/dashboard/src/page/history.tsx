@@ -1,0 +1,170 @@
+import { millisOf, type OperationSummary, type Pin, type RestoredPin } from '@cluster/interface'
+import { useState } from 'preact/hooks'
+import { Empty, Panel } from './components.tsx'
+import { Dialog } from './controls.tsx'
+import { ErrorMessage } from './error-message.tsx'
+import { ago, dateTime } from './format.ts'
+import { attempt } from './notices.tsx'
+import { useOnce } from './once.ts'
+import { Pending } from './pending.tsx'
+import { nameOf, undo } from './pin-actions.ts'
+import { pinTexts } from './pin-texts.ts'
+import { usePolled } from './poll.ts'
+import { to } from './route.ts'
+import { longRunningClient, server } from './server.ts'
+import { texts } from './texts.ts'
+
+const t = pinTexts.history
+const POLL_MS = 5_000
+const PAGE = 100
+const OPERATIONS_MAX = 1_000
+/** Maximum number of pins in a preview, and of entries in the history of one pin. */
+const MAX_LISTED = 8
+
+/** Counts the steps of an undo without making them, and keeps only the first few. */
+async function previewOf(operation: string, signal: AbortSignal) {
+  const counts = { add: 0, change: 0, remove: 0, keep: 0, failing: 0 }
+  const examples: RestoredPin[] = []
+  let error = ''
+  for await (const step of longRunningClient.undo(operation, { isDryRun: true, signal })) {
+    counts[step.error === '' ? step.change : 'failing']++
+    error ||= step.error
+    if (step.error === '' && step.change !== 'keep' && examples.length < MAX_LISTED) examples.push(step)
+  }
+  return { ...counts, examples, error }
+}
+
+const isHeld = ({ heldUntil = 0 }: OperationSummary): boolean => heldUntil > Date.now()
+
+const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: () => void }) => {
+  const { operation } = summary
+  const { value: plan, error } = useOnce((signal) => previewOf(operation, signal), operation)
+  const [isBusy, setBusy] = useState(false)
+  const total = plan === undefined ? 0 : plan.add + plan.change
+  const run = async () => {
+    setBusy(true)
+    await attempt(() => undo(operation, texts.pinActions.restored))
+    onClose()
+  }
+  return (
+    <Dialog title={t.undoTitle} onClose={onClose}>
+      {plan === undefined ? (
+        <Pending error={error} />
+      ) : (
+        <div class="preview">
+          {plan.failing > 0 && <ErrorMessage class="plan bad" summary={t.failing(plan.failing)} error={plan.error} />}
+          <p>{total + plan.failing === 0 ? t.nothing : t.plan(plan.add, plan.change)}</p>
+          <ul class="plain-list">
+            {plan.examples.map((step) => (
+              <li key={step.cid}>
+                {nameOf(step)} {step.change === 'change' && <small>{step.what}</small>}
+              </li>
+            ))}
+            {total > MAX_LISTED && <li>{texts.pins.andMore(total - MAX_LISTED)}</li>}
+          </ul>
+          {plan.add > 0 && !isHeld(summary) && <p>{t.notHeld}</p>}
+        </div>
+      )}
+      <footer>
+        <button type="button" class="button" onClick={onClose}>
+          {texts.cancel}
+        </button>
+        <button type="button" class="button main" disabled={total === 0 || isBusy} aria-busy={isBusy} onClick={run}>
+          {texts.pinActions.undo}
+        </button>
+      </footer>
+    </Dialog>
+  )
+}
+
+const effectOf = ({ unpinned, overwritten }: OperationSummary): string =>
+  [unpinned > 0 && t.unpinned(unpinned), overwritten > 0 && t.overwritten(overwritten)].filter(Boolean).join(', ') ||
+  t.other
+
+const detailsOf = (summary: OperationSummary): string =>
+  [
+    dateTime(summary.time),
+    `${summary.command} ${summary.user && t.by(summary.user)}`.trim(),
+    isHeld(summary) && t.held(dateTime(summary.heldUntil ?? 0)),
+  ]
+    .filter(Boolean)
+    .join(' · ')
+
+/** The operations that unpinned or overwrote pins, as in `ipfs-cluster-ctl history`. */
+export const HistoryPage = () => {
+  const [limit, setLimit] = useState(PAGE)
+  const request = (signal: AbortSignal) => Array.fromAsync(server.operations({ limit, signal }))
+  const { value, error, refresh } = usePolled(request, POLL_MS, String(limit))
+  const [chosen, setChosen] = useState<OperationSummary | undefined>(undefined)
+  const close = () => {
+    setChosen(undefined)
+    refresh()
+  }
+  return (
+    <>
+      <h1>{t.title}</h1>
+      <Panel title={t.operations}>
+        {value === undefined && <Pending error={error} />}
+        {value?.length === 0 && <Empty>{t.none}</Empty>}
+        <ul class="feed operations">
+          {value?.map((summary) => (
+            <li key={summary.operation}>
+              <div>
+                <b>{effectOf(summary)}</b>
+                <small>{detailsOf(summary)}</small>
+              </div>
+              <small class="mono wide">{summary.operation}</small>
+              <button
+                type="button"
+                class="button"
+                aria-label={t.undoOf(summary.operation)}
+                onClick={() => setChosen(summary)}
+              >
+                {t.undo}
+              </button>
+            </li>
+          ))}
+        </ul>
+        {value?.length === limit && limit < OPERATIONS_MAX && (
+          <p class="more">
+            <button type="button" class="link-like" onClick={() => setLimit(OPERATIONS_MAX)}>
+              {t.older}
+            </button>
+          </p>
+        )}
+      </Panel>
+      {chosen && <UndoDialog summary={chosen} onClose={close} />}
+    </>
+  )
+}
+
+/** The latest changes of one pin. */
+export const PinHistory = ({ cid, pin }: { cid: string; pin: Pin | undefined }) => {
+  const request = async (signal: AbortSignal) => {
+    const entries = []
+    for await (const entry of server.history({ cid, signal })) if (entries.push(entry) === MAX_LISTED) break
+    return entries
+  }
+  // Every new entry comes with a new version of the pin, so there is no need to poll.
+  const { value, error } = useOnce(request, `${cid} ${pin?.timestamp}`)
+  return (
+    <Panel title={t.title} more={<a href={to(['history'])}>{t.all}</a>}>
+      <ul class="feed">
+        {pin?.timestamp !== undefined && (
+          <li>
+            {t.current}
+            <time>{ago(millisOf(pin.timestamp))}</time>
+          </li>
+        )}
+        {value?.map(({ operation, change, user, time }) => (
+          <li key={`${operation} ${change}`}>
+            {t.changes[change]} {user && t.by(user)}
+            <time>{ago(time)}</time>
+          </li>
+        ))}
+      </ul>
+      {value === undefined && <Pending error={error} />}
+      {value?.length === 0 && pin === undefined && <Empty>{texts.overview.noChanges}</Empty>}
+    </Panel>
+  )
+}

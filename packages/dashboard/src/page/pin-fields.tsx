@@ -1,0 +1,81 @@
+import { Icon } from './components.tsx'
+import { Field } from './controls.tsx'
+import { pinTexts } from './pin-texts.ts'
+import type { PinValues } from './pin-values.ts'
+import { texts } from './texts.ts'
+
+const t = texts.form
+
+interface Props {
+  readonly values: PinValues
+  readonly onChange: (changes: Partial<PinValues>) => void
+}
+
+/** Returns an input handler that reports the field's text under `key`. */
+export const entering =
+  <T,>(onChange: (changes: Partial<T>) => void) =>
+  (key: keyof T) =>
+  (event: { currentTarget: { value: string } }) =>
+    onChange({ [key]: event.currentTarget.value } as Partial<T>)
+
+export const ReplicationAndExpiry = ({ values, onChange }: Props) => {
+  const enter = entering(onChange)
+  return (
+    <>
+      <div class="row replication">
+        <Field name={t.replicationFactor}>
+          <select value={values.replication} onChange={enter('replication')}>
+            <option value="default">{t.replicationDefault}</option>
+            <option value="all">{t.replicationAll}</option>
+            <option value="some">{t.replicationCustom}</option>
+          </select>
+        </Field>
+        {values.replication === 'some' &&
+          (['min', 'max'] as const).map((key) => (
+            <Field key={key} name={t[key]}>
+              <input type="number" min="1" required value={values[key]} onInput={enter(key)} />
+            </Field>
+          ))}
+      </div>
+      <Field name={t.expires} hint={t.expiresHint}>
+        <input type="datetime-local" value={values.expires} onInput={enter('expires')} />
+      </Field>
+    </>
+  )
+}
+
+/** One row for each key, so that keys and values may contain any character. The last row is always empty. */
+export const Metadata = ({ values: { metadata }, onChange }: Props) => {
+  const { key: keyHint, value: valueHint, keyOf, valueOf: nameOfValue, remove } = pinTexts.form
+  const set = (i: number, ...rows: PinValues['metadata']) => onChange({ metadata: metadata.toSpliced(i, 1, ...rows) })
+  return (
+    <fieldset class="metadata">
+      <legend>{t.metadata}</legend>
+      {[...metadata, ['', ''] as const].map(([key, value], i) => (
+        <div key={i}>
+          <input
+            value={key}
+            placeholder={keyHint}
+            aria-label={keyOf(i + 1)}
+            onInput={(event) => set(i, [event.currentTarget.value, value])}
+            spellcheck={false}
+            autocomplete="off"
+          />
+          <textarea
+            rows={Math.min(4, value.split('\n').length)}
+            value={value}
+            placeholder={valueHint}
+            aria-label={nameOfValue(i + 1)}
+            onInput={(event) => set(i, [key, event.currentTarget.value])}
+            spellcheck={false}
+          />
+          {i < metadata.length && (
+            <button type="button" class="plain" aria-label={remove(i + 1)} onClick={() => set(i)}>
+              <Icon name="close" />
+            </button>
+          )}
+        </div>
+      ))}
+    </fieldset>
+  )
+}

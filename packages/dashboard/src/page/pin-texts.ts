@@ -1,0 +1,88 @@
+import { count } from './texts.ts'
+
+const pins = (n: number) => count(n, 'pin', 'pins')
+
+/** The strings of the pin pages, in addition to those in texts.ts. */
+export const pinTexts = {
+  inMaintenance: (n: number) => `${n} in maintenance`,
+  list: {
+    copy: (name: string) => `Copy CID of ${name}`,
+    export: 'Export CSV',
+    exported: (n: number) => `Exported ${pins(n)}.`,
+    selectAll: 'Select all that match',
+    tooMany: (max: number) => `More than ${pins(max)} match: narrow the search, or use "ipfs-cluster-ctl pin rm -"`,
+  },
+  peers: {
+    maintenance: 'This peer is offline for maintenance, and keeps its replica.',
+    unreachable: 'This peer or its IPFS node is unreachable.',
+    attempts: (n: number) => count(n, 'attempt', 'attempts'),
+    nextRetry: (when: string) => `next retry ${when}`,
+    inSeconds: (n: number) => (n > 0 ? `in ${n} s` : 'is due'),
+    showAll: (n: number) => `Show all ${count(n, 'peer', 'peers')}`,
+    allocation: (why: string) => `Allocation: ${why}`,
+    showFewer: 'Show fewer peers',
+    origins: "the pin's origins",
+    recover: 'press Recover',
+  },
+  verify: {
+    run: 'Verify',
+    title: 'Verification',
+    intact: (n: number, size: string) => `Intact on ${count(n, 'peer', 'peers')}: ${size} read.`,
+    none: 'No replica was confirmed to be intact.',
+    fault: (name: string) => `${name} found damage, and is repairing it.`,
+    pending: (name: string) => `${name} is still pinning it.`,
+    incomplete: (name: string) => `${name} could not be checked completely.`,
+  },
+  form: {
+    exists: (name: string) => `This CID is already pinned as ${name}. That pin keeps its options.`,
+    unchanged: 'Nothing was changed.',
+    key: 'Key',
+    value: 'Value',
+    keyOf: (n: number) => `Metadata key ${n}`,
+    valueOf: (n: number) => `Metadata value ${n}`,
+    remove: (n: number) => `Remove metadata ${n}`,
+    noKey: 'A metadata value has no key: enter one, or remove the row',
+    repeatedKey: (key: string) => `The metadata key "${key}" is repeated: rename or remove one`,
+  },
+  add: {
+    options: 'Options (set them before you choose files)',
+    exists: 'This content was already pinned. The existing pin keeps its name and options.',
+    cidVersion: 'CID version',
+    versions: { '1': '1 (bafy…)', '0': '0 (Qm…), as ipfs-cluster-ctl add' },
+    hash: 'Hash function',
+    chunker: 'Chunker',
+    flags: {
+      'wrap-with-directory': 'Wrap in a directory, which keeps the file name',
+      trickle: 'Use the trickle layout',
+      car: 'Import a CAR file with its own CIDs',
+      local: 'Upload to this peer only; the others fetch from it',
+    },
+  },
+  history: {
+    title: 'History',
+    operations: 'Unpins and overwrites',
+    none: 'No pins have been unpinned or overwritten recently.',
+    older: 'Show older operations',
+    unpinned: (n: number) => `Unpinned ${pins(n)}`,
+    overwritten: (n: number) => `Changed ${pins(n)}`,
+    other: 'Changed pin requests or accounts',
+    by: (user: string) => `by ${user}`,
+    held: (until: string) => `content kept until ${until}`,
+    undo: 'Undo…',
+    undoOf: (operation: string) => `Undo operation ${operation}`,
+    undoTitle: 'Undo this operation?',
+    plan: (restored: number, changed: number) =>
+      [
+        restored > 0 && `${pins(restored)} will be pinned again.`,
+        changed > 0 && `${pins(changed)} will return to the earlier options, which overwrites later changes.`,
+      ]
+        .filter(Boolean)
+        .join(' '),
+    nothing: 'There is nothing to undo: the pins are as they were before, or have expired.',
+    failing: (n: number) => `${pins(n)} cannot be restored.`,
+    notHeld: 'If IPFS has already deleted the content, it must fetch it again.',
+    changes: { unpin: 'Unpinned', overwrite: 'Options changed' },
+    current: 'Pinned with the current options',
+    all: 'All history',
+  },
+} as const

@@ -1,0 +1,36 @@
+import { nanosOf, pinOf } from '@cluster/interface'
+import { expect, test } from 'vitest'
+import { NO_VALUES, optionsIn, type PinValues, valuesOf } from '../src/page/pin-values.ts'
+import { DEFAULT_UPLOAD, uploadQuery } from '../src/page/upload-options.ts'
+
+const OPTIONS = {
+  ...{ name: ' padded\n', mode: 'direct' as const, shardSize: 7n, replicationFactorMin: 1, replicationFactorMax: 2 },
+  ...{ expireAt: 4_000_000_012_345_678_901n, metadata: { 'a=b': 'one\r\ntwo ', ' k': '' } },
+  ...{ origins: ['/unix/a b/p2p/c'], userAllocations: ['b', 'a'] },
+} as const
+const PIN = { ...pinOf('cid', OPTIONS), allocations: ['b', 'a'] }
+
+test.each<[Partial<PinValues>, object]>([
+  [{}, {}],
+  [{ name: ' new ' }, { name: 'new' }],
+  [{ min: '3' }, { replicationFactorMin: 3 }],
+  [{ replication: 'all' }, { replicationFactorMin: -1, replicationFactorMax: -1 }],
+  [{ expires: '' }, { expireAt: undefined }],
+  [{ expires: '2099-01-02T03:04' }, { expireAt: nanosOf(new Date(2099, 0, 2, 3, 4).getTime()) }],
+  [{ origins: '' }, { origins: [] }],
+  [{ metadata: [['', '']] }, { metadata: {} }],
+])('the edit %j changes nothing else', (edit, changed) => {
+  expect(optionsIn({ ...valuesOf(PIN), ...edit }, PIN)).toEqual({ ...OPTIONS, ...changed })
+})
+
+test('ambiguous metadata is refused rather than dropped', () => {
+  const withRows = (...metadata: [string, string][]) => optionsIn({ ...NO_VALUES, metadata })
+  expect(() => withRows(['', 'v'])).toThrow('has no key')
+  expect(() => withRows(['a', '1'], ['a', '2'])).toThrow('"a" is repeated')
+})
+
+test('an upload sends only the options that are set', () => {
+  expect(String(uploadQuery(DEFAULT_UPLOAD, 'a', 1))).toBe('name=a&cid-version=1&keep-existing=true')
+  const query = uploadQuery({ ...DEFAULT_UPLOAD, cidVersion: '0', trickle: true, metadata: [['k', '']] }, 'a', 2)
+  expect(String(query)).toBe('name=a&cid-version=0&layout=trickle&wrap-with-directory=true&keep-existing=true&meta-k=')
+})

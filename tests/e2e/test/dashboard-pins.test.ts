@@ -1,0 +1,237 @@
+import { readFileSync } from 'node:fs'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { violationsOn } from '../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { addText, allocations, cidOf, pin, pinnedEverywhere, unpin } from '../src/pins.ts'
+
+const LOGS = 120
+const REPORT = '=Quarterly report, "final" \u202egpj.exe'
+
+describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
+  let cluster: TestCluster
+  let crdt: TestCluster
+  let browser: Browser
+  let page: Page
+  let first: Peer
+  let last: Peer
+  let lone: Peer
+  let report = ''
+  const errors: string[] = []
+
+  const open = (path: string, peer = first) => page.goto(`${peer.restUrl}/ui/#/${path}`)
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click()
+  const field = (label: string) => page.getByLabel(label, { exact: true })
+  const json = async (path: string) =>
+    (await (await fetch(`${first.restUrl}${path}`)).json()) as Record<string, unknown>
+  const expectAccessible = async () => expect(await violationsOn(page)).toEqual([])
+  /** Types wherever the focus is, as a user does, so that a lost focus loses keys. */
+  const type = async (label: string | RegExp, text: string) => {
+    await page.getByLabel(label).first().focus()
+    await page.keyboard.press('ControlOrMeta+a')
+    await page.keyboard.type(text)
+  }
+  const upload = (text: string) =>
+    page.getByLabel('Choose files').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from(text) })
+  const exported = async () => {
+    const [download] = await Promise.all([page.waitForEvent('download'), press('Export CSV')])
+    return readFileSync(await download.path(), 'utf8')
+      .trimEnd()
+      .split('\r\n')
+      .slice(1)
+  }
+
+  beforeAll(async () => {
+    ;[cluster, crdt] = await Promise.all([TestCluster.create(), TestCluster.create()])
+    const peers = await cluster.addPeers(3)
+    ;[first, , last] = peers as [Peer, Peer, Peer]
+    for (const peer of peers) await peer.configure({ 'ipfs_connector.embedded.pin_timeout': '2s' })
+    lone = await crdt.addPeer({ consensus: 'crdt' })
+    lone.start()
+    ;[browser] = await Promise.all([openBrowser(), cluster.startFixed(), lone.ready()])
+    page = await browser.newPage({ viewport: { width: 1280, height: 900 } })
+    page.setDefaultTimeout(20_000)
+    page.on('pageerror', (err) => errors.push(err.message))
+    const options = new URLSearchParams({
+      ...{ name: REPORT, 'meta-a=b': 'one\r\ntwo', 'expire-at': '2099-01-02T03:04:05Z', replication: '3' },
+      origins: `/ip4/127.0.0.1/tcp/${last.setup.ports.swarm}/p2p/${last.id}`,
+    })
+    report = await addText(first, 'report', 'report', `&cid-version=1&${options}`)
+    await pin(first, cidOf('lost'), '?name=holiday-videos-2019.tar&replication=1')
+    for (let i = 0; i < LOGS; i++) await addText(first, 'log', `log ${i}`, `&name=postgres-wal-${i}.gz&replication=1`)
+    await pinnedEverywhere(first, report, peers)
+  })
+
+  afterAll(async () => {
+    await browser?.close()
+    await Promise.all([cluster, crdt].map((each) => each?.[Symbol.asyncDispose]()))
+  })
+
+  it('keeps the focus while searching, and exports and copies what matches', async () => {
+    await open('pins')
+    await type('Search pins', 'quar')
+    await see(/^1 pin$/)
+    await page.keyboard.type('terly')
+    await page.waitForURL(/search=quarterly/)
+    await see('\\u202egpj.exe')
+    expect(await exported()).toEqual([
+      expect.stringContaining(`"${report}","'=Quarterly report, ""final"" \\u202egpj.exe",6,`),
+    ])
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: /^Copy CID of =Quarterly/ }).click()
+    await see('Copied.')
+    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(report)
+  })
+
+  it('unpins exactly the pins that matched, and undoes that from the history after a preview', async () => {
+    await field('Select all loaded pins').check()
+    await see('1 selected')
+    await type('Search pins', 'postgres')
+    await see('100 pins so far')
+    expect(await page.locator('.selection').count()).toBe(0)
+    expect(await exported()).toHaveLength(LOGS)
+    await field('Select all loaded pins').check()
+    await expectAccessible()
+    await press('Select all that match')
+    await see(`${LOGS} selected`)
+    await press('Unpin')
+    await see(`Unpin ${LOGS} pins?`)
+    const late = await addText(first, 'log', 'late', '&name=postgres-late&replication=1')
+    await press('Unpin')
+    await see(`Unpinned ${LOGS} pins.`)
+    expect(await allocations(first, '?search=postgres')).toEqual(new Set([late]))
+
+    await page.getByRole('link', { name: 'History' }).click()
+    await see('content kept until')
+    await expectAccessible()
+    await page
+      .getByRole('button', { name: /^Undo operation/ })
+      .first()
+      .click()
+    await see(`${LOGS} pins will be pinned again.`)
+    await expectAccessible()
+    expect((await allocations(first, '?search=postgres')).size).toBe(1)
+    await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click()
+    await see(`Restored ${LOGS} pins.`)
+    expect((await allocations(first, '?search=postgres')).size).toBe(LOGS + 1)
+  })
+
+  it('changes only the edited field, and verifies a pin', async () => {
+    const before = await json(`/allocations/${report}`)
+    await open(`pins/${report}`)
+    await press('Edit')
+    await type('Name', 'Quarterly report 2026, audited.pdf')
+    await see('Will be allocated to')
+    await expectAccessible()
+    await page.keyboard.press('Enter')
+    await see('Options changed')
+    const changed = { name: 'Quarterly report 2026, audited.pdf', timestamp: expect.any(String) }
+    expect(await json(`/allocations/${report}`)).toEqual({ ...before, ...changed })
+    await press('Verify')
+    await see('Intact on 3 peers')
+    await expectAccessible()
+  })
+
+  it('keeps the options of a CID that is pinned or uploaded again', async () => {
+    const before = await json(`/allocations/${report}`)
+    await open('pins')
+    await press('Pin')
+    await type(/^Content/, report)
+    // Submit before the preview has arrived.
+    await page.keyboard.press('Enter')
+    await see('This CID is already pinned as Quarterly report')
+    await expectAccessible()
+    await press('Cancel')
+    await open('add')
+    await upload('report')
+    await see('This content was already pinned.')
+    expect(await json(`/allocations/${report}`)).toEqual(before)
+    await press('Add more')
+  })
+
+  it('makes a direct pin recursive when its content is uploaded', async () => {
+    await pin(first, cidOf('direct'), '?mode=direct&name=direct&replication=1')
+    await upload('direct')
+    await see('This content was already pinned.')
+    expect(await json(`/allocations/${cidOf('direct')}`)).toMatchObject({ name: 'direct', mode: 'recursive' })
+    await press('Add more')
+  })
+
+  it('uploads with options', async () => {
+    await page.getByText(/^Options/).click()
+    await type('Pin name', 'site')
+    await page.getByLabel('Replication factor').selectOption('Custom')
+    await type('Maximum', '2')
+    await page.getByLabel('Expires').fill('2099-01-02T03:04')
+    await type('Metadata key 1', 'team')
+    await page.keyboard.press('Tab')
+    await page.keyboard.type('web=1')
+    await page.getByLabel('CID version').selectOption('0')
+    await expectAccessible()
+    await upload('site')
+    await see(/^Pinned$/)
+    expect(await json('/allocations?name=site')).toMatchObject({
+      ...{ cid: expect.stringMatching(/^Qm/), expire_at: expect.stringMatching(/^2099/), metadata: { team: 'web=1' } },
+      ...{ replication_factor_min: 2, replication_factor_max: 2 },
+    })
+  })
+
+  it('shows the attempts and the next retry of a failed pin', async () => {
+    await open(`pins/${cidOf('lost')}`)
+    await see(/\d+ attempts?, next retry in/)
+    await expectAccessible()
+  })
+
+  it('lists only the first of 100 peers, with the failed one on top', async () => {
+    const explained = await json(`/pins/${cidOf('lost')}/explain`)
+    const real = explained.peers as { allocated: boolean }[]
+    const remote = real.find(({ allocated }) => !allocated)
+    const others = Array.from({ length: 97 }, (_, i) => ({ ...remote, peer: `id${i}`, peername: `edge-${i}` }))
+    await page.route('**/explain', (route) => route.fulfill({ json: { ...explained, peers: [...others, ...real] } }))
+    await page.reload()
+    await see('Show all 100 peers')
+    expect(await page.locator('.holder').count()).toBe(8)
+    expect(await page.locator('.holder > a').first().textContent()).toMatch(/^peer/)
+    await press('Show all 100 peers')
+    await see('edge-96')
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
+  it('is amber with a peer down, still serves the content, and is calm during maintenance', async () => {
+    await last.kill()
+    await open('pins?search=quarterly&state=under-replicated')
+    await page.locator('.badge.warn', { hasText: '2 of 3 pinned, 1 peer unreachable' }).waitFor()
+    expect(await exported()).toEqual([expect.stringContaining('"2099-01-02T03:04:05Z",3,3')])
+    await page.getByRole('link', { name: /^Quarterly/ }).click()
+    await see('This peer or its IPFS node is unreachable.')
+    const [download] = await Promise.all([page.waitForEvent('download'), page.locator('.files a').click()])
+    expect(readFileSync(await download.path(), 'utf8')).toBe('report')
+    await expectAccessible()
+    await first.ctlOk('peers', 'maintenance', last.id)
+    await page.reload()
+    await page.locator('.badge.ok', { hasText: '2 of 3 pinned, 1 in maintenance' }).waitFor()
+    expect(await page.locator('main .badge:is(.warn, .bad)').count()).toBe(0)
+  })
+
+  it('uploads, edits and undoes in crdt mode', async () => {
+    await open('add', lone)
+    await upload('crdt')
+    await page.getByRole('link', { name: 'View pin' }).click()
+    await press('Edit')
+    await type('Name', 'renamed')
+    await press('Save')
+    await see('Options changed')
+    await unpin(lone, cidOf('crdt'))
+    await open('history', lone)
+    await page.getByRole('listitem').filter({ hasText: 'Unpinned 1 pin' }).getByRole('button').click()
+    await see('1 pin will be pinned again.')
+    await press('Undo')
+    await see('Restored 1 pin.')
+    expect(await allocations(lone, '?name=renamed')).toEqual(new Set([cidOf('crdt')]))
+  })
+
+  it('has no script errors', () => expect(errors).toEqual([]))
+})
