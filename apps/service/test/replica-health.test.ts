@@ -1,5 +1,5 @@
-import { pinOf, TrackerStatus } from '@cluster/interface'
-import { FAKE_PEER_ID, FakeClusterApi, fakeReadyStatus, VirtualClock } from '@cluster/testkit'
+import { nanosOf, type PeerWork, pinOf, TrackerStatus } from '@cluster/interface'
+import { FAKE_PEER_ID, FakeClusterApi, fakeReadyStatus, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { Registry } from 'prom-client'
 import { expect, it } from 'vitest'
 import { findingLine } from '../src/doctor/finding.ts'
@@ -9,12 +9,14 @@ import { registerPinGauges } from '../src/metrics/pin-gauges.ts'
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 function scraped() {
-  const cluster = new FakeClusterApi({ clock: new VirtualClock() })
+  const clock = new VirtualClock(Date.UTC(2026, 0))
+  const work: PeerWork = { queued: 0, pinning: 0, failed: 2, unpinning: 0, oldest: nanosOf(clock.now()) }
+  const cluster = Object.assign(new FakeClusterApi({ clock }), { work: async () => work })
   const registry = new Registry()
-  registerPinGauges(registry, { cluster, state: { count: 9 } })
+  registerPinGauges(registry, { cluster, clock, logger: new MemoryLogger(), state: { count: 9 } })
   const samples = async (names: RegExp) =>
     (await registry.metrics()).split('\n').filter((line) => !line.startsWith('#') && names.test(line))
-  return { cluster, samples }
+  return { cluster, clock, samples }
 }
 
 it('the replica gauges have no sample before the first count, and current values afterwards', async () => {
@@ -44,6 +46,19 @@ it('the first scrape after a pin has failed counts it, in one pass over the stat
   cluster.calls.length = 0
   expect(await samples(/pin_error/)).toEqual(['ipfscluster_pins_pin_error 1'])
   expect(cluster.calls).toHaveLength(1)
+})
+
+it.each([
+  ['fails', () => Promise.reject(new Error('diverged'))],
+  ['hangs', () => new Promise<never>(() => {})],
+])('a scrape omits only the gauges whose source %s', async (_, next) => {
+  const { cluster, clock, samples } = scraped()
+  await clock.advance(5_000)
+  expect(await samples(/oldest/)).toEqual(['ipfscluster_pins_oldest_wait_seconds 5'])
+  cluster.statusAll = () => ({ [Symbol.asyncIterator]: () => ({ next }) })
+  const scraping = samples(/pin_error|failing/)
+  await clock.advance(9_000)
+  expect(await scraping).toEqual(['ipfscluster_pins_failing 2'])
 })
 
 it.each([

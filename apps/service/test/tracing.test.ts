@@ -2,8 +2,11 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { Stops, systemClock } from '@cluster/runtime'
 import { MemoryLogger } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import type { ServiceConfig } from '../src/config/schema.ts'
+import { tracingOf } from '../src/peer/observability.ts'
 import { OtlpTracing } from '../src/tracing/otlp-tracing.ts'
 import { tracingInit, tracingSection } from '../src/tracing/section.ts'
 
@@ -11,9 +14,9 @@ const SAMPLED = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
 
 /** Traces one request, and returns what a collector receives. `URL` in a variable stands for that collector. */
 async function exported(env: Record<string, string>, traceparent?: string) {
-  const received: { path: string | undefined; body: string }[] = []
+  const received: { path: string | undefined; body: string; key: unknown }[] = []
   const collector = createServer(async (request, response) => {
-    received.push({ path: request.url, body: await text(request) })
+    received.push({ path: request.url, body: await text(request), key: request.headers['x-key'] })
     response.end('{}')
   }).listen(0, '127.0.0.1')
   onTestFinished(() => {
@@ -48,6 +51,23 @@ it.each([
 it('only a parent-based sampler follows the caller', async () => {
   expect(await exported({ OTEL_TRACES_SAMPLER: 'always_off' }, SAMPLED)).toHaveLength(0)
   expect(await exported({ OTEL_TRACES_SAMPLER: 'parentbased_always_off' }, SAMPLED)).toHaveLength(1)
+})
+
+it('OTEL_EXPORTER_OTLP_HEADERS adds headers', async () => {
+  expect(await exported({ OTEL_EXPORTER_OTLP_HEADERS: 'x-key=a%20b' })).toMatchObject([{ key: 'a b' }])
+})
+
+it.each([
+  ['TRUE', false],
+  ['false', true],
+])('with OTEL_SDK_DISABLED=%s, tracing is enabled: %s', async (value, isEnabled) => {
+  const stops = new Stops()
+  vi.stubEnv('OTEL_SDK_DISABLED', value)
+  onTestFinished(() => stops.run().finally(() => vi.unstubAllEnvs()))
+  const tracing = tracingSection.parse({ ...tracingInit, enable_tracing: true })
+  const config = { observations: { tracing }, cluster: { peername: 'one' } } as ServiceConfig
+  const options = { config, identity: { id: 'peer' }, clock: systemClock, logger: new MemoryLogger() }
+  expect((await tracingOf(options, stops)) !== undefined).toBe(isEnabled)
 })
 
 it('the variables name the service and add attributes', async () => {

@@ -49,6 +49,8 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
   expect((await late.service(['status'])).stdout).toMatch(/^READY; crdt; 2 of 2 peers up; synced at height/)
   const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
   expect(metrics).toMatch(/^ipfscluster_crdt_synced 1$/m)
+  expect(metrics).toMatch(/^ipfscluster_peer_ready 1$/m)
+  expect(metrics).toMatch(/^ipfscluster_ipfs_up 1$/m)
   expect(metrics).not.toContain('ipfscluster_raft')
 
   // `late` trusts `first`, but not the reverse. The last pin arrives after the writes of `late` were sent.

@@ -35,12 +35,13 @@ it("a peer exports Go's metrics and all those used by the alerts, the dashboard 
     expect(text).toMatch(/route="\/add",status="200"/)
     expect(text).toMatch(/^ipfscluster_raft_commit_duration_seconds_count [1-9]/m)
   })
-  const served = new Set([...(await scrape()).matchAll(/^([a-z0-9_]+)[ {]/gm)].map(([, name]) => name))
+  // Some metrics have no sample on a healthy peer, but all have a type.
+  const served = new Set([...(await scrape()).matchAll(/^(?:# TYPE )?([a-z0-9_]+)[ {]/gm)].map(([, name]) => name))
   const files = ['monitoring/alerts.yaml', 'monitoring/dashboard.json'].map((file) =>
     readFileSync(join(FOLDER, file), 'utf8'),
   )
   // crdt.test.ts checks the metrics of crdt peers.
-  const named = files.flatMap((text) => text.match(/\b(ipfscluster(?!_crdt)|process|nodejs)_[a-z0-9_]+/g) ?? [])
+  const named = files.flatMap((text) => text.match(/(?<![\w:])(ipfscluster(?!_crdt)|process|nodejs)_[a-z0-9_]+/g) ?? [])
   expect(named.length).toBeGreaterThan(20)
   for (const name of [...GO.split(' ').map((name) => `ipfscluster_${name}`), ...named]) expect(served).toContain(name)
 })

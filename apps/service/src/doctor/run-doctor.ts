@@ -5,6 +5,7 @@ import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../dae
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { Levels, LineLogger } from '../logging.ts'
 import { checkApiAccess } from './api-users.ts'
+import { checkBackups } from './backups.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
 import {
   checkConfig,
@@ -76,6 +77,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
     const status = pid === undefined ? undefined : await runningStatusOf(config)
     yield* checkQuorum(config, { id: identity.value.id, isMember: newPeer === undefined, status }, dials)
   }
+  yield* await checkBackups(config, folder, systemClock)
   yield* await checkIpfs(config, silent)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
 }

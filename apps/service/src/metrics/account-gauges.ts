@@ -1,37 +1,28 @@
 import { type Account, type ClusterApi, QUOTA_NAMES, REQUEST_STATUSES } from '@cluster/interface'
-import { Gauge, type Registry } from 'prom-client'
-
-type Sample = readonly [value: number, labels?: Readonly<Record<string, string>>]
+import type { Registry } from 'prom-client'
+import { derived, gaugesIn, perScrape, type Sample, type ScrapeDeps } from './gauges.ts'
 
 /** Registers the usage and the quotas of all accounts. Every peer reports the same values. */
-export function registerAccountGauges(registry: Registry, cluster: Pick<ClusterApi, 'accounts' | 'peerStatus'>): void {
-  let listing: Promise<readonly Account[]> | undefined
-  // The gauges of one scrape share a listing. A peer that is not ready would make the scrape wait.
-  const accounts = () => {
-    if (!cluster.accounts?.isEnabled || !cluster.peerStatus().ready) return []
-    listing ??= cluster.accounts.list().finally(() => {
-      listing = undefined
-    })
-    return listing
-  }
+export function registerAccountGauges(
+  registry: Registry,
+  cluster: Pick<ClusterApi, 'accounts' | 'peerStatus'>,
+  deps: ScrapeDeps,
+): void {
+  // A peer that is not ready would make the scrape wait.
+  const accounts = perScrape(deps, async () =>
+    cluster.accounts?.isEnabled && cluster.peerStatus().ready ? cluster.accounts.list() : [],
+  )
   const gauge = (
     name: string,
     help: string,
     labels: readonly string[],
     samples: (account: Account) => readonly Sample[],
-  ) =>
-    new Gauge({
-      name: `ipfscluster_account_${name}`,
-      help,
-      labelNames: ['account', ...labels],
-      registers: [registry],
-      async collect() {
-        const all = await accounts()
-        this.reset()
-        for (const account of all)
-          for (const [value, more] of samples(account)) this.set({ account: account.name, ...more }, value)
-      },
-    })
+  ) => {
+    const labelled = (account: Account) =>
+      samples(account).map(([value, more]): Sample => [value, { account: account.name, ...more }])
+    const read = derived(accounts, (all) => all.flatMap(labelled))
+    gaugesIn(registry)(`account_${name}`, help, read, ['account', ...labels])
+  }
   gauge('pins', 'Pin requests that count towards the quota of an account', [], ({ usage }) => [[usage.pins]])
   gauge('used_bytes', 'Size of the content that an account requests', [], ({ usage }) => [[usage.bytes]])
   gauge('requests', 'Pin requests of an account, by status', ['status'], ({ usage }) =>

@@ -1,12 +1,14 @@
 import type { ComposedPeer, Peer } from '@cluster/core'
 import type { Host } from '@cluster/host'
-import { type IpfsConnector, PEER_ROLES } from '@cluster/interface'
+import { type IpfsConnector, PEER_ROLES, type PeerId } from '@cluster/interface'
 import type { RequestRecord } from '@cluster/rest-api'
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
+import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client'
 import { registerAccountGauges } from './account-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerFactGauges } from './fact-gauges.ts'
 import type { DaemonFacts } from './facts.ts'
+import { gaugesIn, type ScrapeDeps } from './gauges.ts'
+import { registerMemberGauges } from './member-gauges.ts'
 import { registerPinGauges } from './pin-gauges.ts'
 
 /**
@@ -15,6 +17,9 @@ import { registerPinGauges } from './pin-gauges.ts'
  */
 export class PeerMetrics {
   readonly #registry = new Registry()
+  readonly #gauge = gaugesIn(this.#registry)
+  readonly #deps: ScrapeDeps
+  #cluster: Peer['cluster'] | undefined
   #counts: IpfsCounts | undefined
   #elections = 0
   readonly #requests = new Histogram({
@@ -31,6 +36,17 @@ export class PeerMetrics {
     buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 2, 10],
     registers: [],
   })
+
+  /** Registers the metrics that exist while the peer is still opening its state or joining. */
+  constructor({ self, version, ...deps }: { readonly self: PeerId; readonly version: string } & ScrapeDeps) {
+    this.#deps = deps
+    collectDefaultMetrics({ register: this.#registry })
+    const labels = { peer_id: self, version }
+    this.#gauge('peer_info', 'The ID and the version of this peer', () => [[1, labels]], Object.keys(labels))
+    this.#gauge('peer_ready', '1 if this peer is ready, otherwise 0', () =>
+      Number(this.#cluster?.peerStatus().ready ?? false),
+    )
+  }
 
   /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string> {
@@ -55,10 +71,11 @@ export class PeerMetrics {
 
   /** Registers the metrics of the peer. Call this once, after the peer has been created. */
   follow({ cluster, session }: Peer, host: Pick<Host, 'getConnections' | 'peerId'>, facts: DaemonFacts): void {
-    registerFactGauges(this.#registry, facts)
-    collectDefaultMetrics({ register: this.#registry })
-    registerPinGauges(this.#registry, { state: session.pinset, cluster })
-    registerAccountGauges(this.#registry, cluster)
+    this.#cluster = cluster
+    registerFactGauges(this.#registry, facts, this.#deps)
+    registerPinGauges(this.#registry, { ...this.#deps, state: session.pinset, cluster })
+    registerAccountGauges(this.#registry, cluster, this.#deps)
+    registerMemberGauges(this.#registry, cluster)
     this.#ipfs(cluster, host.peerId.toString())
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
     this.#gauge('network_streams', 'Open streams on connections to other peers', () =>
@@ -128,28 +145,31 @@ export class PeerMetrics {
       const { role, leaderContactMs } = raft.status()
       return role === 'leader' ? 0 : leaderContactMs / 1000
     })
-    this.#counter('raft_elections', 'Leader elections observed by this peer', () => this.#elections)
-    new Gauge({
-      name: 'ipfscluster_raft_role',
-      help: 'Raft role of this peer: 1 for the current role, 0 for the others',
-      labelNames: ['role'],
-      registers: [this.#registry],
-      collect() {
-        const { role: current } = cluster.peerStatus()
-        for (const role of PEER_ROLES) if (role !== 'peer') this.set({ role }, role === current ? 1 : 0)
+    this.#counter('raft_elections_total', 'Leader elections observed by this peer', () => this.#elections)
+    this.#counter('raft_elections', 'Deprecated: use ipfscluster_raft_elections_total', () => this.#elections)
+    const status = () => cluster.peerStatus()
+    this.#gauge('raft_has_leader', '1 if this peer knows a leader, otherwise 0', () =>
+      Number(status().leader !== undefined),
+    )
+    this.#gauge(
+      'raft_role',
+      'Raft role of this peer: 1 for the current role, 0 for the others',
+      () => {
+        const { role: current } = status()
+        return PEER_ROLES.filter((role) => role !== 'peer').map((role) => [Number(role === current), { role }])
       },
-    })
-  }
-
-  #gauge(name: string, help: string, value: () => number | Promise<number>): void {
-    new Gauge({
-      name: `ipfscluster_${name}`,
-      help,
-      registers: [this.#registry],
-      async collect() {
-        this.set(await value())
-      },
-    })
+      ['role'],
+    )
+    this.#gauge(
+      'pinset_diverged',
+      '1 if this peer is out of service because its pinset differs from that of the majority',
+      () => Number(status().diverged !== undefined),
+    )
+    this.#gauge(
+      'pinset_differing_peers',
+      'Peers whose pinset differs from that of this peer at the same log index',
+      () => status().differsFrom?.length ?? 0,
+    )
   }
 
   #counter(name: string, help: string, value: () => number): void {

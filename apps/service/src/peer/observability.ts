@@ -1,4 +1,4 @@
-import type { Logger, PeerId, Tracing } from '@cluster/interface'
+import type { Clock, Logger, PeerId, Tracing } from '@cluster/interface'
 import type { Stops } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
 import type { ServiceConfig } from '../config/schema.ts'
@@ -8,6 +8,7 @@ import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 interface Options {
   readonly config: ServiceConfig
   readonly identity: { readonly id: PeerId }
+  readonly clock: Clock
   readonly logger: Logger
 }
 
@@ -26,12 +27,15 @@ export async function tracingOf({ config, identity, logger }: Options, stops: St
   return otlp
 }
 
-export async function metricsOf({ config, logger }: Options, stops: Stops): Promise<PeerMetrics | undefined> {
+export async function metricsOf(
+  { config, identity, clock, logger }: Options,
+  stops: Stops,
+): Promise<PeerMetrics | undefined> {
   const { enable_stats: isEnabled, prometheus_endpoint: address } = config.observations.metrics
   if (!isEnabled) return undefined
   // Load the Prometheus client only if metrics are enabled.
   const { PeerMetrics } = await import('../metrics/peer-metrics.ts')
-  const metrics = new PeerMetrics()
+  const metrics = new PeerMetrics({ self: identity.id, version: pjson.version, clock, logger: logger.child('cluster') })
   stops.add(await serveMetrics(metrics, address, logger.child('cluster')))
   return metrics
 }

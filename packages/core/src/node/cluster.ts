@@ -32,6 +32,7 @@ import type {
   PeerOverview,
   PeerRemoval,
   PeerStatus,
+  PeerWork,
   Pin,
   PinExplanation,
   PinListOptions,
@@ -310,6 +311,16 @@ export class Cluster implements ClusterApi, Startable {
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
     return this.#services.status.overview(options)
+  }
+
+  /** The peers whose ping has expired. Unlike `overview`, this calls none of them. */
+  unreachablePeers(): readonly PeerId[] {
+    return this.#services.status.unreachablePeers()
+  }
+
+  /** Counts this peer's pending IPFS operations. */
+  work(): Promise<PeerWork> {
+    return this.#services.status.work()
   }
 
   /** This peer's reply to another peer's overview request. */

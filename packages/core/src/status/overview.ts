@@ -31,7 +31,7 @@ export interface OverviewDeps {
   readonly tracker: Pick<ControlledTracker, 'work'>
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
   readonly ipfs: IpfsConnector
-  readonly monitor: Pick<Monitor, 'latestOf'> & { absent(): readonly PeerId[] }
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly clock: Clock
@@ -100,10 +100,9 @@ export class Overview {
     const members = [...peerSet.storagePeers()].sort()
     for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
       found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
-    // Without a membership, a peer that goes offline would just disappear.
-    const { monitor, adminStates } = this.#deps
+    const { adminStates } = this.#deps
     const inMaintenance = adminStates.list().flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? [peer] : []))
-    const absent = [...monitor.absent().filter((peer) => !adminStates.has('drain', peer)), ...inMaintenance]
+    const absent = [...this.#absent(), ...inMaintenance]
     const peers = [...new Set([...members, ...absent])].map((peer) => ({
       ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
       state: peerStateOf(this.#deps, peer),
@@ -114,6 +113,19 @@ export class Overview {
       scarcePins: status?.scarcePins ?? 0,
       peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
     }
+  }
+
+  /** The peers whose ping has expired. Empty until this peer exchanges pings, which it does once it has been ready. */
+  unreachablePeers(): readonly PeerId[] {
+    const { self, peerSet, monitor } = this.#deps
+    const alive = new Set(monitor.latest('ping').map(({ peer }) => peer))
+    return alive.has(self) ? [...peerSet.storagePeers(), ...this.#absent()].filter((peer) => !alive.has(peer)) : []
+  }
+
+  /** Without a membership, a peer that goes offline would just disappear. */
+  #absent(): readonly PeerId[] {
+    const { monitor, adminStates } = this.#deps
+    return monitor.absent().filter((peer) => !adminStates.has('drain', peer))
   }
 
   /** Fallback for a peer that does not support the overview call: requests only its identity. */

@@ -7,9 +7,11 @@ import {
   type GlobalPinInfo,
   isAllocatedTo,
   isEverywhere,
+  type PeerId,
   type PeerOverview,
   type PeerSet,
   type PeerStatus,
+  type PeerWork,
   type Pin,
   type PinExplanation,
   replicationStatusOf,
@@ -107,6 +109,14 @@ export class StatusService {
 
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {
     return this.#overview.here(this.ofPeer(), options)
+  }
+
+  unreachablePeers(): readonly PeerId[] {
+    return this.#overview.unreachablePeers()
+  }
+
+  work(): Promise<PeerWork> {
+    return this.#deps.tracker.work()
   }
 
   /** All current alerts, newest first. */
