@@ -3,6 +3,7 @@ import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES, type PeerId } from '@cluster/interface'
 import type { RequestRecord } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client'
+import type { WebhookCounts } from '../webhooks/dispatcher.ts'
 import { registerAccountGauges } from './account-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerFactGauges } from './fact-gauges.ts'
@@ -10,6 +11,7 @@ import type { DaemonFacts } from './facts.ts'
 import { gaugesIn, type ScrapeDeps } from './gauges.ts'
 import { registerMemberGauges } from './member-gauges.ts'
 import { registerPinGauges } from './pin-gauges.ts'
+import { registerWebhookMetrics } from './webhook-metrics.ts'
 
 /**
  * A peer's Prometheus metrics. They include the metrics that a Go peer exports, under the same names, and some
@@ -101,6 +103,10 @@ export class PeerMetrics {
         return Number(own?.weight ?? 0)
       },
     )
+  }
+
+  followWebhooks(counts: () => readonly WebhookCounts[]): void {
+    registerWebhookMetrics(this.#registry, counts)
   }
 
   /** Registers the metrics that only a crdt peer has. */

@@ -18,6 +18,7 @@ import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { accountsMarkerOf } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
+import { Webhooks } from '../webhooks/webhooks.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
@@ -105,6 +106,8 @@ async function startDaemonPeer(
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
+  const webhooks = new Webhooks({ ...options, network, facts })
+  observers.add(() => webhooks.close())
   const early = lateAccounts(accountsMarkerOf(modeOf(config).folder), logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
@@ -132,7 +135,7 @@ async function startDaemonPeer(
     logger,
     network,
     pubsub: new HostPubSub(network.host),
-    host: { ...hostInfoOf(options, network, apis), invitations: inviter },
+    host: { ...hostInfoOf(options, network, apis), invitations: inviter, webhooks: (text) => webhooks.answer(text) },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     onRemoved: ipfs.whenUnneeded,
@@ -146,11 +149,14 @@ async function startDaemonPeer(
       },
       async stop() {
         listening.abort(new ClusterError('STOPPED', {}))
+        await webhooks.stop()
         await inviter.close()
         await apis.stop()
       },
     },
   })
+  await webhooks.start(peer)
+  metrics?.followWebhooks(() => webhooks.counts())
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
   early.open(peer.cluster.accounts, peer.ready)

@@ -10,6 +10,7 @@ import {
 import type { Capacity } from '../capacity/capacity.ts'
 import { onlyFollows } from '../common/consensus.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
+import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
 import type { SwarmLinks } from '../peers/swarms.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -31,6 +32,7 @@ export interface LocalPeerDeps {
   readonly ipfs: IpfsConnector
   readonly intake: BlockIntake
   readonly links: Pick<SwarmLinks, 'connectTo'>
+  readonly host: Pick<HostInfo, 'webhooks'>
 }
 
 /** Implements the RPC methods that other peers call on this one. */
@@ -94,6 +96,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
         ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
         : content.collectHere(options),
     progress: (questions, options) => services.accounts.progress.report(questions, options),
+    webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),

@@ -30,6 +30,8 @@ export interface HostInfo {
   log?(): readonly string[]
   /** The settings of this peer, without secrets. */
   config?(): readonly ConfigValue[]
+  /** Answers another peer's question about webhook events. */
+  webhooks?(question: string): string
 }
 
 export interface PeersDeps {

@@ -337,6 +337,15 @@ export const peerMethods = defineMethods({
     argBytesMax: SIZES_BYTES_MAX,
     replyBytesMax: SIZES_BYTES_MAX,
   }),
+  /** Asks which webhook events the peer takes care of. The daemon defines the texts; without webhooks, the reply is empty. */
+  'Cluster.Webhooks': unary({
+    as: 'webhooks',
+    arg: text(),
+    reply: text(),
+    access: 'trusted',
+    argBytesMax: 16 << 10,
+    replyBytesMax: 16 << 10,
+  }),
   /** Returns the cluster ID, if known, for a peer that is about to join. */
   'Consensus.ClusterID': unary({
     ...small,

@@ -5,6 +5,7 @@ import { about, multiaddress, refuseKey } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { backupKeys } from '../../backup/section.ts'
 import { parseLevels } from '../../logging.ts'
+import { webhookKeys } from '../../webhooks/section.ts'
 
 const peer = clusterKeys.shape
 const host = hostKeys.shape
@@ -56,6 +57,7 @@ const keys = z.strictObject({
     '`--loglevel` and `IPFS_CLUSTER_LOG_LEVEL` take precedence.',
   ),
   ...backupKeys.shape,
+  ...webhookKeys.shape,
   peerstore_file: about(
     z.string().meta({ hidden: true }).prefault('peerstore'),
     'File that stores the addresses of the other peers, relative to the configuration directory.',

@@ -1,0 +1,120 @@
+import type { Peer } from '@cluster/core'
+import { type Clock, millisOf, type PeerId } from '@cluster/interface'
+import type { DaemonFacts } from '../metrics/facts.ts'
+import type { Condition, Conditions } from './alerts.ts'
+
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
+const DAY = 24 * HOUR
+
+type Rule = Pick<Condition, 'severity' | 'forMs'> & { readonly isShared?: true }
+
+/**
+ * The names, severities and thresholds are those of docs/operations/monitoring/alerts.yaml. `forMs` is set for
+ * conditions that are normal for a while.
+ */
+export const RULES = {
+  ClusterPeerDown: { severity: 'warning', isShared: true },
+  ClusterWithoutLeader: { severity: 'critical', isShared: true },
+  ClusterNoFailureTolerated: { severity: 'warning', isShared: true, forMs: 15 * MINUTE },
+  ClusterPinsUnavailable: { severity: 'critical', isShared: true, forMs: 15 * MINUTE },
+  ClusterPinsScarce: { severity: 'warning', isShared: true, forMs: 30 * MINUTE },
+  ClusterPeerNotReady: { severity: 'warning', forMs: 30 * MINUTE },
+  ClusterPinsetDiverged: { severity: 'critical' },
+  ClusterPeerNotSynced: { severity: 'warning', forMs: 30 * MINUTE },
+  ClusterIpfsDown: { severity: 'warning' },
+  ClusterPinsFail: { severity: 'warning', forMs: HOUR },
+  ClusterPinsWait: { severity: 'warning', forMs: HOUR },
+  ClusterDiskSpaceLow: { severity: 'warning' },
+  ClusterBackupFailing: { severity: 'warning' },
+  ClusterBackupTooOld: { severity: 'warning', forMs: 30 * MINUTE },
+  ClusterCertificateExpiring: { severity: 'warning' },
+} as const satisfies Record<string, Rule>
+type Name = keyof typeof RULES
+
+export interface ConditionsDeps {
+  readonly self: PeerId
+  readonly peername: string
+  readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work'>
+  readonly facts: Pick<DaemonFacts, 'ipfs' | 'backup' | 'certificates'>
+  memberCount(): number
+  readonly clock: Clock
+}
+
+class Findings implements Conditions {
+  readonly present: Condition[] = []
+  readonly unknown: Name[] = []
+
+  add(name: Name, summary: string, about: Pick<Condition, 'peer' | 'instance'> = {}): void {
+    const runbook = `docs/operations/runbook.md#${name.toLowerCase()}`
+    this.present.push({ name, summary, runbook, isShared: false, ...RULES[name], ...about })
+  }
+}
+
+/** Lists the failures that this peer sees. It calls no other peer. */
+export async function conditionsOf(deps: ConditionsDeps): Promise<Conditions> {
+  const found = new Findings()
+  const states = deps.cluster.adminStates()
+  const inMaintenance = new Set(states.flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? peer : [])))
+  await ofPeer(deps, found, inMaintenance.has(deps.self))
+  ofCluster(deps, found, inMaintenance)
+  return found
+}
+
+function ofCluster(
+  { cluster, memberCount }: ConditionsDeps,
+  found: Findings,
+  inMaintenance: ReadonlySet<PeerId>,
+): void {
+  const { ready, leader, quorum, sync, replicas, diverged } = cluster.peerStatus()
+  const down = cluster.unreachablePeers().filter((peer) => !inMaintenance.has(peer))
+  for (const peer of down) found.add('ClusterPeerDown', `Peer ${peer} sends no pings.`, { peer })
+  // A peer that has not been ready yet exchanges no pings, so it sees nobody as down.
+  if (!ready && down.length === 0) found.unknown.push('ClusterPeerDown')
+  // A diverged peer has left the log, so it cannot tell whether the others have a leader.
+  if (sync === undefined && leader === undefined && diverged === undefined)
+    found.add('ClusterWithoutLeader', 'The cluster has no leader. Writes fail until a quorum of peers is up.')
+  const isPlanned = inMaintenance.size > 0 && down.length === 0
+  if (leader === undefined) found.unknown.push('ClusterNoFailureTolerated')
+  else if (quorum?.failureTolerance === 0 && memberCount() >= 3 && !isPlanned)
+    found.add('ClusterNoFailureTolerated', 'If one more voter fails, writes stop.')
+  if (replicas === undefined) found.unknown.push('ClusterPinsUnavailable', 'ClusterPinsScarce')
+  if (replicas?.unavailable)
+    found.add('ClusterPinsUnavailable', `Pins without a confirmed replica: ${replicas.unavailable}.`)
+  if (replicas?.underReplicated) found.add('ClusterPinsScarce', `Under-replicated pins: ${replicas.underReplicated}.`)
+}
+
+async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: boolean): Promise<void> {
+  const { self, peername, cluster, facts, clock } = deps
+  const [{ error, storage }, backup, work] = await Promise.all([
+    facts.ipfs(),
+    facts.backup(),
+    // This reads the disk, whose failure must not silence the other alerts.
+    cluster.work().catch(() => undefined),
+  ])
+  const { ready, sync, diverged, differsFrom } = cluster.peerStatus()
+  const now = clock.now()
+  const add = (name: Name, what: string, instance?: string) =>
+    found.add(name, `${peername}: ${what}`, { peer: self, instance })
+  if (!ready && !isInMaintenance) add('ClusterPeerNotReady', 'the peer is running, but not ready.')
+  if (diverged ?? differsFrom) add('ClusterPinsetDiverged', 'the pinset differs from that of other peers.')
+  if (sync !== undefined && sync.state !== 'synced') add('ClusterPeerNotSynced', 'writes of other peers are missing.')
+  if (error !== undefined && !isInMaintenance) add('ClusterIpfsDown', `IPFS is unreachable: ${error}`)
+  if (storage === undefined) found.unknown.push('ClusterDiskSpaceLow')
+  else if (storage.freeBytes < storage.totalBytes / 10)
+    add('ClusterDiskSpaceLow', 'IPFS has less than 10% of its space left.')
+  if (!ready || work === undefined) found.unknown.push('ClusterPinsFail', 'ClusterPinsWait')
+  if (work?.failed) add('ClusterPinsFail', `failing pins: ${work.failed}.`)
+  if (work?.oldest !== undefined && now - millisOf(work.oldest) > 6 * HOUR)
+    add('ClusterPinsWait', 'a pin that is over 6 hours old is still pending.')
+  if (backup?.error !== undefined) add('ClusterBackupFailing', `the last backup failed: ${backup.error}`)
+  if (backup !== undefined && now - (backup.lastSuccessMs ?? 0) > 1.5 * backup.intervalMs)
+    add('ClusterBackupTooOld', 'there is no recent backup.')
+  for (const { api, expiresMs } of facts.certificates())
+    if (expiresMs - now < 14 * DAY)
+      add(
+        'ClusterCertificateExpiring',
+        `the certificate of ${api} is valid until ${new Date(expiresMs).toISOString()}.`,
+        api,
+      )
+}

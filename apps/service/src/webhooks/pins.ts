@@ -1,0 +1,132 @@
+import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
+import type { RemotePeers } from '@cluster/core'
+import {
+  type AbortOptions,
+  type Clock,
+  type ClusterApi,
+  isClusterError,
+  isEverywhere,
+  type Logger,
+  millisOf,
+  type PeerId,
+  type Pin,
+  PinType,
+  type RowWrite,
+  type StateReader,
+  TrackerStatus,
+} from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import { eventId, eventOf, type WebhookEvent } from './events.ts'
+import type { Outcome } from './outbox.ts'
+
+export interface PinsDeps {
+  readonly pinset: Pick<StateReader, 'get'>
+  readonly cluster: Pick<ClusterApi, 'status'>
+  /** Also answers for this peer. */
+  readonly remote: Required<Pick<RemotePeers, 'progress' | 'status'>>
+  /** The peers that are up. */
+  live(): readonly PeerId[]
+  isTrusted(peer: PeerId): boolean
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+const TIMEOUT_MS = 5_000
+
+/** Peers store the timestamp in whole seconds. */
+const subjectOf = ({ cid, timestamp = 0n, mode, replicationFactorMin }: Pin): string =>
+  [cid, Math.floor(millisOf(timestamp) / 1000), mode, replicationFactorMin].join('/')
+
+/** Identifies one version of a pin. */
+export const watchIdOf = (pin: Pin): string => eventId('pin.replicated', subjectOf(pin))
+
+interface Watched {
+  readonly pin: Pin
+  readonly asked: readonly PeerId[]
+  readonly pinned: PeerId[]
+  readonly failed: PeerId[]
+}
+
+/** Asks the allocated peers about their replicas, with one call per peer. */
+export async function observePins(
+  deps: PinsDeps,
+  watches: readonly { readonly id: string; readonly cid: string }[],
+  options: AbortOptions,
+): Promise<readonly Outcome[]> {
+  const live = deps.live()
+  const all = await Promise.all(
+    watches.map(async ({ id, cid }): Promise<Watched | undefined> => {
+      const pin = await deps.pinset.get(cid)
+      if (pin === undefined || watchIdOf(pin) !== id) return undefined
+      const isAsked = (peer: PeerId) => (isEverywhere(pin) ? deps.isTrusted(peer) : pin.allocations.includes(peer))
+      return { pin, asked: pin.type === PinType.meta ? [] : live.filter(isAsked), pinned: [], failed: [] }
+    }),
+  )
+  const askedOf = (peer: PeerId) => all.flatMap((watched) => (watched?.asked.includes(peer) ? watched : []))
+  await Promise.all(live.map((peer) => ask(deps, peer, askedOf(peer), options)))
+  const outcomes: Outcome[] = []
+  for (const watched of all) outcomes.push(watched === undefined ? 'gone' : await outcomeOf(deps, watched, options))
+  return outcomes
+}
+
+/** A peer that does not answer has neither confirmed its replica nor failed. */
+async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], options: AbortOptions): Promise<void> {
+  const { remote, clock, logger } = deps
+  if (all.length === 0) return
+  const questions = all.map(({ pin: { cid, mode } }) => ({ cid, mode }))
+  const call = async (to: AbortOptions) => {
+    try {
+      for (const [i, { status }] of (await remote.progress(peer, questions, to)).entries())
+        if (status === 'pinned' || status === 'failed') all[i]?.[status].push(peer)
+    } catch (err) {
+      if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
+      // Go peers and earlier releases only report one pin at a time.
+      for (const { pin, pinned, failed } of all) {
+        const { status } = await remote.status(peer, pin.cid, to)
+        if (status === TrackerStatus.pinned) pinned.push(peer)
+        if (status === TrackerStatus.pinError) failed.push(peer)
+      }
+    }
+  }
+  await within(clock, TIMEOUT_MS, options, call).catch((err: unknown) => {
+    options.signal?.throwIfAborted()
+    logger.debug('cannot get the progress of pins from a peer', { peer, err })
+  })
+}
+
+async function outcomeOf(deps: PinsDeps, watched: Watched, options: AbortOptions): Promise<Outcome> {
+  const { clock } = deps
+  const { pin, asked, pinned, failed } = watched
+  const { cid, name, metadata } = pin
+  const replicas =
+    pin.type === PinType.meta
+      ? await ofShards(deps, cid, options)
+      : { confirmed: pinned.length, required: Math.max(1, isEverywhere(pin) ? asked.length : pin.replicationFactorMin) }
+  if (replicas === undefined) return undefined
+  const data = { cid, name, metadata, replicas }
+  if (replicas.confirmed >= replicas.required) return eventOf('pin.replicated', subjectOf(pin), clock.now(), data)
+  if (failed.length === 0 || asked.length - failed.length >= replicas.required) return undefined
+  return eventOf('pin.failed', subjectOf(pin), clock.now(), { ...data, failed_peers: failed.toSorted() })
+}
+
+/** Counts the replicas of the least replicated shard. A failure must not hold up the other pins. */
+const ofShards = ({ cluster, clock, logger }: PinsDeps, cid: string, options: AbortOptions) =>
+  within(clock, TIMEOUT_MS, options, (to) => cluster.status(cid, to)).then(
+    ({ replicas }) => replicas,
+    (err: unknown) => void logger.debug('cannot count the replicas of a sharded pin', { cid, err }),
+  )
+
+/** Returns the event for a row of the accounts, if it is a request that has become `pinned` or `failed`. */
+export function requestEventOf(
+  { key, before, value }: RowWrite,
+  now: number,
+): { event: WebhookEvent; createdAt: number } | undefined {
+  if (value === undefined || subjectOfKey(key) !== 'request') return undefined
+  const { account, id, cid, name, metadata, status, size, error, ...request }: StoredRequest = JSON.parse(value)
+  if (status !== 'pinned' && status !== 'failed') return undefined
+  if (before !== undefined && JSON.parse(before).status === status) return undefined
+  const { createdAt, replicationFactorMin } = request
+  const subject = [account, id, createdAt, replicationFactorMin].join('/')
+  const data = { account, request_id: id, cid, name, metadata, size, error }
+  return { event: eventOf(`request.${status}`, subject, now, data), createdAt }
+}

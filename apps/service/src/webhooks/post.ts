@@ -1,0 +1,47 @@
+import { createHmac } from 'node:crypto'
+import { request as httpRequest } from 'node:http'
+import { request as httpsRequest } from 'node:https'
+import type { AbortOptions, Clock } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import pjson from '../../package.json' with { type: 'json' }
+import type { WebhookEvent } from './events.ts'
+import type { Endpoint } from './section.ts'
+
+const TIMEOUT_MS = 15_000
+/** A response is only read so that its connection can be used again. */
+const RESPONSE_BYTES_MAX = 64 << 10
+
+/** Makes one attempt to deliver an event, signed as Standard Webhooks specifies. Throws unless the status is 2xx. */
+export async function post(
+  { url, secret }: Endpoint,
+  { id, body }: Pick<WebhookEvent, 'id' | 'body'>,
+  { clock, ...options }: { readonly clock: Clock } & AbortOptions,
+): Promise<void> {
+  const timestamp = Math.floor(clock.now() / 1000)
+  const key = Buffer.from(secret.slice('whsec_'.length), 'base64')
+  const headers = {
+    'content-type': 'application/json',
+    'user-agent': `ipfs-cluster-typescript/${pjson.version}`,
+    'webhook-id': id,
+    'webhook-timestamp': timestamp,
+    'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')}`,
+  }
+  const target = new URL(url)
+  const request = target.protocol === 'https:' ? httpsRequest : httpRequest
+  const send = ({ signal }: { signal: AbortSignal }) =>
+    new Promise<number>((resolve, reject) => {
+      const sent = request(target, { method: 'POST', headers, signal }, (response) => {
+        let bytes = 0
+        response.on('data', (chunk: Buffer) => {
+          bytes += chunk.length
+          if (bytes > RESPONSE_BYTES_MAX) response.destroy()
+        })
+        response.on('close', () => resolve(response.statusCode ?? 0))
+      })
+      sent.on('error', reject).end(body)
+    })
+  const status = await within(clock, TIMEOUT_MS, options, send)
+  if (status >= 200 && status < 300) return
+  const hint = status >= 300 && status < 400 ? ': redirects are not followed, so configure the final URL' : ''
+  throw new Error(`the endpoint responded with status ${status}${hint}`)
+}

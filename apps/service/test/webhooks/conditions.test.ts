@@ -1,0 +1,74 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { nanosOf, type PeerStatus } from '@cluster/interface'
+import { fakeReadyStatus, VirtualClock } from '@cluster/testkit'
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { conditionsOf, RULES } from '../../src/webhooks/conditions.ts'
+
+const clock = new VirtualClock()
+const DAY = 86_400_000
+const read = (file: string) => readFileSync(join(import.meta.dirname, '../../../../docs/operations', file), 'utf8')
+
+const HEALTHY = {
+  status: {} as Partial<PeerStatus>,
+  down: [] as string[],
+  maintenance: [] as string[],
+  members: 3,
+  error: undefined as string | undefined,
+  freeBytes: 10,
+  failed: 0,
+  oldestMs: clock.now(),
+  backup: { intervalMs: DAY, lastSuccessMs: clock.now() - DAY, error: undefined as string | undefined },
+  expiresMs: clock.now() + 14 * DAY,
+}
+const quorum = { voters: [], down: [], failureTolerance: 0 }
+const sync = { state: 'syncing', heads: 1, height: 1, missingNodes: 1 } as const
+
+test.each<[Partial<typeof HEALTHY>, string]>([
+  [{}, ''],
+  [{ down: ['b'], status: { quorum } }, 'PeerDown NoFailureTolerated'],
+  [{ down: ['b'], maintenance: ['b'], status: { quorum } }, ''],
+  [{ members: 2, status: { quorum } }, ''],
+  [{ status: { leader: undefined, ready: false, quorum } }, 'PeerNotReady WithoutLeader'],
+  [{ status: { leader: undefined, sync } }, 'PeerNotSynced'],
+  [{ status: { differsFrom: [] } }, 'PinsetDiverged'],
+  [{ status: { replicas: { unavailable: 1, underReplicated: 1 } } }, 'PinsUnavailable PinsScarce'],
+  [{ error: 'refused' }, 'IpfsDown'],
+  [{ error: 'refused', maintenance: ['a'] }, ''],
+  [{ freeBytes: 9 }, 'DiskSpaceLow'],
+  [{ failed: 1, oldestMs: clock.now() - DAY }, 'PinsFail PinsWait'],
+  [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],
+  [{ expiresMs: clock.now() + 13 * DAY }, 'CertificateExpiring'],
+])('%j raises "%s"', async (changes, expected) => {
+  const { status, down, maintenance, members, error, freeBytes, failed, oldestMs, backup, expiresMs } = {
+    ...HEALTHY,
+    ...changes,
+  }
+  const { present } = await conditionsOf({
+    ...{ self: 'a', peername: 'a', clock, memberCount: () => members },
+    cluster: {
+      peerStatus: () => ({ ...fakeReadyStatus, ...status }),
+      unreachablePeers: () => down,
+      adminStates: () => maintenance.map((peer) => ({ peer, isDrained: false, maintenanceUntil: clock.now() + 1 })),
+      work: async () => ({ queued: 0, pinning: 0, unpinning: 0, failed, oldest: nanosOf(oldestMs) }),
+    },
+    facts: {
+      ipfs: async () => ({ error, storage: { freeBytes, totalBytes: 100 } }),
+      backup: async () => backup,
+      certificates: () => [{ api: 'restapi', file: 'cert.pem', expiresMs }],
+    },
+  })
+  expect(present.map(({ name }) => name.replace('Cluster', '')).join(' ')).toBe(expected)
+  for (const { name, runbook } of present) expect(ruleOf(name)?.annotations.runbook_url).toBe(runbook)
+})
+
+const rules: { alert?: string; labels: { severity: string }; annotations: { runbook_url: string } }[] = parse(
+  read('monitoring/alerts.yaml'),
+).groups[0].rules
+const ruleOf = (name: string) => rules.find(({ alert }) => alert === name)
+
+test('the severities are those of the Prometheus rules, and the manual says which rules are sent', () => {
+  for (const [name, { severity }] of Object.entries(RULES)) expect(ruleOf(name)?.labels.severity, name).toBe(severity)
+  for (const { alert } of rules) if (alert !== undefined) expect(read('webhooks.md')).toContain(`\`${alert}\``)
+})

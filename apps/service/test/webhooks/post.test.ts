@@ -1,0 +1,54 @@
+import { once } from 'node:events'
+import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { VirtualClock } from '@cluster/testkit'
+import { Webhook } from 'standardwebhooks'
+import { expect, onTestFinished, test } from 'vitest'
+import { eventOf } from '../../src/webhooks/events.ts'
+import { post } from '../../src/webhooks/post.ts'
+
+const secret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`
+const event = eventOf('pin.replicated', 'a', 0, { name: 'größe' })
+
+async function receiver(respond: (response: ServerResponse) => void) {
+  const requests: { headers: IncomingHttpHeaders; body: string }[] = []
+  const server = createServer(async (request, response) => {
+    requests.push({ headers: request.headers, body: await text(request) })
+    respond(response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close().closeAllConnections())
+  const url = `http://user:password@127.0.0.1:${(server.address() as AddressInfo).port}/hook`
+  const clock = new VirtualClock(Date.now())
+  return { requests, clock, send: () => post({ url, secret }, event, { clock }) }
+}
+
+test('the reference library verifies the signature, and credentials in the URL are sent', async () => {
+  const { requests, send } = await receiver((response) => response.writeHead(204).end())
+  await send()
+  const { body = '', headers } = requests[0] ?? {}
+  const verify = (payload: string) => new Webhook(secret).verify(payload, headers as Record<string, string>)
+  expect(verify(body)).toEqual({ type: event.type, timestamp: '1970-01-01T00:00:00.000Z', data: { name: 'größe' } })
+  expect(() => verify(`${body} `)).toThrow('signature')
+  expect(headers).toMatchObject({ 'webhook-id': event.id, authorization: `Basic ${btoa('user:password')}` })
+})
+
+test.each([301, 307])('status %i is a failure, and is not followed', async (status) => {
+  const { requests, send } = await receiver((response) => response.writeHead(status, { location: '/other' }).end())
+  await expect(send()).rejects.toThrow(`status ${status}: redirects are not followed`)
+  expect(requests).toHaveLength(1)
+})
+
+test('an endless response is cut off', async () => {
+  const { send } = await receiver((response) => response.writeHead(500).write(Buffer.alloc(1 << 20)))
+  await expect(send()).rejects.toThrow('status 500')
+})
+
+test('a silent endpoint times out', async () => {
+  const { requests, clock, send } = await receiver(() => {})
+  const failed = expect(send()).rejects.toThrow('timed out after 15s')
+  await expect.poll(() => requests).toHaveLength(1)
+  await clock.advance(15_000)
+  await failed
+})
