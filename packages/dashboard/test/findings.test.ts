@@ -37,7 +37,13 @@ test('critical findings come before warnings', () => {
   const found = findingsOf(cluster(a, peer('b', unreachable), peer('c', unreachable)), NOW)
   expect(found[0]?.title).toBe('No leader: the cluster cannot accept writes')
   expect(found[0]?.fix).toContain('2 of 3')
-  expect(found.map(({ level }) => level)).toEqual(['bad', 'bad', 'bad', 'warn'])
+  expect(found.map(({ level }) => level)).toEqual(['bad', 'warn', 'warn', 'warn'])
+})
+
+test('many unreachable peers are one finding, which leaves out those in maintenance', () => {
+  const down = ['b', 'c', 'd', 'e'].map((name) => peer(name, unreachable))
+  const excused = peer('f', { ...unreachable, state: 'maintenance' })
+  expect(titles(cluster(peer('a'), ...down, excused))).toEqual(['4 peers are unreachable'])
 })
 
 test('without a leader, the advice counts only the voters', () => {

@@ -44,7 +44,7 @@ describe('drain and removal messages', () => {
     const stay = 'No other peer can take 509 pins. Only 2 peers are left.'
     expect(planText({ ...nothing, ...short, pending: 664 })).toBe(`664 pins will move to other peers. ${stay}`)
     expect(drainText('b', { ...nothing, ...short, moved: 664 }, true)).toBe(
-      `b is drained. 664 pins were reallocated to other peers. ${stay}`,
+      `The drain has ended, but b still holds 509 pins. 664 pins were reallocated to other peers. ${stay}`,
     )
   })
 

@@ -24,8 +24,9 @@ async function startPeers(cluster: TestCluster): Promise<readonly Peer[]> {
   for (const peer of cluster.peers)
     await peer.configure({
       ...{ 'cluster.replication_factor_min': 2, 'cluster.replication_factor_max': 2 },
-      // Publish disk metrics often, so that the chart shows a curve within seconds.
-      'informer.disk.metric_ttl': '10s',
+      // Publish metrics often, so that the charts show a curve within seconds.
+      ...{ 'informer.disk.metric_ttl': '4s', 'informer.pinqueue.metric_ttl': '4s' },
+      'cluster.monitor_ping_interval': '3s',
     })
   await cluster.startFixed()
   return cluster.peers
@@ -60,6 +61,8 @@ async function fill(peer: Peer): Promise<string> {
 }
 
 const see = (text: string | RegExp) => (page: Page) => page.getByText(text).first().waitFor()
+
+const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 
 /** Returns a function that takes a view's screenshot in every look. `authorization` logs in first. */
 async function cameraOn(browser: Browser, { restUrl }: Peer, authorization?: string) {
@@ -111,10 +114,13 @@ async function photographCluster(browser: Browser): Promise<void> {
   const take = await cameraOn(browser, own)
   await take('overview', '', async (page) => {
     await see('Cluster is healthy')(page)
-    await page.locator('.chart').waitFor({ timeout: 60_000 })
+    await page.locator('.chart').first().waitFor({ timeout: 60_000 })
   })
   await take('pins', 'pins', see('2 replicas'))
   await take('pin', `pins/${site}`, see('index.html'))
+  const api = createClient({ host: own.restUrl })
+  for (const kind of KINDS.slice(0, 3)) await api.unpin(await add(own, `name=${kind}-draft`, { [kind]: 1_000 }))
+  await take('history', 'history', (page) => page.getByRole('button', { name: /Undo/ }).first().waitFor())
   // Create the unavailable pin only after the overview screenshot, which would otherwise report it as a problem.
   await fetch(`${own.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   await take('stuck', `pins/${NOBODY_HAS}`, async (page) => {
@@ -135,9 +141,19 @@ async function photographCluster(browser: Browser): Promise<void> {
       .waitFor()
   })
   await take('peers', 'peers', see('All peers can reach each other.'))
+  await take('invite', 'peers', async (page) => {
+    await press(page, 'Add a peer')
+    await page.getByLabel('Addresses').fill('/dns4/amsterdam.example.org/tcp/9096')
+    await press(page, 'Create invitation')
+    await see('init --join')(page)
+  })
   await take('peer', `peers/${last.id}`, see('Safe to wipe its disk'))
   await last.kill()
   await take('attention', '', see(/pins are under-replicated/))
+  await take('tools', 'tools', async (page) => {
+    for (const name of ['Download backup', 'Verify']) await press(page, name)
+    for (const text of ['The backup is complete', 'could not be fully checked']) await see(text)(page)
+  })
 }
 
 const browser = await openBrowser()

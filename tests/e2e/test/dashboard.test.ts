@@ -326,7 +326,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
   it('does not fail over while a dialog is open, since its input would be lost', async () => {
     await open('peers')
     await press('Add a peer')
-    await see(/--bootstrap .*\/p2p\//)
+    await see('Number of peers')
     await peerAt(0).kill()
     await see('This peer is unreachable.')
     await page.locator('.banner a', { hasText: 'peer1' }).waitFor()
@@ -362,7 +362,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await page.waitForURL(({ origin, hash }) => origin !== peerAt(0).restUrl && hash === '#/peers', { timeout: 60_000 })
     await login(USER.password)
     await see(/Served by peer[12]/)
-    await see(/peer0 and peer\d cannot reach each other|peer\d and peer0 cannot reach each other/)
+    await see('peer0 did not report its connections.')
     expect(await violations()).toEqual([])
   })
 

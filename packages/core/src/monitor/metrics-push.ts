@@ -28,6 +28,7 @@ export interface MetricsPushDeps {
    * replicas it has.
    */
   isInSync: () => boolean
+  tracker: { readonly pinsCompleted: number }
   adminStates: AdminStates
   capacity: { readonly own: Pick<Capacity['own'], 'onNews' | 'report'> }
   clock: Clock
@@ -112,6 +113,7 @@ const pingMetric = ({
   identity,
   leavesToOthers,
   isInSync,
+  tracker,
   adminStates,
   capacity,
   relay,
@@ -125,6 +127,7 @@ const pingMetric = ({
     upkeep: adminStates.records,
     isInSync: isInSync(),
     isRelayed: relay.isRelayed,
+    pinsCompleted: tracker.pinsCompleted,
     space: capacity.own.report(),
   }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),

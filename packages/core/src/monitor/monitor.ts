@@ -166,7 +166,7 @@ export class PubSubMonitor implements Monitor {
     this.#logRecovery(metric)
     for (const listener of this.#metricListeners) listener(received)
     const isNew = before === undefined || before.position === 0 || before.expiresAt <= clock.monotonic()
-    const hasChanged = (name === 'ping' || metric.partitionable) && metric.value !== before?.metric.value
+    const hasChanged = (name === 'ping' || metric.partitionable) && newsIn(metric) !== newsIn(before?.metric)
     if (isShared && (isNew || hasChanged)) for (const listener of this.#changeListeners) listener(position)
   }
 
@@ -348,3 +348,6 @@ export class PubSubMonitor implements Monitor {
 
 const withoutOldPrefix = (data: Uint8Array): Uint8Array =>
   OLD_PREFIX.every((byte, i) => data[i] === byte) ? data.subarray(OLD_PREFIX.length) : data
+
+/** A metric's value without the counter in pings, which changes all the time and is not worth waking all members for. */
+const newsIn = (metric: Metric | undefined): string | undefined => metric?.value.replace(/"pins_completed":\d+/, '')

@@ -26,6 +26,9 @@ export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): Contro
   holding: (cid, options) => tracker.holding(cid, options),
   released: tracker.released,
   pinQueueSize: () => tracker.pinQueueSize(),
+  get pinsCompleted() {
+    return tracker.pinsCompleted
+  },
   work: () => tracker.work(),
   explain: (cid) => tracker.explain(cid),
   pause: (options) => tracker.pause(options),

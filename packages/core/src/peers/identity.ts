@@ -105,8 +105,11 @@ export const encodePing = (
     upkeep,
     isInSync,
     isRelayed,
+    pinsCompleted,
     space,
-  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed'> & { space?: SpaceReport | undefined },
+  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed' | 'pinsCompleted'> & {
+    space?: SpaceReport | undefined
+  },
 ): string =>
   JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
@@ -116,6 +119,7 @@ export const encodePing = (
     ...(upkeep.length > 0 && { upkeep }),
     ...(isInSync && { in_sync: true }),
     ...(isRelayed && { relayed: true }),
+    pins_completed: pinsCompleted,
     space,
   })
 
@@ -136,6 +140,7 @@ export const decodePing = (value: string | undefined): PingValue => {
     upkeep: Array.isArray(upkeep) ? upkeep : [],
     ...(fields.in_sync === true && { isInSync: true }),
     ...(fields.relayed === true && { isRelayed: true }),
+    ...(typeof fields.pins_completed === 'number' && { pinsCompleted: fields.pins_completed }),
   }
 }
 

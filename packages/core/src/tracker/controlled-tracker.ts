@@ -4,6 +4,7 @@ import type { ReleasedPins } from './released-pins.ts'
 
 /** The tracker as the use cases see it. */
 export interface ControlledTracker extends PinTracker {
+  readonly pinsCompleted: number
   work(): Promise<PeerWork>
   explain(cid: string): Promise<TrackerExplanation>
   repair(cid: string): Promise<void>

@@ -48,6 +48,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #deps: TrackerDeps
   readonly #operations: Operations
   readonly #workers: Workers
+  #pinsCompleted = 0
   readonly #finished = new Set<(cid: CidText) => void>()
   readonly #own: OwnPins
   #resync: AbortController | undefined
@@ -66,6 +67,7 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#operations = new Operations(deps, {
       wake: () => this.#workers.wake(),
       onPinned: (cid) => {
+        this.#pinsCompleted++
         for (const finished of this.#finished) finished(cid)
       },
     })
@@ -206,6 +208,11 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
   async verify(options: AbortOptions): Promise<void> {
     await this.#queueAll({ verify: true }, options)
+  }
+
+  /** How many pins IPFS has completed since this peer started. */
+  get pinsCompleted(): number {
+    return this.#pinsCompleted
   }
 
   /** Counts the pending operations. */

@@ -14,12 +14,22 @@ it('downsamples a year of a metric to a few points that span the whole period', 
   for (let i = 0; i < minutes; i++) histories.take(metric('a', i * MINUTE, String(i)))
   const points = histories.of('freespace', ['a'])[0]?.points ?? []
   expect(points.length).toBeGreaterThan(250)
-  expect(points.length).toBeLessThan(512)
+  expect(points.length).toBeLessThanOrEqual(512)
   const times = points.map(([time]) => time / MINUTE)
   expect(times[0]).toBeLessThan(minutes / 100)
   expect(times.at(-1)).toBeGreaterThan(minutes * 0.99)
   expect(times).toEqual(times.toSorted((a, b) => a - b))
   for (const [time, value] of points) expect(value).toBe(time / MINUTE)
+})
+
+it('ends with the newest value, and records the counter in pings', () => {
+  const histories = new MetricHistories()
+  const ping = (time: number, value: string) => histories.take({ ...metric('a', time, value), name: 'ping' })
+  for (const time of [0, 10, 20]) ping(time, `{"pins_completed":${time}}`)
+  ping(30, '{"peer_name":"a Go peer"}')
+  expect(histories.of('pins_completed', ['a'])[0]?.points.join(' ')).toBe('0,0 20,20')
+  ping(MINUTE, '{"pins_completed":25}')
+  expect(histories.of('pins_completed', ['a'])[0]?.points.join(' ')).toBe('0,0 60000,25')
 })
 
 it('omits non-numeric values and non-members', () => {

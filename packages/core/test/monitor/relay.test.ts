@@ -90,6 +90,7 @@ class Group {
       pingIntervalMs: TTL_MS / 2,
       leavesToOthers: () => [],
       isInSync: () => this.member(self).isInSync,
+      tracker: { pinsCompleted: 0 },
       capacity: { own: { onNews: () => {}, report: () => undefined } },
       settings: { followerMode: false },
       peerSet: { isTrusted: () => true, storagePeers: () => (onlyGossips || !knowsMembers ? [self] : this.ids) },

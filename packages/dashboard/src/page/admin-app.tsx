@@ -18,6 +18,7 @@ import { route } from './route.ts'
 import { server } from './server.ts'
 import { type NavItem, Shell } from './shell.tsx'
 import { texts } from './texts.ts'
+import { ToolsPage } from './tools/tools.tsx'
 
 const OVERVIEW_MS = 5_000
 
@@ -27,6 +28,7 @@ const PAGES: readonly NavItem[] = [
   { name: 'add', icon: 'upload', path: ['add'] },
   { name: 'history', icon: 'history', path: ['history'] },
   { name: 'peers', icon: 'peers', path: ['peers'] },
+  { name: 'tools', icon: 'tools', path: ['tools'] },
   { name: 'accounts', icon: 'account', path: ['accounts'] },
 ]
 
@@ -45,8 +47,10 @@ const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | 
       return item === undefined ? (
         <PeersPage overview={overview} self={self} />
       ) : (
-        <PeerPage peer={item} overview={overview} />
+        <PeerPage key={item} peer={item} overview={overview} />
       )
+    case 'tools':
+      return <ToolsPage overview={overview} />
     case 'accounts':
       return item === undefined ? <AccountsPage /> : <AccountPage key={item} name={item} />
     default:

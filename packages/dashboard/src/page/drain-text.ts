@@ -18,7 +18,7 @@ export const planText = ({ pending, short, why, everywhere }: PeerDrain): string
 
 export const drainText = (name: string, { moved, pending, short, why }: PeerDrain, isDone: boolean): string =>
   sentences(
-    isDone && t.drained(name),
+    isDone && t.drained(name, short),
     t.moved(moved),
     pending > 0 && t.pending(pending),
     short > 0 && t.short(short, why),

@@ -1,7 +1,8 @@
-import { type BlockedPins, errorText, type PeerDrain, type PeerRemoval } from '@cluster/interface'
+import type { BlockedPins, PeerDrain, PeerRemoval } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
 import { drainText, planText, removalText } from './drain-text.ts'
+import { ErrorMessage } from './error-message.tsx'
 import { notify } from './notices.tsx'
 import { useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
@@ -20,7 +21,11 @@ interface PeerDialogProps {
  * Follows the progress stream of a drain or removal until the dialog is closed. The operation itself continues after
  * the dialog is closed.
  */
-function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal: (item: T) => boolean, done: string) {
+function useProgress<T>(
+  open: (signal: AbortSignal) => AsyncIterable<T>,
+  isFinal: (item: T) => boolean,
+  done: (last: T) => string,
+) {
   const [control] = useState(() => new AbortController())
   const [progress, setProgress] = useState<T | undefined>(undefined)
   const [phase, setPhase] = useState<'idle' | 'watching' | 'done'>('idle')
@@ -32,7 +37,7 @@ function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal
       for await (last of open(control.signal)) setProgress(last)
       if (last === undefined || !isFinal(last)) throw new Error(t.interrupted)
       setPhase('done')
-      notify({ text: done })
+      notify({ text: done(last) })
     } catch (err) {
       setPhase('idle')
       if (!control.signal.aborted) throw err
@@ -47,14 +52,15 @@ const Plan = ({ peer }: { peer: string }) => {
     Array.fromAsync(longRunningClient.peerDrain(peer, { isDryRun: true, signal }))
   const { value, error } = useOnce(request, peer)
   const plan = value?.at(-1)
+  if (error !== undefined) return <ErrorMessage class="plan bad" role="alert" error={error} />
   return (
     <p class="plan" role="status">
-      {plan !== undefined ? planText(plan) : error === undefined ? t.planPending : errorText(error)}
+      {plan === undefined ? t.planPending : planText(plan)}
     </p>
   )
 }
 
-const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
+export const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
   pins === undefined || pins.count === 0 ? null : (
     <div class="plan bad" role="status">
       <b>{title(pins.count)}</b>
@@ -68,10 +74,10 @@ const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: nu
 const LastReplicas = ({ peer }: { peer: string }) => {
   const { value, error } = useOnce((signal) => longRunningClient.peerCheck(peer, { signal }), peer)
   if (value !== undefined && value.stop.pins.count > 0) return <Blocked pins={value.stop.pins} title={t.lastReplicas} />
-  const unknown = error === undefined ? texts.check.running : texts.check.failed(errorText(error))
+  if (error !== undefined) return <ErrorMessage class="plan bad" summary={texts.check.failed} error={error} />
   return (
     <p class="plan" role="status">
-      {value === undefined ? unknown : t.noLastReplicas}
+      {value === undefined ? texts.check.running : t.noLastReplicas}
     </p>
   )
 }
@@ -89,7 +95,7 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
   const { progress, phase, start } = useProgress<PeerDrain>(
     (signal) => longRunningClient.peerDrain(peer, { isForced, signal }),
     ({ pending }) => pending === 0,
-    t.drained(name),
+    ({ short }) => t.drained(name, short),
   )
   return (
     <Dialog title={t.drainTitle(name)} onClose={onClose}>
@@ -123,7 +129,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
   const { progress, phase, start } = useProgress<PeerRemoval>(
     (signal) => longRunningClient.peerRemoval(peer, { isForced, signal }),
     ({ isRemoved }) => isRemoved,
-    t.removed(name),
+    () => t.removed(name),
   )
   // An unreachable peer is removed first; the stream then continues until its pins are reallocated.
   const isRemoved = progress?.isRemoved ?? false

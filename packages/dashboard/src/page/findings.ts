@@ -23,6 +23,9 @@ const STUCK_MS = 3_600_000
 /** A peer with less than this fraction of its space free is nearly full. */
 const NEARLY_FULL = 0.05
 
+/** More unreachable peers than this are reported as one finding. */
+const LISTED_MAX = 3
+
 const t = texts.finding
 
 export const workOf = ({ peers }: ClusterOverview) => {
@@ -72,7 +75,8 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
   const voters = quorumOf(overview)?.voters.length ?? peers.length
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })
-  for (const peer of peers) found.push(...ofPeer(peer, peers, isLeaderless))
+  found.push(...ofUnreachable(overview))
+  for (const peer of peers) if (peer.error === '') found.push(...ofPeer(peer, peers, isLeaderless))
   const { underReplicated = 0, unavailable = 0 } = replicas ?? {}
   if (unavailable > 0)
     found.push({
@@ -100,24 +104,43 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
 }
 
+/** These are warnings: the findings about the leader and the replicas say whether harm has come of them. */
+function ofUnreachable(overview: ClusterOverview): readonly Finding[] {
+  const down = overview.peers.filter((peer) => peer.error !== '' && !isOfflineForMaintenance(peer))
+  if (down.length > LISTED_MAX)
+    return [
+      {
+        level: 'warn',
+        title: t.peersUnreachable(down.length),
+        fix: t.peersUnreachableFix,
+        path: ['peers'],
+        query: { search: 'unreachable' },
+      },
+    ]
+  return down.map(({ peer, peername }) => ({
+    level: 'warn',
+    fix: unreachableFix(overview),
+    title: t.peerUnreachable(peerName(peer, peername)),
+    path: ['peers', peer],
+  }))
+}
+
 function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: boolean): readonly Finding[] {
-  const { status, error, ipfsError, usedBytes, freeBytes } = peer
+  const { status, ipfsError, usedBytes, freeBytes } = peer
   const name = peerName(peer.peer, peer.peername)
   const path = ['peers', peer.peer]
   const mayBeDown = peer.state === 'maintenance'
-  const fix = unreachableFix({ peers: all })
-  if (error !== '') return mayBeDown ? [] : [{ level: 'bad', title: t.peerUnreachable(name), fix, path }]
   const found: Finding[] = []
   // In a split brain, each peer reports that the other has diverged. Use only the first peer's report, to avoid
   // duplicates.
-  for (const { peer: other } of all[0] === peer ? (status?.differsFrom ?? []) : []) {
+  for (const { peer: other } of all.find(({ error }) => error === '') === peer ? (status?.differsFrom ?? []) : []) {
     const peername = all.find((each) => each.peer === other)?.peername ?? ''
     found.push({ level: 'bad', title: t.splitBrain(peerName(other, peername)), fix: t.splitBrainFix })
   }
   // Do not report unready peers while there is no leader: no peer is ready then, and that problem is already reported.
   if (status !== undefined && !status.ready && !isLeaderless && !mayBeDown)
     found.push({ level: 'warn', ...whyNotReady(name, status), path })
-  if (ipfsError !== '' && !mayBeDown) found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })
+  if (ipfsError !== '' && !mayBeDown) found.push({ level: 'warn', title: t.ipfs(name), fix: t.ipfsFix, path })
   if (peer.state === 'full') found.push({ level: 'warn', title: t.full(name), fix: t.spaceFix, path })
   else if (usedBytes !== undefined && freeBytes !== undefined && isNearlyFull(usedBytes, freeBytes))
     found.push({ level: 'warn', title: t.space(name, bytes(freeBytes)), fix: t.spaceFix, path })

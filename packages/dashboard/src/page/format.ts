@@ -45,3 +45,8 @@ export const short = (id: string, start = 8, end = 6): string =>
 
 /** The peer's name, or its abbreviated ID if it has none. */
 export const peerName = (peer: string, peername: string): string => peername || short(peer, 6, 6)
+
+export const peerNameIn = (
+  { peers }: { readonly peers: readonly { readonly peer: string; readonly peername: string }[] },
+  peer: string,
+): string => peerName(peer, peers.find((each) => each.peer === peer)?.peername ?? '')

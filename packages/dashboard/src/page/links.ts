@@ -11,7 +11,8 @@ export interface Link {
 /** Returns one link for each pair of cluster peers. */
 export function linksOf({ clusterLinks }: Pick<ConnectGraph, 'clusterLinks'>): readonly Link[] {
   const peers = [...clusterLinks.keys()].sort()
-  const sees = (from: PeerId, to: PeerId) => clusterLinks.get(from)?.includes(to) ?? false
+  const seen = new Map([...clusterLinks].map(([peer, others]) => [peer, new Set(others)]))
+  const sees = (from: PeerId, to: PeerId) => seen.get(from)?.has(to) ?? false
   return peers.flatMap((from, i) =>
     peers.slice(i + 1).map((to) => ({ from, to, isSeen: sees(from, to), isSeenBack: sees(to, from) })),
   )

@@ -2,20 +2,18 @@ import type { ClusterOverview } from '@cluster/interface'
 import type { ComponentChildren } from 'preact'
 import { Alerts } from './alerts.tsx'
 import { changes, timeOf } from './changes.ts'
-import { Chart } from './chart.tsx'
+import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { type Finding, findingsOf, workOf } from './findings.ts'
-import { fullIn } from './forecast.ts'
-import { ago, bytes, number, peerName, short, span } from './format.ts'
-import { PeerTable } from './peer-table.tsx'
+import { ago, bytes, number, short, span } from './format.ts'
+import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
-import { usePolled } from './poll.ts'
 import { to } from './route.ts'
-import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.overview
-const YEAR_MS = 31_536_000_000
+const SHOWN_FINDINGS = 5
+const SHOWN_PEERS = 10
 const SHOWN_CHANGES = 10
 
 function healthyText(overview: ClusterOverview): string {
@@ -54,18 +52,28 @@ const Health = ({ overview }: { overview: ClusterOverview }) => {
       <Icon name="alert" />
       <div>
         <h2>{t.attention(findings.length)}</h2>
-        <ol>
-          {findings.map((finding) => (
-            <FindingRow key={finding.title} {...finding} />
-          ))}
-        </ol>
+        <FindingList findings={findings.slice(0, SHOWN_FINDINGS)} />
+        {findings.length > SHOWN_FINDINGS && (
+          <details>
+            <summary>{texts.finding.more(findings.length - SHOWN_FINDINGS)}</summary>
+            <FindingList findings={findings.slice(SHOWN_FINDINGS)} />
+          </details>
+        )}
       </div>
     </section>
   )
 }
 
-const FindingRow = ({ title, fix, path, query }: Finding) => (
-  <li>
+const FindingList = ({ findings }: { findings: readonly Finding[] }) => (
+  <ol>
+    {findings.map((finding) => (
+      <FindingRow key={finding.title} {...finding} />
+    ))}
+  </ol>
+)
+
+const FindingRow = ({ level, title, fix, path, query }: Finding) => (
+  <li class={level}>
     <b>{title}</b>
     <span>{fix}</span>
     {path && (
@@ -153,26 +161,6 @@ const Stats = ({ overview }: { overview: ClusterOverview }) => {
   )
 }
 
-const Storage = ({ overview }: { overview: ClusterOverview }) => {
-  const { value: histories = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
-  // Use the same order as the peer table.
-  const indexOf = (peer: string) => overview.peers.findIndex((each) => each.peer === peer)
-  const value = histories.toSorted((a, b) => indexOf(a.peer) - indexOf(b.peer))
-  const nameOf = (peer: string) => peerName(peer, overview.peers[indexOf(peer)]?.peername ?? '')
-  const left = fullIn(value, Date.now())
-  const isDrawable = value.some(({ points }) => points.length > 1)
-  return (
-    <Panel title={t.storageOverTime}>
-      {isDrawable ? (
-        <Chart histories={value} nameOf={nameOf} label={t.storageOverTime} />
-      ) : (
-        <Empty>{t.storageNoData}</Empty>
-      )}
-      {left !== undefined && <p class="note">{left > YEAR_MS ? t.notFull : t.full(span(left))}</p>}
-    </Panel>
-  )
-}
-
 const Changes = () => (
   <Panel title={t.changes}>
     {changes.value.length === 0 ? (
@@ -207,14 +195,21 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
     <h1>{t.title}</h1>
     <Health overview={overview} />
     <Stats overview={overview} />
-    <Panel title={t.peers}>
-      <PeerTable {...overview} />
+    <Panel
+      title={t.peers}
+      more={overview.peers.length > SHOWN_PEERS && <a href={to(['peers'])}>{texts.peers.all(overview.peers.length)}</a>}
+    >
+      <PeerTable
+        overview={overview}
+        shown={
+          overview.peers.length > SHOWN_PEERS ? problemsFirst(overview.peers).slice(0, SHOWN_PEERS) : overview.peers
+        }
+      />
     </Panel>
+    <StorageChart peers={overview.peers} />
+    <ActivityCharts peers={overview.peers} />
     <div class="columns">
-      <div class="column">
-        <Storage overview={overview} />
-        <Alerts overview={overview} />
-      </div>
+      <Alerts overview={overview} />
       <Changes />
     </div>
   </>

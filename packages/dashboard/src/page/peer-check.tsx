@@ -1,6 +1,7 @@
-import { type ClusterOverview, errorText, type Verdict } from '@cluster/interface'
+import type { ClusterOverview, Verdict } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Badge, Empty, Panel } from './components.tsx'
+import { ErrorMessage } from './error-message.tsx'
 import { ago } from './format.ts'
 import { useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
@@ -12,7 +13,7 @@ const t = texts.check
  * Largest pinset for which the safe-to-stop check runs automatically. For a larger one the user must start it, because
  * the check makes every peer list all of its IPFS pins.
  */
-const AUTOMATIC_MAX = 20_000
+export const AUTOMATIC_MAX = 20_000
 
 const VerdictRow = ({ question, isSafe, reasons, pins }: Verdict & { question: string }) => (
   <>
@@ -32,9 +33,10 @@ const Verdicts = ({ peer }: { peer: string }) => {
     async (signal) => ({ ...(await longRunningClient.peerCheck(peer, { signal })), at: Date.now() }),
     peer,
   )
-  if (value === undefined) return <Empty>{error === undefined ? t.running : t.failed(errorText(error))}</Empty>
+  if (error !== undefined) return <ErrorMessage class="empty" summary={t.failed} error={error} />
+  if (value === undefined) return <Empty>{t.running}</Empty>
   return (
-    <dl class="facts">
+    <dl class="facts verdicts">
       <VerdictRow question={t.stop} {...value.stop} />
       <VerdictRow question={t.wipe} {...value.wipe} />
       <dt>{t.checked}</dt>

@@ -1,4 +1,4 @@
-import type { ClusterOverview, ConnectGraph } from '@cluster/interface'
+import type { ClusterOverview, ConnectGraph, PeerOverview } from '@cluster/interface'
 import { Badge } from './components.tsx'
 import { isCrdt, isOfflineForMaintenance } from './findings.ts'
 import { peerName } from './format.ts'
@@ -7,26 +7,50 @@ import { go, to } from './route.ts'
 import { texts } from './texts.ts'
 
 const t = texts.connectivity
-const WIDTH = 420
+const WIDTH = 460
 const HEIGHT = 270
 /** Room for the peer names above and below the drawing. */
-const MARGIN = 46
-/**
- * Maximum number of peers for which the graph is drawn; with more it would be unreadable. The list of broken
- * connections is always shown.
- */
-const DRAWN_MAX = 24
+const MARGIN = 72
+/** With more peers, the names in the graph would overlap, so each peer is drawn as a dot without its links. */
+const DRAWN_MAX = 8
+const LISTED_MAX = 8
+const LINE_HEIGHT = 16
+
+/** Breaks a long name into lines, after a separator where possible. */
+const linesOf = (name: string): readonly string[] => (name.match(/.{1,16}$|.{0,15}[-._ ]|.{16}/gu) ?? []).slice(0, 3)
+
+const kindOf = (peer: PeerOverview): keyof Omit<typeof t.legend, 'label'> => {
+  if (peer.error !== '') return isOfflineForMaintenance(peer) ? 'offline' : 'unreachable'
+  return peer.status?.role === 'leader' ? 'leader' : 'online'
+}
+
+const Dot = ({ kind }: { kind: string }) => (
+  <svg class={`node ${kind}`} viewBox="0 0 24 24" aria-hidden="true">
+    <circle cx="12" cy="12" r="10" />
+  </svg>
+)
+
+const Dots = ({ peers }: ClusterOverview) => (
+  <div class="dots">
+    {peers.map((peer) => {
+      const label = `${peerName(peer.peer, peer.peername)}: ${t.legend[kindOf(peer)]}`
+      return (
+        <a key={peer.peer} href={to(['peers', peer.peer])} title={label} aria-label={label}>
+          <Dot kind={kindOf(peer)} />
+        </a>
+      )
+    })}
+  </div>
+)
 
 const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>
   isSeen && isSeenBack ? 'good' : isSeen || isSeenBack ? 'half' : 'broken'
 
 const Legend = ({ hasLeader }: { hasLeader: boolean }) => (
   <ul class="map-legend" aria-label={t.legend.label}>
-    {(['leader', 'online', 'bad', 'offline'] as const).slice(hasLeader ? 0 : 1).map((kind) => (
+    {(['leader', 'online', 'unreachable', 'offline'] as const).slice(hasLeader ? 0 : 1).map((kind) => (
       <li key={kind}>
-        <svg class={`node ${kind}`} viewBox="0 0 24 24" aria-hidden="true">
-          <circle cx="12" cy="12" r="10" />
-        </svg>
+        <Dot kind={kind} />
         {t.legend[kind]}
       </li>
     ))}
@@ -46,14 +70,20 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
   }
   const rows = peers.map((peer) => positionOf(peer).y)
   const [top, bottom] = [Math.min(...rows) - MARGIN, Math.max(...rows) + MARGIN]
-  const bad = links.filter((link) => stateOf(link) !== 'good')
+  // All links of an unreachable peer are broken, so list that peer once instead.
+  const down = overview.peers.filter((peer) => kindOf(peer) === 'unreachable').map(({ peer }) => peer)
+  const broken = links.filter((link) => stateOf(link) !== 'good')
+  const bad = broken.filter((link) => !down.includes(link.from) && !down.includes(link.to))
+  const unlisted = Math.max(0, down.length - LISTED_MAX) + Math.max(0, bad.length - LISTED_MAX)
   return (
     <div class="map">
-      {peers.length <= DRAWN_MAX && (
+      {peers.length > DRAWN_MAX ? (
+        <Dots {...overview} />
+      ) : (
         <svg
           viewBox={`0 ${top} ${WIDTH} ${bottom - top}`}
           role="img"
-          aria-label={bad.length === 0 ? good : t.bad(bad.length)}
+          aria-label={broken.length === 0 ? good : t.bad(broken.length)}
         >
           {links.map((link) => {
             const [a, b] = [positionOf(link.from), positionOf(link.to)]
@@ -67,34 +97,40 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
               />
             )
           })}
-          {overview.peers.map(({ peer, error, status }) => {
+          {overview.peers.map((each) => {
+            const { peer } = each
             const { x, y } = positionOf(peer)
-            const kind = offline.has(peer)
-              ? 'offline'
-              : error !== ''
-                ? 'bad'
-                : status?.role === 'leader'
-                  ? 'leader'
-                  : ''
+            const kind = kindOf(each)
             return (
               // Keyboard users have the same links in the table below.
               // biome-ignore lint/a11y/noStaticElementInteractions: see above
               <g key={peer} class={`node ${kind}`} onClick={() => go(to(['peers', peer]))}>
                 <circle cx={x} cy={y} r="15" />
-                <text x={x} y={y + (y > HEIGHT / 2 ? 34 : -24)}>
-                  {nameOf(peer)}
-                </text>
+                {linesOf(nameOf(peer)).map((line, i, { length }) => (
+                  <text
+                    key={line}
+                    x={x}
+                    y={y + (y > HEIGHT / 2 ? 34 : -24 - (length - 1) * LINE_HEIGHT) + i * LINE_HEIGHT}
+                  >
+                    {line}
+                  </text>
+                ))}
               </g>
             )
           })}
         </svg>
       )}
       <div>
-        {bad.length === 0 ? (
+        {bad.length + down.length === 0 ? (
           <p>{good}</p>
         ) : (
           <ul class="plain-list">
-            {bad.map(({ from, to: other, isSeen, isSeenBack }) => (
+            {down.slice(0, LISTED_MAX).map((peer) => (
+              <li key={peer}>
+                <Badge level="warn">{t.legend.unreachable}</Badge> {t.unreachableDetail(nameOf(peer))}
+              </li>
+            ))}
+            {bad.slice(0, LISTED_MAX).map(({ from, to: other, isSeen, isSeenBack }) => (
               <li key={`${from} ${other}`}>
                 <Badge level={isSeen || isSeenBack ? 'warn' : 'bad'}>
                   {isSeen || isSeenBack ? t.oneWay : t.broken}
@@ -104,9 +140,10 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
                   : t.brokenDetail(nameOf(from), nameOf(other))}
               </li>
             ))}
+            {unlisted > 0 && <li>{texts.pins.andMore(unlisted)}</li>}
           </ul>
         )}
-        {peers.length <= DRAWN_MAX && <Legend hasLeader={!isCrdt(overview)} />}
+        <Legend hasLeader={!isCrdt(overview)} />
         <small>{t.source}</small>
       </div>
     </div>

@@ -20,7 +20,7 @@ export const SpaceBar = ({ used, free }: { used: bigint; free: bigint }) => {
   )
 }
 
-const StateBadge = ({ state }: PeerOverview) =>
+export const StateBadge = ({ state }: PeerOverview) =>
   state === undefined || state === 'active' ? null : (
     <Badge level={state === 'full' ? 'warn' : 'busy'}>{t.states[state]}</Badge>
   )
@@ -28,7 +28,7 @@ const StateBadge = ({ state }: PeerOverview) =>
 export const RoleBadge = (peer: PeerOverview) => {
   const { error, status } = peer
   if (isOfflineForMaintenance(peer)) return <Badge level="none">{t.offline}</Badge>
-  if (error !== '') return <Badge level="bad">{t.unreachable}</Badge>
+  if (error !== '') return <Badge level="warn">{t.unreachable}</Badge>
   if (status === undefined) return <Badge level="none">{t.roleUnknown}</Badge>
   const { role, ready, sync } = status
   if (sync)
@@ -44,8 +44,33 @@ const workText = ({ work }: PeerOverview): string | undefined => {
   return left === 0 ? t.queueEmpty : texts.counts.replicas(left)
 }
 
-/** The table of all peers, with their key metrics. */
-export const PeerTable = ({ peers }: ClusterOverview) => {
+/** Sorts peers with a fault first, and then those that are being worked on. */
+export function problemsFirst(peers: readonly PeerOverview[]): readonly PeerOverview[] {
+  const rankOf = ({
+    state = 'active',
+    error,
+    ipfsError,
+    status,
+    work,
+    usedBytes = 0n,
+    freeBytes = 0n,
+  }: PeerOverview) => {
+    if (state === 'maintenance') return 2
+    if (error !== '' || ipfsError !== '') return 0
+    if (status?.ready === false || work?.failed || isNearlyFull(usedBytes, freeBytes)) return 1
+    return state === 'active' ? 3 : 2
+  }
+  return peers.toSorted((a, b) => rankOf(a) - rankOf(b))
+}
+
+/** The table of the `shown` peers, with their key metrics. */
+export const PeerTable = ({
+  overview: { peers },
+  shown,
+}: {
+  overview: ClusterOverview
+  shown: readonly PeerOverview[]
+}) => {
   const newest = Math.max(0, ...peers.map(({ status }) => status?.commitIndex ?? 0))
   const lagOf = ({ status }: PeerOverview): string | undefined => {
     // With crdt, the indexes of two peers cannot be compared.
@@ -68,7 +93,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
           </tr>
         </thead>
         <tbody>
-          {peers.map((peer) => {
+          {shown.map((peer) => {
             const lag = lagOf(peer)
             return (
               <tr key={peer.peer}>
@@ -87,7 +112,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
                     (peer.ipfsError === '' ? (
                       t.ipfsOnline
                     ) : (
-                      <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsUnreachable}</Badge>
+                      <Badge level={peer.state === 'maintenance' ? 'none' : 'warn'}>{t.ipfsUnreachable}</Badge>
                     ))}
                 </td>
                 <td data-label={t.space}>

@@ -1,17 +1,20 @@
-import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
+import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
 import { useState } from 'preact/hooks'
-import { Chart } from './chart.tsx'
+import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
-import { ActionButton, CopyButton } from './controls.tsx'
+import { ActionButton, CopyButton, Field } from './controls.tsx'
 import { Drain, Removal } from './drain.tsx'
-import { isCrdt } from './findings.ts'
+import { ErrorMessage } from './error-message.tsx'
+import { isCrdt, unreachableFix } from './findings.ts'
+import { FormDialog, textIn } from './form-dialog.tsx'
 import { ago, dateTime, number, peerName } from './format.ts'
-import { PeerCheckPanel } from './peer-check.tsx'
+import { useOnce } from './once.ts'
+import { AUTOMATIC_MAX, PeerCheckPanel } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
-import { RoleBadge, SpaceBar } from './peer-table.tsx'
+import { RoleBadge, SpaceBar, StateBadge } from './peer-table.tsx'
 import { usePolled } from './poll.ts'
 import { to } from './route.ts'
-import { server } from './server.ts'
+import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.peerPage
@@ -59,9 +62,46 @@ const Metrics = ({ peer }: { peer: string }) => {
   )
 }
 
-const State = (peer: PeerOverview) => (
-  <Panel title={t.status} more={<RoleBadge {...peer} />}>
+const PinCount = ({ peer, pins }: { peer: string; pins: number }) => {
+  // Counting lists the peer's pins, so a large pinset is counted only on request.
+  const [isWanted, setWanted] = useState(pins <= AUTOMATIC_MAX)
+  const { value, error } = useOnce(async (signal) => {
+    let count = 0
+    if (isWanted) for await (const _ of longRunningClient.allocations(PinType.all, { holder: peer, signal })) count++
+    return count
+  }, String(isWanted))
+  if (!isWanted)
+    return (
+      <button type="button" class="link-like" onClick={() => setWanted(true)}>
+        {t.count}
+      </button>
+    )
+  if (error !== undefined) return <ErrorMessage error={error} />
+  return <>{value === undefined ? texts.loading : number(value)}</>
+}
+
+const State = ({ peer, info, pins }: { peer: PeerOverview; info: PeerInfo | undefined; pins: number }) => (
+  <Panel
+    title={t.status}
+    more={
+      <span>
+        <RoleBadge {...peer} /> <StateBadge {...peer} />
+      </span>
+    }
+  >
     <dl class="facts">
+      {info?.ipfs.id && (
+        <>
+          <dt>{t.ipfsId}</dt>
+          <dd class="mono">
+            {info.ipfs.id} <CopyButton text={info.ipfs.id} name={t.copyIpfsId} />
+          </dd>
+        </>
+      )}
+      <dt>{t.allocated}</dt>
+      <dd>
+        <PinCount key={peer.state} peer={peer.peer} pins={pins} />
+      </dd>
       <dt>{texts.peer.version}</dt>
       <dd>{peer.version || '–'}</dd>
       {peer.work && (
@@ -99,9 +139,7 @@ const State = (peer: PeerOverview) => (
 )
 
 /** The details that only the peer itself can report. */
-const Details = ({ peer }: { peer: string }) => {
-  const { value: infos } = usePolled((signal) => Array.fromAsync(server.peers({ signal })), 20_000)
-  const addresses = infos?.find(({ id }) => id === peer)?.addresses ?? []
+const Details = ({ peer, addresses }: { peer: string; addresses: readonly string[] }) => {
   return (
     <>
       <Panel title={t.addresses}>
@@ -110,7 +148,9 @@ const Details = ({ peer }: { peer: string }) => {
         ) : (
           <ul class="addresses mono">
             {addresses.map((address) => (
-              <li key={address}>{address}</li>
+              <li key={address}>
+                {address} <CopyButton text={address} name={t.copyAddress(address)} />
+              </li>
             ))}
           </ul>
         )}
@@ -123,17 +163,38 @@ const Details = ({ peer }: { peer: string }) => {
   )
 }
 
+const Maintenance = (props: { peer: string; name: string; hasQuorum: boolean; onClose: () => void }) => (
+  <FormDialog
+    title={t.maintenanceTitle(props.name)}
+    action={t.startMaintenance}
+    run={(entered) => server.peerMaintenance(props.peer, textIn(entered, 'duration'))}
+    onClose={props.onClose}
+  >
+    <p>
+      {t.maintenanceText} {props.hasQuorum && t.maintenanceQuorum}
+    </p>
+    <Field name={t.duration} hint={t.durationHint}>
+      <input name="duration" defaultValue="2h" required />
+    </Field>
+  </FormDialog>
+)
+
+/** Stops at the peer, so that it does not wait for unreachable ones. */
+async function infoOf(peer: string, signal: AbortSignal): Promise<PeerInfo | undefined> {
+  for await (const info of server.peers({ signal })) if (info.id === peer) return info
+  return undefined
+}
+
 export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOverview }) => {
   const found = overview.peers.find((each) => each.peer === peer)
-  const [open, setOpen] = useState<'drain' | 'removal' | undefined>(undefined)
+  const [open, setOpen] = useState<'drain' | 'removal' | 'maintenance' | undefined>(undefined)
   const { value: adminStates, refresh } = usePolled((signal) => Array.fromAsync(server.adminStates({ signal })), 10_000)
   const {
     isDrained = false,
     isLeaving = false,
     maintenanceUntil,
   } = adminStates?.find((each) => each.peer === peer) ?? {}
-  const { value: histories = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
-  const own = histories.filter((history) => history.peer === peer && history.points.length > 1)
+  const { value: info } = usePolled((signal) => infoOf(peer, signal), 20_000)
   const back = (
     <a class="back" href={to(['peers'])}>
       <Icon name="back" />
@@ -142,6 +203,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
   )
   const name = peerName(peer, found?.peername ?? '')
   const isUnreachable = (found?.error ?? '') !== ''
+  const isInMaintenance = maintenanceUntil !== undefined || found?.state === 'maintenance'
   const close = () => {
     setOpen(undefined)
     refresh()
@@ -161,6 +223,13 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
             <a class="button" href={to(['pins'], { peer })}>
               {t.pins}
             </a>
+            {maintenanceUntil === undefined ? (
+              <button type="button" class="button" onClick={() => setOpen('maintenance')}>
+                {t.startMaintenance}
+              </button>
+            ) : (
+              <ActionButton run={() => server.endMaintenance(peer).then(refresh)}>{t.endMaintenance}</ActionButton>
+            )}
             {isDrained && (
               <ActionButton run={() => server.peerUndrain(peer).then(refresh)}>
                 {isLeaving ? t.cancelRemoval : t.undrain}
@@ -186,29 +255,25 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
           {isDrained && <p class="banner">{isLeaving ? t.isLeaving : t.isDrained}</p>}
           {maintenanceUntil !== undefined && <p class="banner calm">{t.inMaintenance(dateTime(maintenanceUntil))}</p>}
           {found.state === 'full' && <p class="banner">{t.isFull}</p>}
-          {isUnreachable && found.state !== 'maintenance' && (
-            <p class="banner">
-              {t.unreachable(found.error)}. {texts.finding.peerUnreachableFix}
-            </p>
+          {isUnreachable && !isInMaintenance && (
+            <ErrorMessage class="banner" summary={t.unreachable(unreachableFix(overview))} error={found.error} />
           )}
-          {found.ipfsError !== '' && <p class="banner">{t.ipfs(found.ipfsError)}</p>}
+          {found.ipfsError !== '' && !isInMaintenance && (
+            <ErrorMessage class="banner" summary={t.ipfs} error={found.ipfsError} />
+          )}
           <div class="columns">
-            {isUnreachable || <State {...found} />}
-            <Panel title={texts.overview.storageOverTime}>
-              {own.length === 0 ? (
-                <Empty>{texts.overview.storageNoData}</Empty>
-              ) : (
-                <Chart histories={own} nameOf={() => name} label={texts.overview.storageOverTime} />
-              )}
-            </Panel>
+            <State peer={found} info={info} pins={overview.pins} />
+            <StorageChart peers={overview.peers} only={peer} />
           </div>
+          <ActivityCharts peers={overview.peers} only={peer} />
           <PeerCheckPanel peer={peer} overview={overview} />
-          {isUnreachable || <Details peer={peer} />}
+          {isUnreachable || <Details peer={peer} addresses={info?.addresses ?? []} />}
           <Panel title={t.metrics}>
             <Metrics peer={peer} />
           </Panel>
         </>
       )}
+      {open === 'maintenance' && <Maintenance peer={peer} name={name} hasQuorum={!isCrdt(overview)} onClose={close} />}
       {open === 'drain' && <Drain peer={peer} name={name} onClose={close} />}
       {open === 'removal' && <Removal peer={peer} name={name} isUnreachable={isUnreachable} onClose={close} />}
     </>

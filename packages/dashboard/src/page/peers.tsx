@@ -1,38 +1,61 @@
-import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
+import { type ClusterOverview, isLoopback, type PeerInfo, type PeerOverview } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
 import { Command, Dialog } from './controls.tsx'
+import { isCrdt, isOfflineForMaintenance } from './findings.ts'
+import { Invitations, Invite } from './invitations.tsx'
 import { PeerMap } from './peer-map.tsx'
 import { PeerTable } from './peer-table.tsx'
+import { Pending } from './pending.tsx'
 import { usePolled } from './poll.ts'
+import { go, route, to } from './route.ts'
+import { SearchField } from './search-field.tsx'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.peers
 /** The graph is polled rarely, because building it makes every peer contact every other peer. */
 const GRAPH_MS = 20_000
-
-const isLocal = (address: string): boolean => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address)
+/** A table with more peers than this gets a search field. */
+const UNSEARCHED_MAX = 10
 
 /** An address at which other peers can reach this one. Loopback is the last resort. */
 const reachable = ({ addresses }: PeerInfo): string =>
-  addresses.find((address) => !isLocal(address)) ?? addresses[0] ?? '/ip4/…/tcp/9096/p2p/…'
+  addresses.find((address) => !isLoopback(address)) ?? addresses[0] ?? '/ip4/…/tcp/9096/p2p/…'
 
-const commandFor = (self: PeerInfo): string =>
-  `ipfs-cluster-service init --custom-secret && ipfs-cluster-service daemon --bootstrap ${reachable(self)}`
-
-const HowToAdd = ({ self, onClose }: { self: PeerInfo; onClose: () => void }) => (
+const AddCrdtPeer = ({ self, onClose }: { self: PeerInfo; onClose: () => void }) => (
   <Dialog title={t.add} onClose={onClose}>
     <p>{t.addCommand}</p>
-    <Command text={commandFor(self)} copyName={t.copy} />
-    <p>{t.addSecret}</p>
-    <p>{t.addMore}</p>
+    <Command
+      text={`ipfs-cluster-service init --consensus crdt --custom-secret --peers ${reachable(self)}`}
+      copyName={t.copy}
+    />
+    <p>
+      {t.addSecret} {t.addCrdt}
+    </p>
   </Dialog>
 )
+
+function matches(peer: PeerOverview, search: string): boolean {
+  const isUnreachable = peer.error !== '' && !isOfflineForMaintenance(peer)
+  const words = [peer.peername, peer.peer, peer.state, peer.status?.role, peer.status?.sync?.state]
+  return [...words, isUnreachable ? texts.peer.unreachable : ''].join(' ').toLowerCase().includes(search.toLowerCase())
+}
 
 export const PeersPage = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | undefined }) => {
   const { value: graph, error } = usePolled((signal) => server.graph({ signal }), GRAPH_MS)
   const [isAdding, setAdding] = useState(false)
+  const close = () => setAdding(false)
+  const search = route.value.query.get('search') ?? ''
+  const shown = overview.peers.filter((peer) => matches(peer, search.trim()))
+  const field = (overview.peers.length > UNSEARCHED_MAX || search !== '') && (
+    <SearchField
+      value={search}
+      name={t.search}
+      hint={t.searchHint}
+      onSearch={(text) => go(to(['peers'], { search: text }), { replace: true })}
+    />
+  )
   return (
     <>
       <div class="heading">
@@ -43,16 +66,15 @@ export const PeersPage = ({ overview, self }: { overview: ClusterOverview; self:
         </button>
       </div>
       <Panel title={texts.connectivity.title}>
-        {graph === undefined ? (
-          <Empty>{error === undefined ? texts.loading : errorText(error)}</Empty>
-        ) : (
-          <PeerMap graph={graph} overview={overview} />
-        )}
+        {graph === undefined ? <Pending error={error} /> : <PeerMap graph={graph} overview={overview} />}
       </Panel>
-      <Panel title={texts.overview.peers}>
-        <PeerTable {...overview} />
+      {isCrdt(overview) || <Invitations overview={overview} isAdding={isAdding} />}
+      <Panel title={texts.overview.peers} more={field} class="peer-list">
+        {shown.length === 0 ? <Empty>{t.noMatch}</Empty> : <PeerTable overview={overview} shown={shown} />}
       </Panel>
-      {isAdding && self && <HowToAdd self={self} onClose={() => setAdding(false)} />}
+      {isAdding &&
+        self &&
+        (isCrdt(overview) ? <AddCrdtPeer self={self} onClose={close} /> : <Invite onClose={close} />)}
     </>
   )
 }

@@ -5,6 +5,7 @@ import { short } from './format.ts'
 import { type Notice, notify } from './notices.tsx'
 import { matchingPins, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
+import { saveFile } from './save-file.ts'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -13,7 +14,6 @@ const t = texts.pinActions
 const CONCURRENCY = 8
 /** Maximum size of a selection, which the browser keeps in memory and sends as one request. */
 const SELECTED_MAX = 100_000
-const DOWNLOAD_MS = 60_000
 
 /** Runs a request for each item. Returns the successful results and shows a notice about any failures. */
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
@@ -112,9 +112,7 @@ export async function selectMatching(filter: PinFilter): Promise<ReadonlyMap<str
 /** Downloads all matching pins. If the listing fails midway, there is no file. */
 export async function exportMatching(filter: PinFilter): Promise<void> {
   const { file, count } = await csvOf(matchingPins(longRunningClient, filter))
-  const href = URL.createObjectURL(file)
-  Object.assign(document.createElement('a'), { href, download: 'pins.csv' }).click()
-  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS)
+  saveFile(file, 'pins.csv')
   notify({ text: pinTexts.list.exported(count) })
 }
 

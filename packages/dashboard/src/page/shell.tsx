@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Icon, type IconName } from './components.tsx'
 import { attempt, Notices } from './notices.tsx'
 import { route, to } from './route.ts'
@@ -42,7 +42,10 @@ export const Shell = ({
   failover?: ComponentChildren
   children: ComponentChildren
 }) => {
+  const [isMenuOpen, setMenuOpen] = useState(false)
+  const user = viewer.value?.user
   useEffect(() => {
+    setMenuOpen(false)
     document.title = current === undefined ? texts.product : `${texts.nav[current.name]} – ${texts.product}`
     scrollTo(0, 0)
   }, [current, route.value.path.join('/')])
@@ -64,9 +67,19 @@ export const Shell = ({
             </a>
           ))}
         </nav>
+        <button
+          type="button"
+          class="plain menu"
+          aria-label={texts.menu}
+          aria-expanded={isMenuOpen}
+          onClick={() => setMenuOpen(!isMenuOpen)}
+        >
+          <Icon name="menu" />
+        </button>
         <footer>
+          {user && <small>{texts.login.loggedInAs(user)}</small>}
           {note && <small>{note}</small>}
-          {viewer.value?.user && (
+          {user && (
             <button type="button" class="button" onClick={logout}>
               {texts.login.logout}
             </button>

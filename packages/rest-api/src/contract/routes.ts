@@ -321,7 +321,7 @@ export const ROUTES = {
   metricHistory: route(
     'GET /monitor/history/:name',
     'admin',
-    'Get the time series of a numeric metric for each peer, recorded since the contacted peer started.',
+    'Get the time series of a numeric metric for each peer, recorded since the contacted peer started. The name `pins_completed` gives the number of pins that each peer has completed since its own start.',
     one(metricHistories),
   ),
   peerLog: route(

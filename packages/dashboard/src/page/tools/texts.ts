@@ -1,0 +1,67 @@
+import { count } from '../texts.ts'
+
+const pins = (n: number) => count(n, 'pin', 'pins')
+const peers = (n: number) => count(n, 'peer', 'peers')
+
+export const toolTexts = {
+  title: 'Tools',
+  running: (seconds: number) => `Running for ${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`,
+  backup: {
+    title: 'Backup',
+    text: 'Saves all pins with their names and options, but not their content. ipfs-cluster-ctl restore reads the file.',
+    start: 'Download backup',
+    received: (size: string) => `${size} received.`,
+    done: (n: number, size: string, file: string) => `The backup is complete: ${pins(n)}, ${size}, in ${file}.`,
+    failed: 'The backup failed, and no file was saved.',
+    cancelled: 'Cancelled. No file was saved.',
+    truncated: 'the response ended before the last line of the backup',
+  },
+  verify: {
+    title: 'Verify',
+    text: 'Each peer reads blocks from its disk and checks their hashes. Missing and corrupt blocks are fetched from other peers.',
+    full: 'Read every block, which can take hours, instead of a sample from up to 1,000 pins',
+    start: 'Verify',
+    progress: (done: number, all: number) => `${done} of ${peers(all)} finished.`,
+    clean: (n: number, isFull: boolean) => `No fault was found on ${peers(n)}${isFull ? '' : ' in the sample'}.`,
+    unclean: (n: number, all: number) => `${n} of ${peers(all)} had faults or could not be fully checked.`,
+    failed: 'The verification did not finish.',
+    cancelled: 'Cancelled before all peers had finished.',
+    read: (n: number, blocks: number, size: string) =>
+      `${pins(n)}, ${count(blocks, 'block', 'blocks')} read (${size}).`,
+    faults: (n: number) => `${count(n, 'fault is', 'faults are')} being repaired.`,
+    unchecked: (n: number) => `${pins(n)} could not be checked.`,
+    pending: (n: number) => `${count(n, 'pin is', 'pins are')} still being pinned.`,
+  },
+  gc: {
+    title: 'Garbage collection',
+    text: 'Deletes unpinned content from IPFS, on one peer after the other. Each peer pauses pinning and uploads meanwhile.',
+    start: 'Collect garbage',
+    confirmTitle: 'Collect garbage on all peers?',
+    confirm: 'Content that is neither pinned nor within its grace period is deleted. This cannot be undone.',
+    progress: 'The results appear when the last peer has finished.',
+    done: (blocks: number, n: number) => `Removed ${count(blocks, 'block', 'blocks')} on ${peers(n)}.`,
+    incomplete: (n: number) => `It failed on ${peers(n)}.`,
+    removed: (blocks: number) => `${count(blocks, 'block', 'blocks')} removed.`,
+    failed: 'The garbage collection did not finish. Some peers may have run it.',
+    cancelled: 'Cancelled. Some peers may have collected their garbage already.',
+  },
+  rebalance: {
+    title: 'Rebalance',
+    text: 'Moves pins to underloaded peers, such as new ones. A replica is dropped only once the new one exists.',
+    plan: 'Show plan',
+    start: 'Start rebalance',
+    stop: 'Stop rebalance',
+    planned: (n: number) => (n === 0 ? 'Nothing to move.' : `${pins(n)} will move.`),
+    progress: (moved: number, left: number) => `${pins(moved)} moved, ${left.toLocaleString('en')} remaining.`,
+    done: (moved: number) => `The rebalance has finished: ${pins(moved)} moved.`,
+    share: (now: number, planned: number) => `${pins(now)} → ${planned.toLocaleString('en')}`,
+    interrupted: 'the response ended before the last move',
+    planFailed: 'Cannot compute the plan.',
+    failed:
+      'No more progress is reported. The rebalance may still be running: show the plan, then start it to follow it, or stop it.',
+    cancelled: 'Stopped. Moves that had begun are completed.',
+  },
+  unreachable: 'The peer is unreachable.',
+  outcomes: { ok: 'OK', warn: 'Incomplete', bad: 'Faults', error: 'Failed' },
+  others: (n: number) => count(n, 'more peer', 'more peers'),
+} as const
