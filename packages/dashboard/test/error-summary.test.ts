@@ -7,11 +7,16 @@ test('a short error has no details', () => {
   expect(summarize(new Error('no leader'))).toEqual({ summary: 'No leader.', details: '' })
 })
 
+test('a short error keeps its fix in sight', () => {
+  const summary = '"lots" is not valid. Enter a size.'
+  expect(summarize(summary)).toEqual({ summary, details: '' })
+})
+
 test.each([
   [`${PEER} sent nothing for 120000 ms; pass --origins`, '12D3KooW…AJU5SA sent nothing for 2 minutes.'],
   ['timeout after 1500 ms\n  at dial', 'Timeout after 1.5 s.'],
   [`cannot dial: all addresses failed: ${'/ip4/192.0.2.1 '.repeat(20)}x`, 'Cannot dial: all addresses failed.'],
-  ['x'.repeat(500), `${'x'.repeat(160)}…`],
+  ['x'.repeat(500), `${'x'.repeat(240)}…`],
 ])('error %# is summarized, and kept as the details', (raw, summary) => {
   expect(summarize(raw)).toEqual({ summary, details: raw })
 })

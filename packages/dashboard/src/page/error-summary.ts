@@ -2,16 +2,18 @@ import { errorText } from '@cluster/interface'
 import { short, span } from './format.ts'
 import { sentence } from './texts.ts'
 
-const SUMMARY_MAX = 160
+const SUMMARY_MAX = 240
 /** A peer ID or a CID. */
 const ID = /\b(?:12D3Koo|Qm|ba)[A-Za-z0-9]{40,}/g
 
 const readable = (ms: number): string => (ms < 60_000 ? `${ms / 1000} s` : span(ms))
 
-/** Reduces an error to its first sentence. `details` is the raw text, or empty if the summary omits nothing. */
+/** Reduces a long error to its first sentence. `details` is the raw text, or empty if the summary omits nothing. */
 export function summarize(error: unknown): { readonly summary: string; readonly details: string } {
   const raw = errorText(error).trim()
-  const [first = ''] = raw.split(/\n|[.;] /)
+  // A short message without IDs is shown whole, because its end usually says what to do.
+  const isPlain = raw.length <= SUMMARY_MAX && raw.search(ID) < 0
+  const [first = ''] = raw.split(isPlain ? '\n' : /\n|[.;] /)
   let text = first.replace(ID, (id) => short(id)).replace(/\b(\d{4,}) ms\b/g, (_, ms) => readable(Number(ms)))
   // Each colon introduces a deeper cause, so drop the deepest first.
   const colon = text.lastIndexOf(': ', SUMMARY_MAX)
