@@ -11,7 +11,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],
   history: ['tests/e2e/bench/history.ts'],
-  accounts: ['tests/e2e/bench/accounts.ts'],
+  accounts: ['tests/e2e/bench/accounts.ts', 'packages/core/bench/requests.ts'],
   scale: ['tests/e2e/bench/scale.ts'],
   crdt: ['tests/e2e/bench/crdt.ts'],
   large: ['tests/e2e/bench/large-state.ts'],
