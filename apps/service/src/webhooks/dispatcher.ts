@@ -24,7 +24,7 @@ type Kind = keyof typeof CAPACITIES
 const KINDS = ['alerts', 'pins'] as const
 
 const ALERT_INTERVAL_MS = { min: 500, max: 10_000 }
-/** How long a peer that is not ready leaves shared events alone after its start. Others may have delivered them. */
+/** Until it is first ready, a peer leaves shared events alone for this long: others may have delivered them. */
 const START_MS = 30_000
 /** A pin's timestamp comes from the clock of another peer. */
 const SKEW_MS = 60_000
@@ -66,6 +66,7 @@ export class Dispatcher {
   readonly #stored: Map<string, number>
   readonly #targets = new Map<string, Target>()
   #delayMs = 0
+  #startingUntil: number
 
   static async open(deps: DispatcherDeps): Promise<Dispatcher> {
     return new Dispatcher(deps, await deps.store.table('endpoints'), await deps.store.table('firing'))
@@ -73,6 +74,7 @@ export class Dispatcher {
 
   private constructor(deps: DispatcherDeps, endpoints: Table<number>, firing: Table<Episode>) {
     this.#deps = deps
+    this.#startingUntil = deps.clock.monotonic() + START_MS
     this.#table = endpoints
     this.#stored = new Map(endpoints.loaded)
     this.#peers = new Peers(deps)
@@ -86,7 +88,10 @@ export class Dispatcher {
         for (const { alerts } of this.#targets.values()) alerts.send(event, more)
       },
     })
-    const run = async (signal: AbortSignal) => void (await this.#alerts.update(await deps.conditions(), { signal }))
+    const run = async (signal: AbortSignal) => {
+      if (deps.isReady()) this.#startingUntil = 0
+      return void (await this.#alerts.update(await deps.conditions(), { signal }))
+    }
     const intervalMs = () => Math.min(ALERT_INTERVAL_MS.max, Math.max(ALERT_INTERVAL_MS.min, this.#delayMs / 6))
     this.#loop = new Loop({ ...deps, name: 'checking for alerts', intervalMs, run })
   }
@@ -124,8 +129,6 @@ export class Dispatcher {
     // Everything after the host may be a secret.
     const label = `${new URL(endpoint.url).host}#${key.slice(0, 6)}`
     const tables = { alerts: await store.table<Row>(`${key} alerts`), pins: await store.table<Row>(`${key} pins`) }
-    const openedAt = clock.monotonic()
-    const isStarting = () => !deps.isReady() && clock.monotonic() - openedAt < START_MS
     const outboxOf = (kind: Kind) =>
       new Outbox({
         ...deps,
@@ -135,7 +138,9 @@ export class Dispatcher {
         wants: (type) => current.endpoint.events?.includes(type) ?? true,
         post: (event, options) => deps.post(current.endpoint, event, { ...options, clock }),
         claims: async (ids, options) =>
-          isStarting() ? new Map(ids.map((id) => [id, 'waiting'])) : this.#peers.claims(`${key} ${kind}`, ids, options),
+          clock.monotonic() < this.#startingUntil
+            ? new Map(ids.map((id) => [id, 'waiting']))
+            : this.#peers.claims(`${key} ${kind}`, ids, options),
         observe: async (watches, options) => (deps.isReady() ? deps.observe(watches, options) : []),
       })
     return { current, label, since, alerts: outboxOf('alerts'), pins: outboxOf('pins') }
