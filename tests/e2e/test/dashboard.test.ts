@@ -37,8 +37,9 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     page.getByRole('row').filter({ hasText: name }).locator(`.badge.${level}`, { hasText: text }).waitFor()
 
   const login = async (password: string) => {
-    await page.getByLabel('Username').fill(USER.user)
-    await page.getByLabel('Password').fill(password)
+    const dialog = page.getByRole('dialog', { name: 'Log in' })
+    await dialog.getByLabel('Username').fill(USER.user)
+    await dialog.getByLabel('Password').fill(password)
     await press('Log in')
   }
 
@@ -316,8 +317,8 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await page.route('**/remove', (route) => route.fulfill({ body: `${JSON.stringify(progress)}\n` }))
     await press('Remove')
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
-    for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum', 'updates were interrupted'])
-      await see(text)
+    for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum']) await see(text)
+    await page.locator('.notice', { hasText: 'updates were interrupted' }).waitFor()
     expect(await violations()).toEqual([])
     await page.keyboard.press('Escape')
     await page.unrouteAll({ behavior: 'wait' })
