@@ -21,8 +21,8 @@ export interface Condition {
 
 export interface Conditions {
   readonly present: readonly Condition[]
-  /** The names of alerts that cannot be judged now. They neither fire nor resolve. */
-  readonly unknown: readonly string[]
+  /** Whether a condition that is not present may still hold. Its alert is then not resolved. */
+  isUnknown(condition: Condition): boolean
 }
 
 export interface Episode {
@@ -65,10 +65,15 @@ export class Alerts {
     return this.#states.get(key)?.startsAt
   }
 
-  async update({ present, unknown }: Conditions, options: AbortOptions): Promise<void> {
+  /** Sends the alerts that are firing again. A queue ignores the events that it knows. */
+  repeat(): void {
+    for (const [key, state] of this.#states) if (state.isFiring) this.#send('alert.firing', key, state)
+  }
+
+  async update(conditions: Conditions, options: AbortOptions): Promise<void> {
     const { clock, delayMs } = this.#deps
     const now = clock.monotonic()
-    const current = new Map(present.map((condition) => [keyOf(condition), condition]))
+    const current = new Map(conditions.present.map((condition) => [keyOf(condition), condition]))
     for (const [key, condition] of current)
       if (!this.#states.has(key))
         this.#states.set(key, { condition, startsAt: Math.floor(clock.now()), isFiring: false, changedAt: now })
@@ -78,7 +83,7 @@ export class Alerts {
         if (condition === undefined) this.#states.delete(key)
         else if (now - (state.changedAt ?? now) >= Math.max(delayMs(), condition.forMs ?? 0))
           await this.#fire(key, { condition, startsAt: state.startsAt }, options)
-      } else if (condition !== undefined || unknown.includes(state.condition.name)) state.changedAt = undefined
+      } else if (condition !== undefined || conditions.isUnknown(state.condition)) state.changedAt = undefined
       else {
         state.changedAt ??= now
         if (now - state.changedAt >= delayMs()) this.#resolve(key, state)

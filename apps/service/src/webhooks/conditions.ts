@@ -38,16 +38,25 @@ export interface ConditionsDeps {
   readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work'>
   readonly facts: Pick<DaemonFacts, 'ipfs' | 'backup' | 'certificates'>
   memberCount(): number
+  /** Whether a peer still belongs to the cluster, and has no valid ping. */
+  isSilent(peer: PeerId): boolean
+  /** When this process started, in Unix milliseconds. */
+  readonly startedAt: number
   readonly clock: Clock
 }
 
-class Findings implements Conditions {
+class Findings {
   readonly present: Condition[] = []
-  readonly unknown: Name[] = []
+  readonly unknown = new Set<string>()
 
   add(name: Name, summary: string, about: Pick<Condition, 'peer' | 'instance'> = {}): void {
     const runbook = `docs/operations/runbook.md#${name.toLowerCase()}`
     this.present.push({ name, summary, runbook, isShared: false, ...RULES[name], ...about })
+  }
+
+  /** Marks alerts that cannot be judged now. */
+  skip(...names: Name[]): void {
+    for (const name of names) this.unknown.add(name)
   }
 }
 
@@ -58,7 +67,14 @@ export async function conditionsOf(deps: ConditionsDeps): Promise<Conditions> {
   const inMaintenance = new Set(states.flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? peer : [])))
   await ofPeer(deps, found, inMaintenance.has(deps.self))
   ofCluster(deps, found, inMaintenance)
-  return found
+  const isRetired = (peer: PeerId) => states.some((state) => state.peer === peer && state.isDrained)
+  // After a restart, a crdt peer does not know of a peer that is down. So only a ping ends that alert.
+  const isDown = (peer: PeerId) => deps.isSilent(peer) && !inMaintenance.has(peer) && !isRetired(peer)
+  return {
+    present: found.present,
+    isUnknown: ({ name, peer }) =>
+      found.unknown.has(name) || (name === 'ClusterPeerDown' && peer !== undefined && isDown(peer)),
+  }
 }
 
 function ofCluster(
@@ -70,15 +86,15 @@ function ofCluster(
   const down = cluster.unreachablePeers().filter((peer) => !inMaintenance.has(peer))
   for (const peer of down) found.add('ClusterPeerDown', `Peer ${peer} sends no pings.`, { peer })
   // A peer that has not been ready yet exchanges no pings, so it sees nobody as down.
-  if (!ready && down.length === 0) found.unknown.push('ClusterPeerDown')
+  if (!ready && down.length === 0) found.skip('ClusterPeerDown')
   // A diverged peer has left the log, so it cannot tell whether the others have a leader.
   if (sync === undefined && leader === undefined && diverged === undefined)
     found.add('ClusterWithoutLeader', 'The cluster has no leader. Writes fail until a quorum of peers is up.')
   const isPlanned = inMaintenance.size > 0 && down.length === 0
-  if (leader === undefined) found.unknown.push('ClusterNoFailureTolerated')
+  if (leader === undefined) found.skip('ClusterNoFailureTolerated')
   else if (quorum?.failureTolerance === 0 && memberCount() >= 3 && !isPlanned)
     found.add('ClusterNoFailureTolerated', 'If one more voter fails, writes stop.')
-  if (replicas === undefined) found.unknown.push('ClusterPinsUnavailable', 'ClusterPinsScarce')
+  if (replicas === undefined) found.skip('ClusterPinsUnavailable', 'ClusterPinsScarce')
   if (replicas?.unavailable)
     found.add('ClusterPinsUnavailable', `Pins without a confirmed replica: ${replicas.unavailable}.`)
   if (replicas?.underReplicated) found.add('ClusterPinsScarce', `Under-replicated pins: ${replicas.underReplicated}.`)
@@ -100,10 +116,12 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
   if (diverged ?? differsFrom) add('ClusterPinsetDiverged', 'the pinset differs from that of other peers.')
   if (sync !== undefined && sync.state !== 'synced') add('ClusterPeerNotSynced', 'writes of other peers are missing.')
   if (error !== undefined && !isInMaintenance) add('ClusterIpfsDown', `IPFS is unreachable: ${error}`)
-  if (storage === undefined) found.unknown.push('ClusterDiskSpaceLow')
+  if (storage === undefined) found.skip('ClusterDiskSpaceLow')
   else if (storage.freeBytes < storage.totalBytes / 10)
     add('ClusterDiskSpaceLow', 'IPFS has less than 10% of its space left.')
-  if (!ready || work === undefined) found.unknown.push('ClusterPinsFail', 'ClusterPinsWait')
+  if (!ready || work === undefined) found.skip('ClusterPinsFail', 'ClusterPinsWait')
+  // Failures are counted in memory, so a pin from before the start may be about to fail again.
+  if (work?.oldest !== undefined && millisOf(work.oldest) < deps.startedAt) found.skip('ClusterPinsFail')
   if (work?.failed) add('ClusterPinsFail', `failing pins: ${work.failed}.`)
   if (work?.oldest !== undefined && now - millisOf(work.oldest) > 6 * HOUR)
     add('ClusterPinsWait', 'a pin that is over 6 hours old is still pending.')

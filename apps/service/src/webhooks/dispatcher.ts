@@ -116,6 +116,7 @@ export class Dispatcher {
       if (known === undefined) this.#targets.set(key, await this.#open(key, endpoint))
       else known.current.endpoint = endpoint
     }
+    this.#alerts.repeat()
     this.#loop.trigger()
   }
 

@@ -1,7 +1,8 @@
 import type { AbortOptions, Clock, Logger, Random } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { EventType, WebhookEvent } from './events.ts'
-import { type Entry, Queue, type QueueOptions, type Waiting, type Watch } from './queue.ts'
+import { EventRejectedError } from './post.ts'
+import { type Entry, Queue, type QueueOptions, WARN_EVERY_MS, type Waiting, type Watch } from './queue.ts'
 
 /** The entries of one round. It is also the limit of the RPCs that a round makes. */
 export const BATCH_MAX = 200
@@ -39,6 +40,7 @@ export class Outbox {
   /** Consecutive rounds in which every request has failed. */
   #failures = 0
   #pausedUntil = 0
+  #quietUntil = 0
 
   constructor(options: OutboxOptions) {
     this.#options = options
@@ -111,7 +113,7 @@ export class Outbox {
         this.send(outcome, { isShared: false })
         this.queue.update(waiting, { id, at, isShared, watch: { ...watch, hasFailed: true } })
       } else if (wants(outcome.type)) this.queue.update(waiting, { id, at, isShared, event: outcome })
-      else this.queue.finish(id)
+      else this.queue.forget(id)
     }
   }
 
@@ -126,7 +128,11 @@ export class Outbox {
         this.queue.finish(id)
       } catch (err) {
         if (signal.aborted) return
-        errors.push(err)
+        if (!(err instanceof EventRejectedError)) errors.push(err)
+        else if (clock.monotonic() >= this.#quietUntil) {
+          this.#quietUntil = clock.monotonic() + WARN_EVERY_MS
+          logger.warn('a webhook endpoint rejected an event, will retry', { endpoint, id, err })
+        }
         this.attempts.failed++
         this.queue.postpone(waiting, this.#backoff(++waiting.attempts, RETRY_MAX_MS))
         logger.debug('a webhook delivery failed', { endpoint, id, attempts: waiting.attempts, err })

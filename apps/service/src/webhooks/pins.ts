@@ -33,9 +33,11 @@ export interface PinsDeps {
 
 const TIMEOUT_MS = 5_000
 
-/** Peers store the timestamp in whole seconds. */
-const subjectOf = ({ cid, timestamp = 0n, mode, replicationFactorMin }: Pin): string =>
-  [cid, Math.floor(millisOf(timestamp) / 1000), mode, replicationFactorMin].join('/')
+/** Peers store the timestamp in whole seconds, so the other fields tell apart the changes within one. */
+const subjectOf = ({ cid, timestamp = 0n, mode, replicationFactorMin, name, metadata }: Pin): string => {
+  const entries = Object.entries(metadata).sort(([a], [b]) => (a < b ? -1 : 1))
+  return JSON.stringify([cid, Math.floor(millisOf(timestamp) / 1000), mode, replicationFactorMin, name, entries])
+}
 
 /** Identifies one version of a pin. */
 export const watchIdOf = (pin: Pin): string => eventId('pin.replicated', subjectOf(pin))

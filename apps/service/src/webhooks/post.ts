@@ -11,6 +11,10 @@ const TIMEOUT_MS = 15_000
 /** A response is only read so that its connection can be used again. */
 const RESPONSE_BYTES_MAX = 64 << 10
 
+/** The endpoint works, but does not accept this event. */
+export class EventRejectedError extends Error {}
+const REJECTIONS = new Set([400, 409, 413, 422])
+
 /** Makes one attempt to deliver an event, signed as Standard Webhooks specifies. Throws unless the status is 2xx. */
 export async function post(
   { url, secret }: Endpoint,
@@ -43,5 +47,6 @@ export async function post(
   const status = await within(clock, TIMEOUT_MS, options, send)
   if (status >= 200 && status < 300) return
   const hint = status >= 300 && status < 400 ? ': redirects are not followed, so configure the final URL' : ''
-  throw new Error(`the endpoint responded with status ${status}${hint}`)
+  const message = `the endpoint responded with status ${status}${hint}`
+  throw REJECTIONS.has(status) ? new EventRejectedError(message) : new Error(message)
 }

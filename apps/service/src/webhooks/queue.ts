@@ -38,7 +38,7 @@ export interface QueueOptions {
 }
 
 export const RETENTION_MS = 7 * 24 * 3_600_000
-const WARN_EVERY_MS = 60_000
+export const WARN_EVERY_MS = 60_000
 
 /** A bounded, durable queue. It also remembers the latest finished IDs, for which other peers ask. */
 export class Queue {
@@ -115,10 +115,15 @@ export class Queue {
     }
   }
 
-  #drop(id: string, why: string): void {
-    const { table, clock, logger, endpoint } = this.#options
+  /** Removes an entry without telling other peers that it is finished. */
+  forget(id: string): void {
     this.#waiting.delete(id)
-    table.write(id, undefined)
+    this.#options.table.write(id, undefined)
+  }
+
+  #drop(id: string, why: string): void {
+    const { clock, logger, endpoint } = this.#options
+    this.forget(id)
     this.dropped++
     if (clock.monotonic() - this.#warnedAt < WARN_EVERY_MS) return
     this.#warnedAt = clock.monotonic()

@@ -6,9 +6,14 @@ import { EVENT_TYPES } from './events.ts'
 const ENDPOINTS_MAX = 16
 
 const endpoint = z.strictObject({
-  url: z.string().refine((url) => /^https?:$/.test(URL.parse(url)?.protocol ?? ''), {
-    error: 'must be a URL that starts with http:// or https://',
-  }),
+  url: z
+    .string()
+    .refine((url) => /^https?:$/.test(URL.parse(url)?.protocol ?? ''), {
+      error: 'must be a URL that starts with http:// or https://',
+    })
+    .refine((url) => !/^[^/]*\/\/[^/@]*%(?![0-9a-f]{2})[^/@]*@/i.test(url), {
+      error: 'has a % in its user or password: write it as %25',
+    }),
   secret: z.string().regex(/^whsec_[A-Za-z0-9+/]{32,86}={0,2}$/, {
     error: 'must be whsec_ and 24 to 64 bytes in base64. Create one with: echo whsec_$(openssl rand -base64 32)',
   }),

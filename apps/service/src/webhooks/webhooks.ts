@@ -6,7 +6,7 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { DaemonFacts } from '../metrics/facts.ts'
 import type { Network } from '../peer/network.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
-import { conditionsOf } from './conditions.ts'
+import { type ConditionsDeps, conditionsOf } from './conditions.ts'
 import { Dispatcher, type WebhookCounts } from './dispatcher.ts'
 import { observePins, type PinsDeps } from './pins.ts'
 import { post } from './post.ts'
@@ -26,12 +26,14 @@ export interface WebhooksOptions {
 export class Webhooks {
   readonly #options: WebhooksOptions
   readonly #logger: Logger
+  readonly #startedAt: number
   #running: { readonly dispatcher: Dispatcher; close(): Promise<void> } | undefined
   #latest = Promise.resolve()
   #isStopped = false
 
   constructor(options: WebhooksOptions) {
     this.#options = options
+    this.#startedAt = options.clock.now()
     this.#logger = options.logger.child('cluster')
   }
 
@@ -85,13 +87,21 @@ export class Webhooks {
     const { self, client, connections } = network
     const logger = this.#logger
     const isTrusted = (member: PeerId) => member === self || session.peers.isTrusted(member)
+    const pingedPeers = () => new Set(cluster.metrics('ping').map((ping) => ping.peer))
     const live = () => {
-      const pinged = new Set(cluster.metrics('ping').map((ping) => ping.peer))
+      const pinged = pingedPeers()
       const isUp = (member: PeerId) => member === self || pinged.has(member) || connections.isConnected(member)
       return session.peers.storagePeers().filter(isUp)
     }
     const pins = { pinset: session.pinset, cluster, remote: trackersOf(peer, network), live, isTrusted, clock, logger }
-    const memberCount = () => session.peers.storagePeers().length
+    // A crdt cluster has no list of members.
+    const isMember = (member: PeerId) =>
+      cluster.peerStatus().sync === undefined ? session.peers.storagePeers().includes(member) : isTrusted(member)
+    const judged: ConditionsDeps = {
+      ...{ self, peername: config.cluster.peername, cluster, facts, clock, startedAt: this.#startedAt },
+      memberCount: () => session.peers.storagePeers().length,
+      isSilent: (member) => isMember(member) && !pingedPeers().has(member),
+    }
     const store = await openStore(join(configFolder, 'webhooks'), logger)
     const dispatcher = await Dispatcher.open({
       ...{ self, store, post, clock, logger, random: systemRandom },
@@ -103,7 +113,7 @@ export class Webhooks {
       call: (member, text, options) => client.call(member, 'Cluster.Webhooks', text, options),
       isReady: () => session.status().ready,
       observe: (watches, options) => observePins(pins, watches, options),
-      conditions: () => conditionsOf({ self, peername: config.cluster.peername, cluster, facts, memberCount, clock }),
+      conditions: () => conditionsOf(judged),
     }).catch(async (err: unknown) => {
       await store.close()
       throw err

@@ -13,6 +13,7 @@ const read = (file: string) => readFileSync(join(import.meta.dirname, '../../../
 const HEALTHY = {
   status: {} as Partial<PeerStatus>,
   down: [] as string[],
+  silent: [] as string[],
   maintenance: [] as string[],
   members: 3,
   error: undefined as string | undefined,
@@ -41,12 +42,30 @@ test.each<[Partial<typeof HEALTHY>, string]>([
   [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],
   [{ expiresMs: clock.now() + 13 * DAY }, 'CertificateExpiring'],
 ])('%j raises "%s"', async (changes, expected) => {
-  const { status, down, maintenance, members, error, freeBytes, failed, oldestMs, backup, expiresMs } = {
+  const { present } = await conditionsWith(changes)
+  expect(present.map(({ name }) => name.replace('Cluster', '')).join(' ')).toBe(expected)
+  for (const { name, runbook } of present) expect(ruleOf(name)?.annotations.runbook_url).toBe(runbook)
+})
+
+test.each<[string, Partial<typeof HEALTHY>, boolean]>([
+  ['ClusterPeerDown', { silent: ['b'] }, true],
+  ['ClusterPeerDown', { silent: ['b'], maintenance: ['b'] }, false],
+  ['ClusterPeerDown', { silent: ['c'] }, false],
+  ['ClusterPinsFail', { oldestMs: clock.now() - 1_000 }, true],
+  ['ClusterPinsFail', {}, false],
+])('after a restart, %s with %j is kept: %s', async (name, changes, isKept) => {
+  const { isUnknown } = await conditionsWith(changes)
+  expect(isUnknown({ name, peer: 'b', severity: 'warning', summary: '', runbook: '', isShared: true })).toBe(isKept)
+})
+
+function conditionsWith(changes: Partial<typeof HEALTHY>) {
+  const { status, down, silent, maintenance, members, error, freeBytes, failed, oldestMs, backup, expiresMs } = {
     ...HEALTHY,
     ...changes,
   }
-  const { present } = await conditionsOf({
-    ...{ self: 'a', peername: 'a', clock, memberCount: () => members },
+  return conditionsOf({
+    ...{ self: 'a', peername: 'a', clock, startedAt: clock.now(), memberCount: () => members },
+    isSilent: (peer) => silent.includes(peer),
     cluster: {
       peerStatus: () => ({ ...fakeReadyStatus, ...status }),
       unreachablePeers: () => down,
@@ -59,9 +78,7 @@ test.each<[Partial<typeof HEALTHY>, string]>([
       certificates: () => [{ api: 'restapi', file: 'cert.pem', expiresMs }],
     },
   })
-  expect(present.map(({ name }) => name.replace('Cluster', '')).join(' ')).toBe(expected)
-  for (const { name, runbook } of present) expect(ruleOf(name)?.annotations.runbook_url).toBe(runbook)
-})
+}
 
 const rules: { alert?: string; labels: { severity: string }; annotations: { runbook_url: string } }[] = parse(
   read('monitoring/alerts.yaml'),

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Condition } from '../../src/webhooks/alerts.ts'
 import { CAPACITIES, Dispatcher } from '../../src/webhooks/dispatcher.ts'
 import { type EventType, eventOf } from '../../src/webhooks/events.ts'
+import { EventRejectedError } from '../../src/webhooks/post.ts'
 import { RETENTION_MS } from '../../src/webhooks/queue.ts'
 import type { Endpoint } from '../../src/webhooks/section.ts'
 import { openStore, type Store } from '../../src/webhooks/store.ts'
@@ -40,6 +41,7 @@ class World {
   readonly peers = new Map<string, Dispatcher>()
   readonly attempts: { from: string; url: string; id: string; type: string; ms: number; isOk: boolean }[] = []
   readonly dead = new Set<string>()
+  readonly rejected = new Set<EventType>()
   readonly outcomes = new Map<string, EventType | 'gone'>()
   readonly conditions = new Map<string, Condition[]>()
   readonly #stores = new Map<string, Store>()
@@ -58,7 +60,7 @@ class World {
       ...{ self, store, clock, logger, random: { next: () => 0 }, isReady: () => true },
       senders: () => [...peers.keys()].sort(),
       call: async (peer, text) => peers.get(peer)?.answer(text) ?? '',
-      conditions: async () => ({ present: this.conditions.get(self) ?? [], unknown: [] }),
+      conditions: async () => ({ present: this.conditions.get(self) ?? [], isUnknown: () => false }),
       observe: async (watches) =>
         watches.map(({ id, cid }) => {
           const type = this.outcomes.get(cid)
@@ -66,6 +68,7 @@ class World {
           return { ...eventOf(type, cid, 0, {}), ...(type === 'pin.replicated' && { id }) }
         }),
       post: async ({ url }, { id, body }) => {
+        if (this.rejected.has(JSON.parse(body).type)) throw new EventRejectedError('status 422')
         const isOk = !this.dead.has(url)
         this.attempts.push({ from: self, url, id, type: JSON.parse(body).type, ms: clock.now(), isOk })
         if (!isOk) throw new Error('refused')
@@ -224,6 +227,34 @@ test('a peer sends its own alerts at once, and never resolved before firing', as
   world.dead.clear()
   await world.clock.advance(600_000)
   expect(world.delivered).toEqual(['b alert.firing', 'b alert.resolved'])
+})
+
+test('a peer that filters a type out does not hide it from a peer that wants it', async () => {
+  const world = await World.of('a', [{ ...ONE, events: ['pin.failed'] }])
+  await world.start('b')
+  world.pin('x', 'pin.replicated')
+  await world.clock.advance(10_000)
+  expect(world.delivered).toEqual(['b pin.replicated'])
+})
+
+test('rejected events do not hold up the others', async () => {
+  const world = await World.of('a')
+  world.rejected.add('pin.failed')
+  for (let i = 0; i < 50; i++) world.pin(`bad${i}`, 'pin.failed')
+  await world.clock.advance(60_000)
+  world.pin('good', 'pin.replicated')
+  await world.clock.advance(1_000)
+  expect(world.delivered).toEqual(['a pin.replicated'])
+})
+
+test('a new endpoint gets the alerts that are firing, and the others no duplicate', async () => {
+  const world = await World.of('a')
+  await world.see('a', [DOWN], 10_000)
+  await world.peers.get('a')?.configure({ webhooks: [ONE, TWO], webhook_alert_delay: 6_000 })
+  await world.clock.advance(1_000)
+  expect(world.attempts.map(({ url, type }) => `${url} ${type}`)).toEqual(
+    [ONE, TWO].map(({ url }) => `${url} alert.firing`),
+  )
 })
 
 test('the store keeps its tables apart across a restart', async () => {

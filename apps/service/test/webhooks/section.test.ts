@@ -19,6 +19,7 @@ test('endpoints are saved, but never displayed', () => {
 
 test.each([
   [[{ ...endpoint, url: 'ftp://example.org/TOKEN' }], 'must be a URL that starts with http'],
+  [[{ ...endpoint, url: 'https://me:50%TOKEN@example.org/' }], 'write it as %25'],
   [[{ ...endpoint, secret: 'TOKEN' }], 'openssl rand'],
   [[{ ...endpoint, events: ['pin'] }], 'expected one of "alert.firing"'],
   [[endpoint, endpoint], 'the same URL twice'],
