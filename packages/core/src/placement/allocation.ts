@@ -87,6 +87,7 @@ export function allocateNow(
       replicationFactorMax: pin.replicationFactorMax,
       members,
       current,
+      inMaintenance: current.filter((peer) => adminStates.has('maintenance', peer) && !adminStates.has('drain', peer)),
       wanted: pin.userAllocations,
       excluded: rejected,
       metrics,

@@ -6,6 +6,8 @@ export interface AllocationInput {
   members: readonly PeerId[]
   /** The current allocations of the pin. */
   current: readonly PeerId[]
+  /** Peers that keep their allocations even if they are offline. */
+  inMaintenance?: readonly PeerId[]
   /** Peers that the user asked for. */
   wanted: readonly PeerId[]
   /** Peers that must not be chosen, each with the reason. */
@@ -58,7 +60,10 @@ function classify(input: AllocationInput, names: readonly string[]): Classes {
     if (why === undefined) to.push(peer)
     else classes.refused.push({ peer, why })
   }
-  for (const peer of new Set(input.current)) if (input.members.includes(peer)) add(peer, classes.current)
+  for (const peer of new Set(input.current)) {
+    if (input.inMaintenance?.includes(peer)) classes.current.push(peer)
+    else if (input.members.includes(peer)) add(peer, classes.current)
+  }
   for (const peer of input.members)
     if (!input.current.includes(peer)) add(peer, input.wanted.includes(peer) ? classes.priority : classes.candidates)
   return classes

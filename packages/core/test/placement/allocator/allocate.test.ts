@@ -44,6 +44,7 @@ const cases: [string, Partial<AllocationInput>, PeerId[]][] = [
   ],
   ['puts user allocations first', { replicationFactorMin: 2, replicationFactorMax: 2, wanted: ['p1'] }, ['p1', 'p2']],
   ['skips a user allocation that is not a member', { wanted: ['p9'] }, ['p2']],
+  ['keeps a holder that is offline for maintenance', { current: ['p9'], inMaintenance: ['p9'] }, ['p9']],
   ['keeps valid allocations', { current: ['p1'] }, ['p1']],
   [
     'adds allocations for a higher min',
