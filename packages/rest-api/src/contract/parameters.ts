@@ -120,7 +120,7 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   boolean('no-pin', 'store the blocks without pinning them'),
   boolean(
     'keep-existing',
-    'if the root is already pinned, keep the options of that pin, and end with a line that has `existed`; a direct pin becomes recursive',
+    'if the root has a pin that has not expired, keep the options of that pin, and end with a line that has `existed`; a direct pin becomes recursive',
   ),
   boolean('nocopy', 'reference the files instead of copying them; not supported'),
   boolean('shard', 'split the content into shards, each with its own pin and allocations'),

@@ -5,6 +5,7 @@ import {
   type ChangeOptions,
   ClusterError,
   isAllocatedTo,
+  nanosOf,
   ownPinOf,
   type Pin,
   PinType,
@@ -167,7 +168,8 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
     for (const { cid, size } of roots) {
       const stored = addOptions.keepExisting && owner === undefined ? await deps.state.get(cid) : undefined
       const existing = stored && ownPinOf(stored)
-      if (existing !== undefined) {
+      // An expired pin is only waiting to be removed.
+      if (existing !== undefined && (existing.expireAt ?? Infinity) > nanosOf(deps.clock.now())) {
         // A direct pin would leave the uploaded blocks to the garbage collector.
         if (existing.type === PinType.data && existing.maxDepth === 0)
           await deps.pins.pin({ ...existing, ...RECURSIVE }, { signal, ...(by && { by }) })
