@@ -154,7 +154,8 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.press('Edit')
     // The request never expires, so neither does the combined pin.
     expect(await admin.page.getByLabel('Expires').inputValue()).not.toBe('')
-    expect(await admin.page.getByLabel('Metadata').inputValue()).toBe('team=web')
+    const metadata = await admin.page.getByLabel(/^Metadata (key|value)/).all()
+    expect(await Promise.all(metadata.map((field) => field.inputValue()))).toEqual(['team', 'web', '', ''])
     await admin.confirm('Cancel')
     expect(await admin.page.content()).not.toContain('pin-requested-by')
     await admin.press('Unpin')

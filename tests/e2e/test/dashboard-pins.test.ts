@@ -147,7 +147,7 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await press('Cancel')
     await open('add')
     await upload('report')
-    await see('This content was already pinned.')
+    await see(/^This content was already pinned.* It expires on .*2099/)
     expect(await json(`/allocations/${report}`)).toEqual(before)
     await press('Add more')
   })
@@ -158,6 +158,30 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await see('This content was already pinned.')
     expect(await json(`/allocations/${cidOf('direct')}`)).toMatchObject({ name: 'direct', mode: 'recursive' })
     await press('Add more')
+  })
+
+  it('replaces an expired pin when its content is uploaded', async () => {
+    const cid = await addText(first, 'expired', 'expired', '&cid-version=1&expire-in=1s')
+    const expiry = Date.parse(String((await json(`/allocations/${cid}`)).expire_at))
+    await expect.poll(() => Date.now(), { timeout: 5_000 }).toBeGreaterThan(expiry)
+    await upload('expired')
+    await press('Add more')
+    expect(await json(`/allocations/${cid}`)).toMatchObject({ name: 'a.txt', expire_at: '0001-01-01T00:00:00Z' })
+  })
+
+  it('does not let the Undo of a notice overwrite a newer pin', async () => {
+    const cid = cidOf('expired')
+    await open(`pins/${cid}`)
+    await press('Unpin')
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await see('Unpinned a.txt.')
+    await pin(first, cid, '?name=newer')
+    await press('Undo')
+    await see('has been pinned again')
+    expect(await json(`/allocations/${cid}`)).toMatchObject({ name: 'newer' })
+    await unpin(first, cid)
+    await open('add')
+    await page.reload()
   })
 
   it('uploads with options', async () => {

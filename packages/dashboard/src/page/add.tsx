@@ -6,7 +6,9 @@ import { fileUrl } from './content.tsx'
 import { CopyButton, Field } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { bytes, peerName } from './format.ts'
+import { lookUp } from './look-up.ts'
 import { attempt } from './notices.tsx'
+import { useOnce } from './once.ts'
 import { entering, Metadata, ReplicationAndExpiry } from './pin-fields.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { isSame } from './pin-values.ts'
@@ -184,9 +186,14 @@ const addMore = () => {
   forgetUpload()
 }
 
+const Existing = ({ cid }: { cid: string }) => {
+  const { value } = useOnce((signal) => lookUp({ cid }, { signal }), cid)
+  return <p class="banner">{pinTexts.add.exists(value?.existing?.expireAt)}</p>
+}
+
 const Result = ({ cid, isFile, existed }: { cid: string; isFile: boolean; existed: boolean }) => (
   <div class="result">
-    {existed && <p class="banner">{pinTexts.add.exists}</p>}
+    {existed && <Existing cid={cid} />}
     <p class="mono">
       {cid} <CopyButton text={cid} name={texts.pin.copyCid} />
     </p>

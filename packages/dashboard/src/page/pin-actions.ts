@@ -1,7 +1,9 @@
-import { errorText, type Pin, type RestoredPin, requestersOf } from '@cluster/interface'
+import { errorText, type Pin, PinType, type RestoredPin, requestersOf } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { accountTexts } from './accounts/texts.ts'
 import { csvOf } from './csv.ts'
 import { short } from './format.ts'
+import { lookUp } from './look-up.ts'
 import { type Notice, notify } from './notices.tsx'
 import { matchingPins, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
@@ -56,6 +58,18 @@ export async function undo(operation: string, describe: (count: number) => strin
   notify({ text: count === 0 ? t.nothingRestored : describe(count) })
 }
 
+/** Unlike History, a notice has no preview, so it refuses to overwrite a pin that was created since. */
+async function undoIfAbsent(operation: string): Promise<void> {
+  for await (const step of longRunningClient.undo(operation, { isDryRun: true }))
+    if (step.change === 'change' && step.cid !== '' && (await lookUp({ cid: step.cid })).existing !== undefined)
+      throw new Error(t.pinnedAgain(nameOf(step)))
+  await undo(operation, t.restored)
+}
+
+/** The Undo button of a notice about an unpin, if there is an operation. */
+const undoUnpin = (operation: string | undefined): Pick<Notice, 'action'> =>
+  operation ? { action: { name: t.undo, run: () => undoIfAbsent(operation) } } : {}
+
 /** The Undo button of a notice, if there is an operation. */
 export function undoAction(operation: string | undefined, describe: (count: number) => string): Pick<Notice, 'action'> {
   return operation ? { action: { name: t.undo, run: () => undo(operation, describe) } } : {}
@@ -76,7 +90,7 @@ export async function unpin(cid: string): Promise<void> {
   } finally {
     const accounts = requestersOf(pin).join(', ')
     const text = accounts === '' ? t.unpinnedOne(nameOf(pin)) : accountTexts.pin.stays(nameOf(pin), accounts)
-    notify({ text, ...undoAction(operation, t.restored) })
+    notify({ text, ...undoUnpin(operation) })
   }
 }
 
@@ -95,17 +109,25 @@ export async function unpinSelection(cids: readonly string[]): Promise<void> {
   const steps: RestoredPin[] = []
   try {
     await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (step) => steps.push(step))
+  } catch (err) {
+    // The peer may have applied more steps than it could report.
+    if (!(err instanceof RestError && err.status >= 400 && err.status < 500))
+      notify({ text: t.interrupted, isError: true })
+    throw err
   } finally {
     const operation = steps.find(({ change }) => change !== 'keep')?.operation
-    if (steps.length > 0) notify({ text: selectionText(steps), ...undoAction(operation, t.restored) })
+    if (steps.length > 0) notify({ text: selectionText(steps), ...undoUnpin(operation) })
   }
 }
 
 /** The names of all matching pins, by CID. Actions apply to exactly these pins, never to any that match later. */
 export async function selectMatching(filter: PinFilter): Promise<ReadonlyMap<string, string>> {
   const names = new Map<string, string>()
-  for await (const { cid, name } of matchingPins(longRunningClient, filter))
+  for await (const { cid, name, type } of matchingPins(longRunningClient, filter)) {
+    // The parts of sharded content are unpinned with its root.
+    if (type !== PinType.data && type !== PinType.meta) continue
     if (names.set(cid, name).size > SELECTED_MAX) throw new Error(pinTexts.list.tooMany(SELECTED_MAX))
+  }
   return names
 }
 

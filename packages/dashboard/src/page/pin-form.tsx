@@ -1,10 +1,10 @@
-import { type ClusterOverview, contentPath, ownPinOf, type Pin, type PinOptions } from '@cluster/interface'
-import { type CallOptions, RestError } from '@cluster/rest-api/client'
+import type { ClusterOverview, Pin, PinOptions } from '@cluster/interface'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { accountTexts } from './accounts/texts.ts'
 import { Dialog, Field } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { peerName } from './format.ts'
+import { contentIn, lookUp } from './look-up.ts'
 import { notify } from './notices.tsx'
 import { nameOf } from './pin-actions.ts'
 import { entering, Metadata, ReplicationAndExpiry } from './pin-fields.tsx'
@@ -17,29 +17,6 @@ import { texts } from './texts.ts'
 const t = texts.form
 /** Debounce delay for the allocation preview. */
 const DEBOUNCE_MS = 400
-
-type Content = { cid: string } | { path: string }
-
-/** Parses the user's input: a CID, a path, or a gateway URL. */
-export function contentIn(text: string): Content | undefined {
-  const path = text.trim() === '' ? undefined : contentPath(text)
-  const cid = /^\/ipfs\/([^/]+)\/?$/.exec(path ?? '')?.[1]
-  return cid !== undefined ? { cid } : path === undefined ? undefined : { path }
-}
-
-/** Resolves content to its CID and to the administrators' pin of it, whose options a new pin would overwrite. */
-export async function lookUp(content: Content, call: CallOptions = {}): Promise<{ cid: string; existing?: Pin }> {
-  // A pin for all peers needs no allocation, so this dry run only resolves the path.
-  const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
-  const { cid } = 'cid' in content ? content : await server.pinPathDryRun(content.path, everywhere, call)
-  try {
-    const existing = ownPinOf(await server.allocation(cid, call))
-    return { cid, ...(existing && { existing }) }
-  } catch (err) {
-    if (err instanceof RestError && err.code === 'PIN_NOT_FOUND') return { cid }
-    throw err
-  }
-}
 
 type Plan = { readonly pin: Pin } | { readonly existing: Pin } | { readonly error: unknown } | undefined
 
@@ -79,7 +56,8 @@ const PlanText = ({ plan, hasContent, overview }: { plan: Plan; hasContent: bool
   if ('existing' in plan)
     return (
       <p class="banner" role="alert">
-        {pinTexts.form.exists(nameOf(plan.existing))} <a href={to(['pins', plan.existing.cid])}>{texts.add.show}</a>
+        {pinTexts.form.exists(nameOf(plan.existing), plan.existing.expireAt)}{' '}
+        <a href={to(['pins', plan.existing.cid])}>{texts.add.show}</a>
       </p>
     )
   const names = plan.pin.allocations.map((peer) =>

@@ -1,6 +1,10 @@
+import { millisOf } from '@cluster/interface'
+import { dateTime } from './format.ts'
 import { count } from './texts.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
+const expiry = (at: bigint | undefined) =>
+  at === undefined ? '' : `It expires on ${dateTime(millisOf(at))}: edit it to keep the content for longer.`
 
 /** The strings of the pin pages, in addition to those in texts.ts. */
 export const pinTexts = {
@@ -34,7 +38,8 @@ export const pinTexts = {
     incomplete: (name: string) => `${name} could not be checked completely.`,
   },
   form: {
-    exists: (name: string) => `This CID is already pinned as ${name}. That pin keeps its options.`,
+    exists: (name: string, expireAt?: bigint) =>
+      `This CID is already pinned as ${name}. That pin keeps its options. ${expiry(expireAt)}`.trim(),
     unchanged: 'Nothing was changed.',
     key: 'Key',
     value: 'Value',
@@ -46,7 +51,8 @@ export const pinTexts = {
   },
   add: {
     options: 'Options (set them before you choose files)',
-    exists: 'This content was already pinned. The existing pin keeps its name and options.',
+    exists: (expireAt?: bigint) =>
+      `This content was already pinned. The existing pin keeps its name and options. ${expiry(expireAt)}`.trim(),
     cidVersion: 'CID version',
     versions: { '1': '1 (bafy…)', '0': '0 (Qm…), as ipfs-cluster-ctl add' },
     hash: 'Hash function',

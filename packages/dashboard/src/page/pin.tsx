@@ -4,6 +4,7 @@ import {
   ownPinOf,
   type Pin,
   type PinsetCheck,
+  PinType,
   requestersOf,
   withoutRequesters,
 } from '@cluster/interface'
@@ -150,9 +151,11 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
           {pin && <ActionButton run={verify}>{pinTexts.verify.run}</ActionButton>}
           {own && (
             <>
-              <button type="button" class="button" onClick={() => setDialog('change')}>
-                {t.edit}
-              </button>
+              {own.type === PinType.data && (
+                <button type="button" class="button" onClick={() => setDialog('change')}>
+                  {t.edit}
+                </button>
+              )}
               <button type="button" class="button" onClick={() => setDialog('version')}>
                 {texts.version.open}
               </button>

@@ -5,7 +5,7 @@ export const count = (n: number, one: string, many: string): string =>
 
 /** Capitalizes a message from the API and ends it with a period. */
 export const sentence = (text: string): string =>
-  text.replace(/^./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
+  text.replace(/^(?![a-z]+:\/\/)./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
 
 export const texts = {
   product: 'IPFS Cluster',
@@ -134,6 +134,9 @@ export const texts = {
     unpinned: (n: number) => `Unpinned ${count(n, 'pin', 'pins')}.`,
     undo: 'Undo',
     restored: (n: number) => `Restored ${count(n, 'pin', 'pins')}.`,
+    pinnedAgain: (name: string) =>
+      `${name} has been pinned again, so nothing was undone. To overwrite that pin, undo the operation in History.`,
+    interrupted: 'The unpin was interrupted. History shows which pins were removed, and can undo that.',
     nothingRestored: 'Nothing was restored.',
     recovering: (n: number) => `Retrying ${count(n, 'pin', 'pins')}.`,
   },

@@ -1,8 +1,8 @@
 import { Field } from './controls.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
+import { contentIn, lookUp } from './look-up.ts'
 import { notify } from './notices.tsx'
 import { nameOf } from './pin-actions.ts'
-import { contentIn, lookUp } from './pin-form.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { go, to } from './route.ts'
 import { server } from './server.ts'
@@ -17,7 +17,7 @@ export const VersionForm = ({ cid, onClose }: { cid: string; onClose: () => void
     if (content === undefined) throw new Error(texts.form.noContent)
     const { cid: next, existing } = await lookUp(content)
     const pin = existing ?? (await server.pin(next, { pinUpdate: cid }))
-    notify({ text: existing ? pinTexts.form.exists(nameOf(existing)) : t.done })
+    notify({ text: existing ? pinTexts.form.exists(nameOf(existing), existing.expireAt) : t.done })
     go(to(['pins', pin.cid]))
   }
   return (

@@ -1,3 +1,4 @@
+import { RestError } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
 
 export interface JobState<T> {
@@ -34,7 +35,9 @@ export class Job<T> {
       for await (const value of work(control.signal)) update({ value })
       update({ phase: 'done' })
     } catch (error) {
-      update({ phase: 'failed', error })
+      update(
+        error instanceof RestError && error.code === 'CANCELLED' ? { phase: 'cancelled' } : { phase: 'failed', error },
+      )
     }
     removeEventListener('beforeunload', warn)
   }

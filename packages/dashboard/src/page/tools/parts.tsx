@@ -51,8 +51,10 @@ export function JobStatus<T>(props: {
 
 /** Starts a job, or cancels it while it runs. It is one element, so that it keeps the focus. */
 export function JobButton<T>({ job, name, start }: { job: Job<T>; name: string; start: () => unknown }) {
+  // The second click of a double click would cancel what the first has started.
+  const press = ({ detail }: MouseEvent) => detail <= 1 && (job.isRunning ? job.cancel() : start())
   return (
-    <button type="button" class="button" onClick={() => (job.isRunning ? job.cancel() : start())}>
+    <button type="button" class="button" onClick={press}>
       {job.isRunning ? texts.cancel : name}
     </button>
   )
