@@ -228,6 +228,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     expect(await navigation()).toEqual(['Pins'])
     expect(await alice.page.getByRole('button', { name: /^(Pin|Remove)/ }).count()).toBe(0)
 
+    await alice.press('Menu')
     await alice.press('Log out')
     await logIn(await tokenWith('add'))
     await alice.see('This token cannot list pins')
