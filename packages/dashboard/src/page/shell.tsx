@@ -43,7 +43,7 @@ export const Shell = ({
   children: ComponentChildren
 }) => {
   const [isMenuOpen, setMenuOpen] = useState(false)
-  const user = viewer.value?.user
+  const user = viewer.value?.account?.name ?? viewer.value?.user
   useEffect(() => {
     setMenuOpen(false)
     document.title = current === undefined ? texts.product : `${texts.nav[current.name]} – ${texts.product}`

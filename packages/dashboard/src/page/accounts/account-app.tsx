@@ -8,7 +8,6 @@ import { texts } from '../texts.ts'
 import { upload } from '../upload.ts'
 import { may } from '../viewer.ts'
 import { Requests } from './requests.tsx'
-import { accountTexts } from './texts.ts'
 import { Usage } from './usage.tsx'
 
 const PINS: NavItem = { name: 'pins', icon: 'pins', path: ['pins'] }
@@ -23,7 +22,7 @@ export const AccountApp = ({ account, onChange }: { account: Account; onChange: 
     if (isAdded) onChange()
   }, [isAdded])
   return (
-    <Shell pages={pages} current={current} note={accountTexts.accounts.loggedInAs(account.name)}>
+    <Shell pages={pages} current={current}>
       {current === ADD ? (
         <>
           <AddPage />

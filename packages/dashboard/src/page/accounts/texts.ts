@@ -18,7 +18,6 @@ export const accountTexts = {
       'You are not logged in, so you would be locked out. First add a user to api.restapi.basic_auth_credentials in service.json, and log in.',
     unsupported: (why: string) =>
       `${why} Accounts need raft, and peers that all support them: no Go peers and no older releases.`,
-    loggedInAs: (name: string) => `Logged in as ${name}`,
     remove: 'Remove account',
     removeTitle: (name: string) => `Remove ${name}?`,
     removeText: 'All tokens of this account are revoked for good.',
