@@ -359,15 +359,15 @@ describe('doctor', () => {
 it('reports a scheduled backup that is missing, overdue, recent or failing', async () => {
   const folder = folderWith({ 'cluster.backup_interval': '1h' })
   const about = async () => (await doctor(folder)).about('backup').join()
-  const backUp = (agoMs: number) => {
-    const time = new Date(Date.now() - agoMs).toISOString().replace(/[-:]|\.\d+/g, '')
+  const backUp = (offsetMs: number) => {
+    const time = new Date(Date.now() + offsetMs).toISOString().replace(/[-:]|\.\d+/g, '')
     writeFileSync(join(folder, 'backups', `pins-${time}.backup`), '')
   }
   expect(await about()).toMatch(/^WARN .* has no backup, but backup_interval is 1h/)
   mkdirSync(join(folder, 'backups'))
-  backUp(2 * 3_600_000)
+  backUp(-2 * 3_600_000)
   expect(await about()).toMatch(/^WARN .* is from .*, but backup_interval/)
-  backUp(3_600_000)
+  backUp(-3_600_000)
   expect(await about()).toMatch(/^PASS /)
   writeFileSync(join(folder, 'backup-error.txt'), 'disk full')
   expect(await about()).toMatch(/^WARN .* failed: disk full; the newest/)
