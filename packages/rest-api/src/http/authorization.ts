@@ -119,7 +119,8 @@ export class Authorization {
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     const identity = this.#identify(res.req)
-    const known = route.writes && identity.ok && identity.user === undefined && this.#api.accounts?.whenKnown()
+    // An `api` that is a Proxy, as in examples/rest-api, has a function for any member that it lacks.
+    const known = route.writes && identity.ok && identity.user === undefined && this.#api.accounts?.whenKnown?.()
     // An anonymous write to a peer that is joining must not be carried out with an administrator's rights.
     if (known) return known.then(() => this.check(res, { ...route, writes: false }), refusalOf)
     const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
