@@ -54,8 +54,7 @@ class Findings {
     this.present.push({ name, summary, runbook, isShared: false, ...RULES[name], ...about })
   }
 
-  /** Marks alerts that cannot be judged now. */
-  skip(...names: Name[]): void {
+  markUnknown(...names: Name[]): void {
     for (const name of names) this.unknown.add(name)
   }
 }
@@ -86,15 +85,15 @@ function ofCluster(
   const down = cluster.unreachablePeers().filter((peer) => !inMaintenance.has(peer))
   for (const peer of down) found.add('ClusterPeerDown', `Peer ${peer} sends no pings.`, { peer })
   // A peer that has not been ready yet exchanges no pings, so it sees nobody as down.
-  if (!ready && down.length === 0) found.skip('ClusterPeerDown')
+  if (!ready && down.length === 0) found.markUnknown('ClusterPeerDown')
   // A diverged peer has left the log, so it cannot tell whether the others have a leader.
   if (sync === undefined && leader === undefined && diverged === undefined)
     found.add('ClusterWithoutLeader', 'The cluster has no leader. Writes fail until a quorum of peers is up.')
   const isPlanned = inMaintenance.size > 0 && down.length === 0
-  if (leader === undefined) found.skip('ClusterNoFailureTolerated')
+  if (leader === undefined) found.markUnknown('ClusterNoFailureTolerated')
   else if (quorum?.failureTolerance === 0 && memberCount() >= 3 && !isPlanned)
     found.add('ClusterNoFailureTolerated', 'If one more voter fails, writes stop.')
-  if (replicas === undefined) found.skip('ClusterPinsUnavailable', 'ClusterPinsScarce')
+  if (replicas === undefined) found.markUnknown('ClusterPinsUnavailable', 'ClusterPinsScarce')
   if (replicas?.unavailable)
     found.add('ClusterPinsUnavailable', `Pins without a confirmed replica: ${replicas.unavailable}.`)
   if (replicas?.underReplicated) found.add('ClusterPinsScarce', `Under-replicated pins: ${replicas.underReplicated}.`)
@@ -116,12 +115,12 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
   if (diverged ?? differsFrom) add('ClusterPinsetDiverged', 'the pinset differs from that of other peers.')
   if (sync !== undefined && sync.state !== 'synced') add('ClusterPeerNotSynced', 'writes of other peers are missing.')
   if (error !== undefined && !isInMaintenance) add('ClusterIpfsDown', `IPFS is unreachable: ${error}`)
-  if (storage === undefined) found.skip('ClusterDiskSpaceLow')
+  if (storage === undefined) found.markUnknown('ClusterDiskSpaceLow')
   else if (storage.freeBytes < storage.totalBytes / 10)
     add('ClusterDiskSpaceLow', 'IPFS has less than 10% of its space left.')
-  if (!ready || work === undefined) found.skip('ClusterPinsFail', 'ClusterPinsWait')
+  if (!ready || work === undefined) found.markUnknown('ClusterPinsFail', 'ClusterPinsWait')
   // Failures are counted in memory, so a pin from before the start may be about to fail again.
-  if (work?.oldest !== undefined && millisOf(work.oldest) < deps.startedAt) found.skip('ClusterPinsFail')
+  if (work?.oldest !== undefined && millisOf(work.oldest) < deps.startedAt) found.markUnknown('ClusterPinsFail')
   if (work?.failed) add('ClusterPinsFail', `failing pins: ${work.failed}.`)
   if (work?.oldest !== undefined && now - millisOf(work.oldest) > 6 * HOUR)
     add('ClusterPinsWait', 'a pin that is over 6 hours old is still pending.')
