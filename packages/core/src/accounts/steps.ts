@@ -17,7 +17,7 @@ import { place } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
 
-/** Anonymous access ends with the first account, so whoever creates it must have another way in. */
+/** Anonymous access ends with the first account, so its creator must have another way in. */
 export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
   if (tables.isEnabled || by?.user !== undefined) return
   throw new ClusterError('ACCESS_DENIED', {

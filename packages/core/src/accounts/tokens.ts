@@ -86,7 +86,7 @@ export async function createToken(
   return { ...created, token }
 }
 
-/** Also accepts the token itself, for whoever has found a leaked one. Errors and logs never repeat its secret. */
+/** Also accepts the token itself, so that a leaked one can be revoked. Errors and logs never repeat its secret. */
 export async function revokeToken(deps: AccountDeps, given: string, options: ChangeOptions): Promise<AccessToken> {
   const { store, clock } = deps
   const id = given.startsWith(TOKEN_PREFIX) ? given.slice(TOKEN_PREFIX.length, TOKEN_PREFIX.length + 16) : given
