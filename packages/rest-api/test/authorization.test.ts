@@ -1,11 +1,13 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { type IncomingMessage, request } from 'node:http'
 import { type AccessToken, type ClusterApi, ClusterError, type Scope } from '@cluster/interface'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { fastify } from 'fastify'
+import { type FastifyInstance, fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { prepareScope } from '../src/http/api-scope.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
+import { INTERCEPTED } from '../src/proxy/handler.ts'
 import { REQUEST, TOKEN, withAccounts } from './busy-accounts.ts'
 import { CID } from './busy-cluster.ts'
 import { startProxy } from './proxy-for-test.ts'
@@ -100,6 +102,30 @@ test('a route that declares no scope does not start', async () => {
     scope.get('/new', async () => '')
   })
   await expect(app.ready()).rejects.toThrow('GET /new declares no scope')
+})
+
+test('the proxy checks its commands before it listens', async () => {
+  const command = INTERCEPTED.get('pin/ls') ?? { access: undefined }
+  const { access } = command
+  onTestFinished(() => void Object.assign(command, { access }))
+  Object.assign(command, { access: undefined })
+  await expect(startProxy((_, res) => res.end())).rejects.toThrow('pin/ls declares no scope')
+})
+
+test.each([
+  ['REST API', createRestServer],
+  ['pinning service', createPinningService],
+])('the %s checks its routes before it listens', async (_, create) => {
+  const dropScope = (message: unknown) =>
+    (message as { fastify: FastifyInstance }).fastify.addHook('onRoute', (route) => {
+      if (route.url === '/pins') route.config = {}
+    })
+  subscribe('fastify.initialization', dropScope)
+  onTestFinished(() => void unsubscribe('fastify.initialization', dropScope))
+  const server = create({ api: fakeApi() }, restApiConfig.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }))
+  onTestFinished(() => server.stop())
+  await expect(server.start()).rejects.toThrow('GET /pins declares no scope')
+  expect(server.addresses).toEqual([])
 })
 
 describe('a token', () => {

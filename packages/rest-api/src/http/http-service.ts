@@ -77,33 +77,6 @@ const limitsOf = (times: HttpTimes): Limits => ({
   idleTimeoutMs: times.idle_timeout,
 })
 
-/** Defers `createHandler` until the first request, so that its code is loaded lazily. */
-export const lazyHandler = (createHandler: () => Promise<RequestHandler>, logger: Logger): RequestHandler => {
-  let loading: Promise<RequestHandler> | undefined
-  let loaded: RequestHandler | undefined
-  return {
-    handle: (req, res) => {
-      if (loaded !== undefined) return loaded.handle(req, res)
-      loading ??= createHandler()
-      loading.then(
-        (handler) => {
-          loaded = handler
-          handler.handle(req, res)
-        },
-        (err: unknown) => {
-          logger.error('cannot load the request handler', { err })
-          res.destroy()
-        },
-      )
-    },
-    end: () => loaded?.end?.(),
-    close: async () => {
-      const handler = await loading?.catch(() => undefined)
-      await handler?.close()
-    },
-  }
-}
-
 /**
  * Creates an HTTP server for a request handler, with the listen addresses, TLS, limits and access log of a service.json
  * section.

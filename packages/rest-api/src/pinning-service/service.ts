@@ -3,7 +3,8 @@ import { silentLogger, systemClock } from '@cluster/runtime'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
 import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
-import { createHttpService, lazyHandler } from '../http/http-service.ts'
+import { createHttpService } from '../http/http-service.ts'
+import { pinningService } from './plugin.ts'
 
 export interface PinningServiceDeps {
   readonly api: ClusterApi
@@ -20,8 +21,7 @@ export type PinningService = ApiServer
 
 /**
  * Creates the server of the IPFS Pinning Services API (docs/go/pinning-service.md#requests), for clients such as `ipfs
- * pin remote`. Its configuration has the same keys as `api.restapi`. Most of the code is loaded lazily, on the first
- * request.
+ * pin remote`. Its configuration has the same keys as `api.restapi`.
  */
 export const createPinningService = (
   deps: PinningServiceDeps,
@@ -33,12 +33,10 @@ export const createPinningService = (
     createHttpService(
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.pinsvcapi', what: 'pinning services API', folder }),
-      async () =>
-        lazyHandler(async () => {
-          const { pinningService } = await import('./plugin.ts')
-          const options = { cluster, config: now, answersAll: true, logger, clock }
-          return createFastifyHandler(pinningService, options, { onAnswer })
-        }, logger),
+      () => {
+        const options = { cluster, config: now, answersAll: true, logger, clock }
+        return createFastifyHandler(pinningService, options, { onAnswer })
+      },
     ),
   )
 }

@@ -1,8 +1,8 @@
 import { createFastifyHandler } from '../http/fastify-handler.ts'
-import { createHttpService, type HttpService, lazyHandler } from '../http/http-service.ts'
+import { createHttpService, type HttpService } from '../http/http-service.ts'
 import type { IpfsProxyConfig } from './config.ts'
-import { endpointOf } from './endpoint.ts'
 import type { IpfsProxyDeps } from './handler.ts'
+import { ipfsProxy } from './plugin.ts'
 
 export interface IpfsProxyOptions {
   /** Base directory for relative paths in the configuration. */
@@ -18,8 +18,7 @@ export type IpfsProxy = HttpService
 
 /**
  * A proxy for the RPC API of an IPFS daemon (docs/go/ipfs-proxy.md). The cluster handles the commands that change pins,
- * list pins or add content. All other commands are forwarded to the daemon. Most of the code is loaded lazily, on the
- * first request.
+ * list pins or add content. All other commands are forwarded to the daemon.
  */
 export const createIpfsProxy = (
   deps: IpfsProxyDeps,
@@ -38,17 +37,9 @@ export const createIpfsProxy = (
       logFile: config.log_file,
       folder,
     },
-    async () => {
-      // Validate the daemon address at startup rather than on the first request.
-      if (daemon) endpointOf(config)
-      return lazyHandler(async () => {
-        const { ipfsProxy } = await import('./plugin.ts')
-        const { api: cluster, ...others } = deps
-        return createFastifyHandler(
-          ipfsProxy,
-          { cluster, config, daemon, ...others },
-          { settings: { rewriteUrl: () => '/' } },
-        )
-      }, deps.logger)
+    () => {
+      const { api: cluster, ...others } = deps
+      const settings = { rewriteUrl: () => '/' }
+      return createFastifyHandler(ipfsProxy, { cluster, config, daemon, ...others }, { settings })
     },
   )
