@@ -139,10 +139,10 @@ export interface AccountsApi {
   /** Whether an account has ever been created. From then on, no API may serve anonymous requests. */
   readonly isEnabled: boolean
   /**
-   * Undefined if `isEnabled` can be relied on. A peer that has not caught up since its start may have accounts without
-   * knowing it: then the promise resolves once it has, or rejects with STARTING or CATCHING_UP.
+   * Undefined if `isEnabled` can be relied on to admit an anonymous read or write. A peer that has not caught up may
+   * have accounts without knowing it: then the promise resolves once it has, or rejects with STARTING or CATCHING_UP.
    */
-  whenKnown(): Promise<void> | undefined
+  whenKnown(effect: 'read' | 'write'): Promise<void> | undefined
   /** Calls `listener` when `isEnabled`, an account or a token may have changed. Returns a function that removes it. */
   onChange(listener: () => void): () => void
   /**

@@ -1,30 +1,59 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { type AccountsApi, ClusterError, type Logger } from '@cluster/interface'
+import { join } from 'node:path'
+import { type AccountsApi, type Clock, ClusterError, type Logger } from '@cluster/interface'
+import { within } from '@cluster/runtime'
 import { writeDurably } from '@cluster/runtime/files'
+import type { ConsensusMode } from '../config/consensus.ts'
+import { accountsMarkerOf } from '../upgrade/format-marker.ts'
 
 export interface LateAccounts {
   readonly accounts: AccountsApi
-  /** Forwards all further calls. `ready` resolves when the peer has caught up, and so knows whether it has accounts. */
-  open(accounts: AccountsApi, ready: Promise<void>): void
+  /** Forwards all further calls. Once `caughtUp` resolves, the peer knows whether it has accounts. */
+  open(accounts: AccountsApi, caughtUp: Promise<void>): void
+  /** Resolves when the markers are on disk. */
+  flush(): Promise<void>
 }
+
+/** How long an anonymous read waits for a new peer to open its state. */
+const OPEN_WAIT_MS = 5_000
 
 /**
  * The accounts of a peer that may still be starting. Its APIs listen before it has its state, and the proxy forwards to
- * IPFS without any. So the file `marker` records that accounts are enabled, and keeps anonymous clients out until then.
+ * IPFS without any. So two marker files record what the peer last knew (docs/operations/accounts.md#starting-peers).
  */
-export function lateAccounts(marker: string, logger: Logger): LateAccounts {
-  let isMarked = existsSync(marker)
+export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger): LateAccounts {
+  const enabledMarker = accountsMarkerOf(mode.folder)
+  // Inside the data directory, so that it is gone when the peer loses its log or joins another cluster.
+  const disabledMarker = join(mode.folder.path, 'no-accounts')
+  let isMarked = existsSync(enabledMarker)
+  let isCaughtUp = false
   let opened: AccountsApi | undefined
-  let saving: Promise<unknown> = Promise.resolve()
+  const opening = Promise.withResolvers<AccountsApi>()
+  let saving = Promise.resolve()
   const listeners = new Set<() => void>()
+  const save = async (isEnabled: boolean) => {
+    const [present, absent] = isEnabled ? [enabledMarker, disabledMarker] : [disabledMarker, enabledMarker]
+    // With neither marker, the peer admits no anonymous client. So a crash or a full disk in between is safe.
+    await rm(absent, { force: true })
+    if (!existsSync(present)) await writeDurably(present, '')
+  }
   const mark = (isEnabled: boolean) => {
-    if (isEnabled !== isMarked)
+    if (mode.name === 'raft')
       saving = saving
-        .then(() => (isEnabled ? writeDurably(marker, '') : rm(marker, { force: true })))
-        .catch((err: unknown) => logger.error('cannot record whether accounts are enabled', { file: marker, err }))
+        .then(() => save(isEnabled))
+        .catch((err: unknown) => logger.error('cannot record whether accounts are enabled', { err }))
     isMarked = isEnabled
     for (const listener of listeners) listener()
+  }
+  const starting = () => Promise.reject(new ClusterError('STARTING', {}))
+  const whenKnown: AccountsApi['whenKnown'] = (effect) => {
+    if (effect === 'write') return opened === undefined ? starting() : opened.whenKnown(effect)
+    if (isCaughtUp || mode.name !== 'raft' || existsSync(disabledMarker)) return undefined
+    return within(clock, OPEN_WAIT_MS, {}, () => opening.promise).then(
+      (accounts) => accounts.whenKnown(effect),
+      starting,
+    )
   }
   const real = (): AccountsApi => {
     if (opened === undefined) throw new ClusterError('STARTING', {})
@@ -35,7 +64,7 @@ export function lateAccounts(marker: string, logger: Logger): LateAccounts {
       get isEnabled() {
         return isMarked
       },
-      whenKnown: () => (opened === undefined ? Promise.reject(new ClusterError('STARTING', {})) : opened.whenKnown()),
+      whenKnown,
       onChange(listener) {
         listeners.add(listener)
         return () => void listeners.delete(listener)
@@ -53,14 +82,19 @@ export function lateAccounts(marker: string, logger: Logger): LateAccounts {
       revokeToken: async (...args) => real().revokeToken(...args),
       requests: async (...args) => real().requests(...args),
     },
-    open(accounts, ready) {
+    flush: () => saving,
+    open(accounts, caughtUp) {
       opened = accounts
-      const follow = () => mark(isMarked || accounts.isEnabled)
+      const follow = () => (isMarked || accounts.isEnabled) && mark(true)
       accounts.onChange(follow)
       follow()
-      // The daemon reports a failed start, after which the marker stays as it is.
-      ready.then(
-        () => mark(accounts.isEnabled),
+      opening.resolve(accounts)
+      // The daemon reports a failed start, after which the markers stay as they are.
+      caughtUp.then(
+        () => {
+          isCaughtUp = true
+          mark(accounts.isEnabled)
+        },
         () => undefined,
       )
     },

@@ -16,7 +16,6 @@ import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
-import { accountsMarkerOf } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { Webhooks } from '../webhooks/webhooks.ts'
 import { Apis } from './apis.ts'
@@ -108,7 +107,7 @@ async function startDaemonPeer(
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
   const webhooks = new Webhooks({ ...options, network, facts })
   observers.add(() => webhooks.close())
-  const early = lateAccounts(accountsMarkerOf(modeOf(config).folder), logger.child('cluster'))
+  const early = lateAccounts(modeOf(config), clock, logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
@@ -152,6 +151,7 @@ async function startDaemonPeer(
         await webhooks.stop()
         await inviter.close()
         await apis.stop()
+        await early.flush()
       },
     },
   })
@@ -159,7 +159,7 @@ async function startDaemonPeer(
   metrics?.followWebhooks(() => webhooks.counts())
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
-  early.open(peer.cluster.accounts, peer.ready)
+  early.open(peer.cluster.accounts, peer.session.readiness.whenCaughtUp(listening))
   late.open(peer.cluster)
   metrics?.follow(peer, network.host, facts)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }

@@ -44,8 +44,8 @@ export interface RouteAccess {
   readonly access: Access
   /** The route manages accounts, so it makes no difference in which one an administrator acts. */
   readonly managesAccounts?: boolean
-  /** The route changes the cluster, and not just this process. It would go on even if its connection were closed. */
-  readonly writes?: boolean
+  /** What the route does to the cluster's data. Undefined for a route that must work while a peer cannot catch up. */
+  readonly effect: 'read' | 'write' | undefined
 }
 
 /** Throws unless a route declares who may call it. */
@@ -119,10 +119,10 @@ export class Authorization {
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     const identity = this.#identify(res.req)
-    // An `api` that is a Proxy, as in examples/rest-api, has a function for any member that it lacks.
-    const known = route.writes && identity.ok && identity.user === undefined && this.#api.accounts?.whenKnown?.()
-    // An anonymous write to a peer that is joining must not be carried out with an administrator's rights.
-    if (known) return known.then(() => this.check(res, { ...route, writes: false }), refusalOf)
+    const isAnonymous = identity.ok && identity.user === undefined
+    // Anonymous clients are administrators only in a cluster without accounts, which a joining peer cannot tell yet.
+    const known = isAnonymous && route.effect && accountsOf(this.#api)?.whenKnown(route.effect)
+    if (known) return known.then(() => this.check(res, { ...route, effect: undefined }), refusalOf)
     const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
     return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
   }

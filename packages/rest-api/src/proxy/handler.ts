@@ -202,8 +202,8 @@ export const createProxyHandler = (
     const target = originForm(req.url ?? '/')
     const clean = cleanedTarget(target)
     const found = clean === undefined ? matchOf(req, target) : undefined
-    const writes = found !== undefined && !READS.has(found.run)
-    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH, writes })
+    const effect = found === undefined || READS.has(found.run) ? 'read' : 'write'
+    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH, effect })
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)
