@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util'
 import { createClient } from '@cluster/rest-api/client'
+import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { cidOf } from '../src/pins.ts'
 import { untilIdle } from './clusters.ts'
@@ -22,6 +23,15 @@ async function bearerOf(host: string): Promise<string> {
   return `Bearer ${(await admin.createToken({ account: 'bench', scopes: ['pin', 'unpin'] })).token}`
 }
 
+/** Waits until all requests are `pinned`. Returns how many of this round got there per second. */
+async function confirmationRate(host: string, startedAt: number): Promise<number> {
+  const admin = createClient({ host, auth: ROOT })
+  const isDone = () => admin.account('bench').then(({ usage }) => usage.pinned === usage.pins)
+  await eventually(isDone, { timeoutMs: 120_000, intervalMs: 250 })
+  return (1_000 * PINS_PER_ROUND) / (performance.now() - startedAt)
+}
+const confirmed: number[] = []
+
 /** Starts a cluster, and returns a function that measures one round in pins per second. */
 async function startCluster(hasToken: boolean): Promise<(round: number) => Promise<number>> {
   const fakes = running.use(await startFakeKubos(3))
@@ -34,6 +44,7 @@ async function startCluster(hasToken: boolean): Promise<(round: number) => Promi
   const credentials = hasToken ? { authorization: await bearerOf(url) } : {}
   return async (round) => {
     const path = (n: number) => `/pins/${cidOf(`pin ${round} ${n}`)}?name=pin-${n}`
+    const startedAt = performance.now()
     const { perSecond } = await load({
       url,
       method: 'POST',
@@ -42,7 +53,8 @@ async function startCluster(hasToken: boolean): Promise<(round: number) => Promi
       path,
       ...credentials,
     })
-    await untilIdle(cluster)
+    if (hasToken) confirmed.push(await confirmationRate(url, startedAt))
+    await untilIdle(cluster, 3)
     return perSecond
   }
 }
@@ -55,4 +67,8 @@ for (let round = 0; round < Number(values.rounds); round++) rounds.push([await w
 const [ours = 0, theirs = 0] = rounds.sort(([a, b], [c, d]) => a / b - c / d)[rounds.length >> 1] ?? []
 console.log(
   `pins per second with a token: ${ours.toFixed(0)} against ${theirs.toFixed(0)}, ratio ${(ours / theirs).toFixed(2)}`,
+)
+console.log(`the ratios of all rounds: ${rounds.map(([a, b]) => (a / b).toFixed(2)).join(' ')}`)
+console.log(
+  `requests that become pinned per second: ${confirmed.sort((a, b) => a - b)[confirmed.length >> 1]?.toFixed(0)}`,
 )
