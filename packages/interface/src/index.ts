@@ -123,6 +123,7 @@ export {
   type Bandwidth,
   type ConnectGraph,
   type GcKey,
+  type GcProgress,
   type IpfsId,
   type Metric,
   PEER_ROLES,

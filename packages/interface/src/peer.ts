@@ -166,6 +166,18 @@ export interface RepoGc {
   error: string
 }
 
+/** Reported when a peer starts its garbage collection, and again when it is done. */
+export interface GcProgress {
+  readonly peer: PeerId
+  readonly peername: string
+  readonly isDone: boolean
+  /** Number of blocks that this peer has removed. Zero until it is done. */
+  readonly removed: number
+  readonly error: string
+  /** Number of peers that are not done. */
+  readonly left: number
+}
+
 export interface Bandwidth {
   totalIn: bigint
   totalOut: bigint

@@ -11,6 +11,7 @@ import type {
   Bandwidth,
   ConnectGraph,
   GcKey,
+  GcProgress,
   IpfsId,
   Metric,
   PeerInfo,
@@ -430,6 +431,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   repoGc(options?: { local?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
+  /** Like `repoGc`, but reports each peer as it starts and finishes, and counts the blocks instead of listing them. */
+  repoGcWithProgress?(options?: AbortOptions): AsyncIterable<readonly GcProgress[]>
   /** The totals over all repositories. Unreachable peers are omitted. */
   repoStat(options?: AbortOptions): Promise<RepoStat>
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */

@@ -209,6 +209,9 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       { peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined },
       { peer: OTHER, isDrained: false, maintenanceUntil: 2_051_319_845_000 },
     ],
+    async *repoGcWithProgress() {
+      yield [{ peer: OTHER, peername: 'other', isDone: true, removed: 3, error: 'a <reason>', left: 1 }]
+    },
     async rebalanceStop() {},
     async *rebalance() {
       yield [{ moved: 1, left: 2, peers: [{ peer: OTHER, pins: 3, planned: 4 }], stuck: BLOCKED }]

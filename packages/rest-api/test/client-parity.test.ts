@@ -41,6 +41,7 @@ type Access = Omit<
   | 'restore'
   | ('bulk' | 'history' | 'operations' | 'undo' | 'purge')
   | 'reloadConfig'
+  | 'repoGcWithProgress'
   | ('invite' | 'invitations' | 'revokeInvitation')
   | 'overview'
   | ('peerLog' | 'peerConfig')

@@ -129,6 +129,14 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await see(/Removed [1-9]\d* blocks? on 3 peers/)
   })
 
+  it('does not take a truncated garbage collection for a complete one', async () => {
+    const whole = await (await fetch(`${own.restUrl}/gc`, { method: 'POST', headers: AUTH })).text()
+    const body = `${whole.split('\n').slice(0, 2).join('\n')}\n`
+    await page.route('**/gc', (route) => route.fulfill({ body }), { times: 1 })
+    await collectGarbage()
+    await see('The garbage collection did not finish.')
+  })
+
   it('plans a rebalance, stops one that was started elsewhere, and runs one', async () => {
     for await (const { moved } of api.rebalance({ perSecond: 1 })) if (moved > 0) break
     await press('Show plan')

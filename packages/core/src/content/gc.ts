@@ -6,6 +6,7 @@ import {
   type ConsensusSession,
   errorText,
   type GcKey,
+  type GcProgress,
   type IpfsConnector,
   type Monitor,
   type PeerId,
@@ -56,20 +57,34 @@ interface CollectOptions extends AbortOptions {
 
 /** Collects garbage on all peers, one at a time. A peer's failure is reported in its result. */
 export async function collectGarbage(deps: GcDeps, options: LocalOption = {}): Promise<readonly RepoGc[]> {
-  const { self, peerSet, remote, monitor } = deps
   if (options.local) return [await collectLocalGarbage(deps, options)]
   const results: RepoGc[] = []
-  for (const peer of peerSet.storagePeers()) {
-    try {
-      if (peer === self) results.push(await collectLocalGarbage(deps, options))
-      else results.push(await callWhileResponsive(deps, peer, options, (to) => remote.repoGcLocal(peer, to)))
-    } catch (err) {
-      options.signal?.throwIfAborted()
-      const { peerName } = decodePing(monitor.latestOf('ping', peer)?.value)
-      results.push({ peer, peername: peerName, keys: [], more: 0, error: errorText(err) })
-    }
-  }
+  for (const peer of deps.peerSet.storagePeers()) results.push(await collectOn(deps, peer, options))
   return results
+}
+
+export async function* collectWithProgress(deps: GcDeps, options: AbortOptions): AsyncIterable<readonly GcProgress[]> {
+  const peers = deps.peerSet.storagePeers()
+  let left = peers.length
+  for (const peer of peers) {
+    yield [{ peer, peername: nameOf(deps, peer), isDone: false, removed: 0, error: '', left }]
+    const { peername, keys, more, error } = await collectOn(deps, peer, options)
+    const failed = keys.filter((key) => key.error !== '')
+    const removed = keys.length - failed.length + more
+    yield [{ peer, peername, isDone: true, removed, error: error || (failed[0]?.error ?? ''), left: --left }]
+  }
+}
+
+const nameOf = ({ monitor }: GcDeps, peer: PeerId): string => decodePing(monitor.latestOf('ping', peer)?.value).peerName
+
+async function collectOn(deps: GcDeps, peer: PeerId, options: AbortOptions): Promise<RepoGc> {
+  try {
+    if (peer === deps.self) return await collectLocalGarbage(deps, options)
+    return await callWhileResponsive(deps, peer, options, (to) => deps.remote.repoGcLocal(peer, to))
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    return { peer, peername: nameOf(deps, peer), keys: [], more: 0, error: errorText(err) }
+  }
 }
 
 /**

@@ -7,6 +7,7 @@ import type {
   ContentDag,
   ContentEntry,
   ContentFile,
+  GcProgress,
   PinsetCheck,
   RepoGc,
   RepoStat,
@@ -20,7 +21,7 @@ import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
 import { AUDIT_INTERVAL_MS, Auditor, type AuditorDeps } from './auditor.ts'
-import { collectGarbage, collectLocalGarbage, type GcDeps } from './gc.ts'
+import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
 import { uploadsFinished } from './uploads.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
@@ -87,6 +88,11 @@ export class ContentService {
   async collect(options?: LocalOption): Promise<readonly RepoGc[]> {
     if (!options?.local) assertWritable(this.#deps)
     return collectGarbage(this.#deps, options)
+  }
+
+  async *collectWithProgress(options: AbortOptions = {}): AsyncIterable<readonly GcProgress[]> {
+    assertWritable(this.#deps)
+    yield* collectWithProgress(this.#deps, options)
   }
 
   collectHere(options: AbortOptions): Promise<RepoGc> {

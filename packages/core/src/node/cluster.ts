@@ -17,6 +17,7 @@ import type {
   ContentEntry,
   ContentFile,
   DrainOptions,
+  GcProgress,
   GlobalPinInfo,
   Invitation,
   InvitationList,
@@ -283,6 +284,10 @@ export class Cluster implements ClusterApi, Startable {
 
   repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
     return this.#services.content.collect(options)
+  }
+
+  repoGcWithProgress(options?: AbortOptions): AsyncIterable<readonly GcProgress[]> {
+    return this.#services.content.collectWithProgress(options)
   }
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {

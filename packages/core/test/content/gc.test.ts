@@ -26,6 +26,22 @@ describe('garbage collection', () => {
     expect(results.find(({ peer }) => peer === PEERS[1])?.peername).toBe('peer1')
   })
 
+  it('reports each peer before and after its turn, and counts only the blocks that were removed', async () => {
+    world = await World.start(2)
+    const error = 'cannot remove a block'
+    for (const { ipfs } of world.peers.values())
+      ipfs.garbage = [
+        { key: a, error: '' },
+        { key: undefined, error },
+      ]
+    expect((await Array.fromAsync(world.first.cluster.repoGcWithProgress())).flat()).toMatchObject([
+      { isDone: false, left: 2 },
+      { isDone: true, left: 1, removed: 1, error },
+      { isDone: false, left: 1 },
+      { isDone: true, left: 0, removed: 1, error },
+    ])
+  })
+
   it('lists at most 50,000 blocks per peer and counts the rest, to keep the reply small', async () => {
     world = await World.start(2)
     const fault = { key: undefined, error: 'cannot remove a block' }

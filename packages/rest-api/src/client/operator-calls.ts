@@ -1,4 +1,4 @@
-import type { ConfigReload, RestoredPin, RestoreOptions } from '@cluster/interface'
+import type { ConfigReload, GcProgress, RestoredPin, RestoreOptions } from '@cluster/interface'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { bulkEntries } from './bulk-calls.ts'
@@ -7,7 +7,7 @@ import { historyCalls } from './history-calls.ts'
 import { RestError } from './rest-error.ts'
 import { queryText } from './to-query.ts'
 
-/** Backup, restore and configuration reload. Go peers respond with 404. */
+/** Backup, restore, garbage collection and configuration reload. Go peers respond with 404. */
 export interface OperatorCalls {
   /**
    * Streams a backup, which is a snapshot of the pinset at one log index. The last line carries a checksum; a file
@@ -20,6 +20,8 @@ export interface OperatorCalls {
    * which would ignore those options.
    */
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
+  /** Like `repoGc`, but reports each peer as it starts and finishes. In the last item, `left` is 0. */
+  repoGcWithProgress(options?: CallOptions): AsyncIterable<GcProgress>
   /** Makes the peer reload its service.json. */
   reloadConfig(options?: CallOptions): Promise<ConfigReload>
 }
@@ -56,5 +58,7 @@ export const operatorCalls = (exchange: Exchange): OperatorCalls => ({
       ]),
     })
   },
+  repoGcWithProgress: ({ signal } = {}) =>
+    exchange.stream('repoGcWithProgress', ROUTES.repoGcWithProgress.answer.codec, { signal }),
   reloadConfig: (o) => exchange.one('reloadConfig', o),
 })

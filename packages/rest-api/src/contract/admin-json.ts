@@ -1,4 +1,4 @@
-import type { PeerAdminState, PeerDrain, PeerShare, Rebalance } from '@cluster/interface'
+import type { GcProgress, PeerAdminState, PeerDrain, PeerShare, Rebalance } from '@cluster/interface'
 import { jsonList, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asBoolean, asList, asNumber, asObject, asString, optionalField } from './json-values.ts'
@@ -59,6 +59,24 @@ export const rebalanceProgress: Codec<Rebalance> = {
       left: asNumber(o.left),
       peers: asList(o.peers).map(decodeShare),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+    }
+  },
+}
+
+export const gcProgress: Codec<GcProgress> = {
+  name: 'GCProgress',
+  encode: ({ peer, peername, isDone, removed, error, left }) =>
+    `{"peer":"${peer}","peername":${jsonString(peername)},"done":${isDone},"removed":${removed},` +
+    `"error":${jsonString(error)},"left":${left}}`,
+  decode: (json) => {
+    const o = asObject(json)
+    return {
+      peer: asString(o.peer),
+      peername: asString(o.peername),
+      isDone: asBoolean(o.done),
+      removed: asNumber(o.removed),
+      error: asString(o.error),
+      left: asNumber(o.left),
     }
   },
 }

@@ -11,7 +11,7 @@ import {
   requestPage,
   whoAmI,
 } from './account-json.ts'
-import { peerAdminState, peerDrain, rebalanceProgress } from './admin-json.ts'
+import { gcProgress, peerAdminState, peerDrain, rebalanceProgress } from './admin-json.ts'
 import { stateChange } from './change-json.ts'
 import { anyJson, type Codec } from './codec.ts'
 import { configReload, configValues } from './config-json.ts'
@@ -290,6 +290,12 @@ export const ROUTES = {
     'Move pins to peers that hold few pins relative to their capacity, such as new peers. Streams progress; disconnecting does not cancel the rebalance.',
     stream(rebalanceProgress),
     { query: [DRY_RUN, RATE] },
+  ),
+  repoGcWithProgress: route(
+    'POST /gc',
+    'admin',
+    'Run garbage collection on all IPFS nodes, one at a time. Streams a line when a peer starts and when it is done; disconnecting cancels the rest.',
+    stream(gcProgress),
   ),
   logLevels: route('GET /log/levels', 'admin', 'Get the log levels of this peer.', one(logLevels)),
   setLogLevels: route(

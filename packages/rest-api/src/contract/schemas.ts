@@ -334,6 +334,14 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     existed: z.literal(true).optional(),
   }),
   RepoGC,
+  GCProgress: z.strictObject({
+    peer: peerId,
+    peername: z.string(),
+    done: z.boolean(),
+    removed: count.meta({ description: 'number of blocks removed on this peer; 0 until it is done' }),
+    error: z.string(),
+    left: count.meta({ description: 'number of peers that are not done' }),
+  }),
   GlobalRepoGC: z.strictObject({ peer_map: mapOf(RepoGC) }),
   ConnectGraph: z.strictObject({
     cluster_id: peerId,

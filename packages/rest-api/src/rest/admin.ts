@@ -12,7 +12,15 @@ const RATE_MAX = 1_000
 
 type AdminHandlers = Pick<
   Handlers,
-  'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'adminStates' | 'upkeep' | 'rebalance' | 'stopRebalance'
+  | 'drain'
+  | 'undrain'
+  | 'maintenance'
+  | 'endMaintenance'
+  | 'adminStates'
+  | 'upkeep'
+  | 'rebalance'
+  | 'stopRebalance'
+  | 'repoGcWithProgress'
 >
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
@@ -35,7 +43,7 @@ const rateOf = ({ query }: RestRequest): { perSecond?: number } => {
   throw badRequest(`parameter ${RATE.name} invalid: ${JSON.stringify(text)} is not a number from 1 to ${RATE_MAX}`)
 }
 
-/** Handlers for drain, maintenance and rebalance. */
+/** Handlers for drain, maintenance, rebalance and garbage collection. */
 export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId): AdminHandlers => {
   const supported = <T>(method: T | undefined): T => {
     if (method === undefined) throw badRequest('this peer does not support this operation')
@@ -57,6 +65,7 @@ export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =>
     endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, { by: request }),
     adminStates,
     upkeep: adminStates,
+    repoGcWithProgress: ({ signal }) => supported(api.repoGcWithProgress?.bind(api))({ signal }),
     stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))({ by: request }),
     rebalance: (request) => {
       const { query, signal } = request

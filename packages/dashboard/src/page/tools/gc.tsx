@@ -1,4 +1,4 @@
-import type { ClusterOverview, RepoGc } from '@cluster/interface'
+import type { ClusterOverview, GcProgress } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Panel } from '../components.tsx'
 import { FormDialog } from '../form-dialog.tsx'
@@ -10,39 +10,49 @@ import { toolTexts } from './texts.ts'
 
 const t = toolTexts.gc
 
-const collectedOf = ({ peer, peername, keys, more, error }: RepoGc) => ({
-  ...{ peer, peername, blocks: keys.filter((key) => key.error === '').length + more },
-  error: error || (keys.find((key) => key.error !== '')?.error ?? ''),
-})
-
-const job = new Job<readonly ReturnType<typeof collectedOf>[]>()
+/** The latest report of each peer that has started, in order. */
+const job = new Job<readonly GcProgress[]>()
 
 async function* collect(signal: AbortSignal) {
-  yield (await longRunningClient.repoGc({ signal })).map(collectedOf)
+  let reports: readonly GcProgress[] = []
+  for await (const report of longRunningClient.repoGcWithProgress({ signal })) {
+    reports = [...reports.filter(({ isDone }) => isDone), report]
+    yield reports
+  }
+  if (reports.at(-1)?.left !== 0) throw new Error(t.interrupted)
+}
+
+function summaryOf(reports: readonly GcProgress[], nameOf: (report: GcProgress) => string) {
+  const latest = reports.at(-1)
+  if (latest === undefined) return { text: t.starting }
+  const done = reports.filter(({ isDone }) => isDone)
+  const removed = done.reduce((sum, report) => sum + report.removed, 0)
+  const all = done.length + latest.left
+  if (latest.left > 0) return { text: t.progress(nameOf(latest), done.length, all, removed), part: done.length / all }
+  const failed = done.filter(({ error }) => error !== '').length
+  const ran = done.filter((report) => report.error === '' || report.removed > 0).length
+  return { text: `${t.done(removed, ran)} ${failed === 0 ? '' : t.incomplete(failed)}`, isFaulty: failed > 0 }
 }
 
 export const GarbageCollection = ({ overview }: { overview: ClusterOverview }) => {
   const [isAsking, setAsking] = useState(false)
   const state = job.state.value
-  const peers = state?.value ?? []
-  const failed = peers.filter(({ error }) => error !== '').length
-  const removed = peers.reduce((sum, { blocks }) => sum + blocks, 0)
-  const ran = peers.filter(({ error, blocks }) => error === '' || blocks > 0).length
-  const result = `${t.done(removed, ran)} ${failed === 0 ? '' : t.incomplete(failed)}`
-  const results = peers.map(
-    ({ peer, peername, blocks, error }): PeerResult => ({
-      ...{ peer, name: peername || peerNameIn(overview, peer) },
-      outcome: error === '' ? 'ok' : 'error',
-      detail: error === '' ? t.removed(blocks) : <PeerError error={error} />,
-    }),
-  )
+  const nameOf = ({ peer, peername }: GcProgress) => peername || peerNameIn(overview, peer)
+  const results = (state?.value ?? [])
+    .filter(({ isDone }) => isDone)
+    .map(
+      (report): PeerResult => ({
+        peer: report.peer,
+        name: nameOf(report),
+        outcome: report.error === '' ? 'ok' : 'error',
+        detail: report.error === '' ? t.removed(report.removed) : <PeerError error={report.error} />,
+      }),
+    )
   return (
     <Panel title={t.title} more={<JobButton job={job} name={t.start} start={() => setAsking(true)} />}>
       <div class="tool">
         <p>{t.text}</p>
-        {state && (
-          <JobStatus state={state} words={t} text={job.isRunning ? t.progress : result} isFaulty={failed > 0} />
-        )}
+        {state && <JobStatus state={state} words={t} {...summaryOf(state.value, nameOf)} />}
         <PeerResults results={results} />
       </div>
       {isAsking && (

@@ -38,7 +38,10 @@ export const toolTexts = {
     start: 'Collect garbage',
     confirmTitle: 'Collect garbage on all peers?',
     confirm: 'Content that is neither pinned nor within its grace period is deleted. This cannot be undone.',
-    progress: 'The results appear when the last peer has finished.',
+    starting: 'Starting…',
+    progress: (name: string, done: number, all: number, blocks: number) =>
+      `Running on ${name}. ${done} of ${peers(all)} finished, ${count(blocks, 'block', 'blocks')} removed.`,
+    interrupted: 'the response ended before the last peer had finished',
     done: (blocks: number, n: number) => `Removed ${count(blocks, 'block', 'blocks')} on ${peers(n)}.`,
     incomplete: (n: number) => `It failed on ${peers(n)}.`,
     removed: (blocks: number) => `${count(blocks, 'block', 'blocks')} removed.`,
