@@ -79,13 +79,12 @@ const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', 
  */
 export class Authorization {
   readonly credentials: Credentials
-  /** Stops watching the accounts. */
-  readonly close: () => void
   readonly #api: ClusterApi
   readonly #authentication: Authentication
   readonly #logins: LoginGuard
   readonly #streams: OpenStreams
   readonly #catchUp: () => Promise<void>
+  #stopWatching: (() => void) | undefined
 
   constructor({ api, users, clock, logger }: AuthorizationDeps) {
     const authentication = createAuthentication(users, clock, () => accountsOf(api))
@@ -95,11 +94,6 @@ export class Authorization {
     this.#logins = new LoginGuard(clock, logger)
     this.#streams = streams
     this.#catchUp = sharedCatchUp(clock, async (signal) => accountsOf(api)?.catchUp({ signal }))
-    const onChange = () => {
-      if (authentication.areAccountsEnabled()) streams.closeAnonymous()
-      streams.check()
-    }
-    this.close = accountsOf(api)?.onChange(onChange) ?? (() => {})
     this.credentials = {
       ...authentication,
       logout: (request) => {
@@ -110,6 +104,10 @@ export class Authorization {
     }
   }
 
+  close(): void {
+    this.#stopWatching?.()
+  }
+
   usersChanged(): void {
     this.#authentication.pruneSessions()
     this.#streams.check()
@@ -118,6 +116,8 @@ export class Authorization {
   /** Returns a promise, which never rejects, only if the verdict needs a lookup. Most requests do not. */
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
+    // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
+    this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
     const identity = this.#identify(res.req)
     const isAnonymous = identity.ok && identity.user === undefined
     // Anonymous clients are administrators only in a cluster without accounts, which a joining peer cannot tell yet.
@@ -125,6 +125,11 @@ export class Authorization {
     if (known) return known.then(() => this.check(res, { ...route, effect: undefined }), refusalOf)
     const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
     return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
+  }
+
+  #accountsChanged(): void {
+    if (this.#authentication.areAccountsEnabled()) this.#streams.closeAnonymous()
+    this.#streams.check()
   }
 
   #identify(raw: IncomingMessage): Identity {
