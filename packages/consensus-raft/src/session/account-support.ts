@@ -7,6 +7,8 @@ import type { RaftRemote } from '../remote.ts'
 
 const PROBE_TIMEOUT_MS = 5_000
 
+const createsAccount = (command: string): boolean => JSON.parse(command)?.type === 'account'
+
 export interface AccountSupportDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
   readonly state: { readonly rows: Rows }
@@ -30,9 +32,12 @@ export class AccountSupport {
     this.#tables = new Tables(deps.state.rows)
   }
 
-  /** Runs `propose`, the first time only if all members support accounts. Throws ACCOUNTS_UNSUPPORTED. */
-  async proposing<T>(propose: () => Promise<T>, options: AbortOptions): Promise<T> {
-    if (this.#tables.isInUse) return propose()
+  /**
+   * Runs `propose`. The first command needs all members to support accounts. So does the first account, since a member
+   * that missed it would go on serving anonymous clients. Throws ACCOUNTS_UNSUPPORTED.
+   */
+  async proposing<T>(commands: readonly string[], propose: () => Promise<T>, options: AbortOptions): Promise<T> {
+    if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose()
     this.#starting++
     try {
       const { configuration, committedConfiguration } = this.#deps.raft.status()

@@ -418,7 +418,7 @@ export class RaftConsensus implements Consensus {
     const from = clock.monotonic()
     const propose = () => raft.propose(commands.map(encodeAccountCommand), options)
     // The cast is safe: see `#propose`.
-    const results = (await this.#accountSupport.proposing(propose, options)) as readonly ApplyOutcome[]
+    const results = (await this.#accountSupport.proposing(commands, propose, options)) as readonly ApplyOutcome[]
     onCommit?.(clock.monotonic() - from)
     return { index: results.at(-1)?.index ?? 0, outcomes: results.map((result) => JSON.stringify(outcomeOf(result))) }
   }

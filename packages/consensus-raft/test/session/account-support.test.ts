@@ -14,18 +14,28 @@ function leaderOf(members: readonly string[], { isInUse = false, log = [] as rea
   }
   return new AccountSupport({
     raft,
-    state: { rows: { get: () => (isInUse ? 'true' : undefined) } },
-    remote: { accountSupport: async (peer: string) => peer },
+    state: { rows: { get: (key: string) => (isInUse && key === 'on' ? 'true' : undefined) } },
+    remote: {
+      accountSupport: async (peer: string) => (peer === 'down' ? Promise.reject(new Error('no reply')) : peer),
+    },
     clock: new VirtualClock(),
   } as unknown as AccountSupportDeps)
 }
 
 it('refuses the first command, and names each member that could not apply it', async () => {
   const propose = vi.fn()
-  await expect(leaderOf(['supported', 'go', 'earlier']).proposing(propose, {})).rejects.toThrow(
+  await expect(leaderOf(['supported', 'go', 'earlier']).proposing([], propose, {})).rejects.toThrow(
     'go is a Go peer; earlier runs an earlier release',
   )
   expect(propose).not.toHaveBeenCalled()
+})
+
+it('refuses the first account while a member is down, even after named pins', async () => {
+  const leader = leaderOf(['down'], { isInUse: true })
+  const propose = vi.fn()
+  await expect(leader.proposing(['{"type":"account"}'], propose, {})).rejects.toThrow('down cannot be asked')
+  await leader.proposing(['{"type":"put"}'], propose, {})
+  expect(propose).toHaveBeenCalledOnce()
 })
 
 it.each([
@@ -42,8 +52,8 @@ it('lets only the earlier of a first command and the join of a Go peer succeed',
   const never = () => new Promise<void>(() => {})
   const joining = leaderOf([])
   void joining.admitting('go', never, {})
-  await expect(joining.proposing(never, {})).rejects.toThrow('is a Go peer')
+  await expect(joining.proposing([], never, {})).rejects.toThrow('is a Go peer')
   const starting = leaderOf([])
-  void starting.proposing(never, {})
+  void starting.proposing([], never, {})
   await expect(starting.admitting('go', never, {})).rejects.toThrow('is a Go peer')
 })
