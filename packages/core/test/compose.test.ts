@@ -62,6 +62,7 @@ it('a peer that has not caught up reports no pin as unpinned, to users or to oth
   const answers = [
     cluster.status(cid, { local: true }),
     Array.fromAsync(cluster.statusAll(0, { local: true })),
+    Array.fromAsync(cluster.statusAll(0)),
     local.status(cid, { from: other }),
     Array.fromAsync(local.statusAll(0, { from: other })),
     local.recover(cid, { from: other }),

@@ -163,7 +163,7 @@ export function statusAll(
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { remote, tracker, self } = deps
-  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS }, (peer, to) =>
+  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS, needsOneList: true }, (peer, to) =>
     peer === self ? tracker.statusAll(filter, to) : remote.statusAll(peer, filter, to),
   )
 }
@@ -181,7 +181,7 @@ export async function* recoverAll(
 
 async function* gatherAll(
   deps: StatusQueryDeps,
-  options: LocalOption & { filter: StatusFilter; idleMs: number },
+  options: LocalOption & { filter: StatusFilter; idleMs: number; needsOneList?: boolean },
   call: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { self, peerSet, settings, state, clock, failureLog } = deps
@@ -193,7 +193,8 @@ async function* gatherAll(
   const failures = new Map<PeerId, unknown>()
   const probed: StatusStream = (peer, to) =>
     peer === self ? call(peer, to) : streamWhileResponsive(deps, peer, to, (watched) => call(peer, watched))
-  const merged = mergeStatuses(peerSet.storagePeers(), probed, {
+  const peers = peerSet.storagePeers()
+  const merged = mergeStatuses(peers, probed, {
     ...options,
     clock,
     globalOf,
@@ -210,7 +211,11 @@ async function* gatherAll(
       failureLog.failed(peer, 'report its statuses', err)
     },
   })
-  yield* (filter & TrackerStatus.clusterError) === 0 ? merged : withUnlisted(deps, merged, failures, options)
+  if ((filter & TrackerStatus.clusterError) !== 0) return yield* withUnlisted(deps, merged, failures, options)
+  yield* merged
+  // If no peer has listed all its pins, a normal end would claim that there are no others.
+  if (options.needsOneList && failures.size > 0 && failures.size === peers.length)
+    throw failures.get(self) ?? [...failures.values()][0]
 }
 
 /**
