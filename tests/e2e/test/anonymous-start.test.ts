@@ -1,3 +1,5 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { FakeKubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { newAccount, WITH_ADMIN } from '../src/accounts.ts'
@@ -34,4 +36,24 @@ it('a peer serves anonymous clients before it has caught up only if it knows of 
   await joiner.ready()
   expect([401, 503]).toContain(await waiting)
   expect(await forwarded(joiner)).toBe(401)
+})
+
+it('a peer that loses its accounts stays closed until its marker is deleted', async () => {
+  await using kubo = await FakeKubo.start()
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
+  await peer.configure(WITH_ADMIN)
+  await cluster.startFixed()
+  await newAccount(peer, 'acme')
+  const restartWithout = async (name: string) => {
+    await peer.stop()
+    await rm(join(peer.setup.folder, name), { recursive: true })
+    peer.start()
+    await peer.ready()
+  }
+  await restartWithout('raft')
+  await within(10_000, [peer], async () => expect(peer.log).toMatch(/still require credentials.*raft\.accounts/))
+  expect(await forwarded(peer)).toBe(401)
+  await restartWithout('raft.accounts')
+  expect(await forwarded(peer)).toBe(200)
 })

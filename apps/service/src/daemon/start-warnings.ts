@@ -5,7 +5,7 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
-import { hasAccounts } from '../upgrade/format-marker.ts'
+import { hasAccounts } from '../upgrade/account-markers.ts'
 
 export interface RuntimeEnvironment {
   container: boolean

@@ -2,7 +2,7 @@ import { errorText, type PeerInfo } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
 import { openApiWarnings } from '../daemon/start-warnings.ts'
-import { hasAccounts } from '../upgrade/format-marker.ts'
+import { hasAccounts } from '../upgrade/account-markers.ts'
 import { type Finding, warn } from './finding.ts'
 
 export function checkApiAccess(config: ServiceConfig): readonly Finding[] {

@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { type AccountsApi, type Clock, ClusterError, type Logger } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { writeDurably } from '@cluster/runtime/files'
 import type { ConsensusMode } from '../config/consensus.ts'
-import { accountsMarkerOf } from '../upgrade/format-marker.ts'
+import { accountsMarkerOf, markAccounts, noAccountsMarkerOf } from '../upgrade/account-markers.ts'
 
 export interface LateAccounts {
   readonly accounts: AccountsApi
@@ -23,25 +20,17 @@ const OPEN_WAIT_MS = 5_000
  * IPFS without any. So two marker files record what the peer last knew (docs/operations/accounts.md#starting-peers).
  */
 export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger): LateAccounts {
-  const enabledMarker = accountsMarkerOf(mode.folder)
-  // Inside the data directory, so that it is gone when the peer loses its log or joins another cluster.
-  const disabledMarker = join(mode.folder.path, 'no-accounts')
-  let isMarked = existsSync(enabledMarker)
+  const { folder } = mode
+  let isMarked = existsSync(accountsMarkerOf(folder))
   let isCaughtUp = false
   let opened: AccountsApi | undefined
   const opening = Promise.withResolvers<AccountsApi>()
   let saving = Promise.resolve()
   const listeners = new Set<() => void>()
-  const save = async (isEnabled: boolean) => {
-    const [present, absent] = isEnabled ? [enabledMarker, disabledMarker] : [disabledMarker, enabledMarker]
-    // With neither marker, the peer admits no anonymous client. So a crash or a full disk in between is safe.
-    await rm(absent, { force: true })
-    if (!existsSync(present)) await writeDurably(present, '')
-  }
   const mark = (isEnabled: boolean) => {
     if (mode.name === 'raft')
       saving = saving
-        .then(() => save(isEnabled))
+        .then(() => markAccounts(folder, isEnabled))
         .catch((err: unknown) => logger.error('cannot record whether accounts are enabled', { err }))
     isMarked = isEnabled
     for (const listener of listeners) listener()
@@ -49,7 +38,7 @@ export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger):
   const starting = () => Promise.reject(new ClusterError('STARTING', {}))
   const whenKnown: AccountsApi['whenKnown'] = (effect) => {
     if (effect === 'write') return opened === undefined ? starting() : opened.whenKnown(effect)
-    if (isCaughtUp || mode.name !== 'raft' || existsSync(disabledMarker)) return undefined
+    if (isCaughtUp || mode.name !== 'raft' || existsSync(noAccountsMarkerOf(folder))) return undefined
     return within(clock, OPEN_WAIT_MS, {}, () => opening.promise).then(
       (accounts) => accounts.whenKnown(effect),
       starting,
@@ -93,7 +82,12 @@ export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger):
       caughtUp.then(
         () => {
           isCaughtUp = true
-          mark(accounts.isEnabled)
+          if (!isMarked) mark(false)
+          else if (!accounts.isEnabled)
+            logger.warn(
+              'this peer had accounts, but its current state has none. Its APIs still require credentials: to allow anonymous access again, delete this file and restart',
+              { file: accountsMarkerOf(folder) },
+            )
         },
         () => undefined,
       )

@@ -6,7 +6,7 @@ import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
-import { type ConsensusMode, modeOf } from '../config/consensus.ts'
+import type { ConsensusMode } from '../config/consensus.ts'
 
 type Folder = ConsensusMode['folder']
 
@@ -24,13 +24,6 @@ type FormatMarker = z.infer<typeof FormatMarker>
 const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
 
 const markerFile = (folder: Folder): string => `${folder.path}.format`
-
-/** This file exists while the data has accounts, so that a starting peer knows before it has read its state. */
-export const accountsMarkerOf = (folder: Folder): string => `${folder.path}.accounts`
-
-/** With accounts, every API requires credentials, whatever its settings. */
-export const hasAccounts = (config: Parameters<typeof modeOf>[0]): boolean =>
-  existsSync(accountsMarkerOf(modeOf(config).folder))
 
 /** Whether a peer has started in this directory, or `state import` or `state cleanup` has prepared it. */
 export const wasUsed = async (folder: Folder): Promise<boolean> => existsSync(markerFile(folder)) || folder.hasContent()

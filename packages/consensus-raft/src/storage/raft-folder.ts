@@ -74,7 +74,7 @@ export interface JoinIntent {
  * | `cluster.json` | the cluster ID |
  * | `voters.json` | the cluster's `max_voters` (`VoterRecord`) |
  * | `joined.json` | the addresses through which the peer has joined |
- * | `no-accounts` | the peer has caught up with a cluster without accounts; managed by the service |
+ * | `no-accounts` | this data is from a cluster without accounts; managed by the service |
  *
  * | next to it | |
  * | --- | --- |

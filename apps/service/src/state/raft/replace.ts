@@ -5,9 +5,8 @@ import { importRecords, lastApplied, levelStores, PinState, type RaftFolder } fr
 import type { Logger, PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
-import { onDisk, writeDurably } from '@cluster/runtime/files'
 import type { RaftMode } from '../../config/consensus.ts'
-import { accountsMarkerOf } from '../../upgrade/format-marker.ts'
+import { markAccounts } from '../../upgrade/account-markers.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -28,9 +27,8 @@ export async function replaceRaftState(
     await draft.create()
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
     const { hasAccounts } = await buildState(draft, { self, meta }, pins, logger)
-    // Written first, so that no crash leaves accounts without it. The daemon removes a marker that is wrong.
-    const marker = accountsMarkerOf(target)
-    if (hasAccounts) await onDisk(marker, () => writeDurably(marker, ''))
+    // Written first, so that no crash leaves accounts without their marker.
+    await markAccounts(hasAccounts ? target : draft, hasAccounts)
     await cleanRaftFolder(mode, logger, draft)
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })
