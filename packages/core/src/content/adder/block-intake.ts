@@ -42,6 +42,8 @@ export class BlockIntake {
    * The number of adds running on this peer, plus the number of block streams that it is receiving from other peers.
    */
   #open = 0
+  /** How many of those are adds on this peer. */
+  #adds = 0
   /**
    * For each block stream received from another peer, oldest first: the CID of its last block, and the time it ended.
    * The last block is the root, so once that CID is pinned, all blocks of the stream are safe.
@@ -77,7 +79,11 @@ export class BlockIntake {
   async hold(options: AbortOptions): Promise<() => void> {
     while (this.#closed !== undefined) await this.#reopened(this.#closed, options)
     this.#open++
-    return () => this.#end()
+    this.#adds++
+    return () => {
+      this.#adds--
+      this.#end()
+    }
   }
 
   /** Stores the blocks of an add in IPFS. The add must first have blocked garbage collection by calling `hold`. */
@@ -89,7 +95,10 @@ export class BlockIntake {
 
   /** Stores the blocks of another peer's add, after waiting for any running garbage collection. */
   async receive(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
-    const end = await this.hold(options)
+    // A collection that still waits for an add on this peer lets streams in. That add may in turn be waiting for a
+    // collection on the sender, which would deadlock both.
+    while (this.#closed !== undefined && this.#adds === 0) await this.#reopened(this.#closed, options)
+    this.#open++
     let last: CidText | undefined
     async function* trackLast() {
       for await (const block of blocks) {
@@ -101,7 +110,7 @@ export class BlockIntake {
       await this.put(trackLast(), options)
       if (last !== undefined) this.#note(last)
     } finally {
-      end()
+      this.#end()
     }
   }
 

@@ -1,6 +1,7 @@
 import { settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { BlockIntake } from '../../../src/content/adder/block-intake.ts'
+import { cidOf } from '../../support/cids.ts'
 import { FakeIpfs } from '../../support/fake-ipfs.ts'
 
 const untilPinned = async () => {}
@@ -45,4 +46,21 @@ it('runs one garbage collection at a time, even if several are waiting', async (
   expect(journal).toEqual(['gc', 'gc', 'gc'])
   last()
   await adding
+})
+
+it('accepts blocks from other peers while a collection waits for a local add, but not once it runs', async () => {
+  const intake = new BlockIntake(new FakeIpfs('ipfs'), new VirtualClock())
+  const received: string[] = []
+  const receive = (name: string) =>
+    intake.receive(ReadableStream.from([{ cid: cidOf(name), data: Buffer.from(name) }])).then(() => received.push(name))
+  const endAdd = await intake.hold({})
+  const closing = intake.close(async () => {}, { isAlone: false })
+  await receive('waiting')
+  endAdd()
+  const reopen = await closing
+  const late = receive('running')
+  await settle()
+  expect(received).toEqual(['waiting'])
+  reopen()
+  await late
 })
