@@ -16,13 +16,14 @@ import type { Session } from '../commands/base-command.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
+import { hasAccounts } from '../upgrade/account-markers.ts'
 import { withRequestFactors } from './request-factors.ts'
 import { type Factors, RestoreNotes, withFactors } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const ACCOUNTS_NOTE =
-  'its accounts, tokens and pin requests are restored too. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
+  'accounts, tokens and pin requests are replaced too: those that the backup lacks are removed. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
 
 export interface RestoreCommand {
   session: Session
@@ -49,7 +50,7 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
   await withStoppedPeer(session, say, async (peer) => {
     const summary = await during('reading the backup', () => preview(command, peer, backup))
     output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
-    if (format === BACKUP_FORMAT_WITH_ACCOUNTS) output.write(`${ACCOUNTS_NOTE}\n`)
+    if (format === BACKUP_FORMAT_WITH_ACCOUNTS || hasAccounts(peer.config)) output.write(`${ACCOUNTS_NOTE}\n`)
     if (isDryRun) return
     if (!(session.force || (await confirm(command))))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
