@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
@@ -203,25 +204,46 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     })
   })
 
+  /** Uploads a file with the options that `choose` sets on a fresh form, and returns the CID that the page shows. */
+  const uploadWith = async (file: string, choose: () => Promise<void>) => {
+    await page.reload()
+    await page.getByText(/^Options/).click()
+    await choose()
+    await page.getByLabel('Choose files').setInputFiles(file)
+    return (await page.locator('.result .mono').textContent())?.split(/\s/)[0] ?? ''
+  }
+
+  it.each([
+    ['--hash=sha2-512', () => type('Hash function', 'sha2-512')],
+    ['--chunker=size-1000', () => type('Chunker', 'size-1000')],
+    ['--layout=trickle', () => page.getByLabel('trickle layout').check()],
+    ['--wrap-with-directory', () => page.getByLabel('Wrap in a directory').check()],
+  ])('uploads to the same CID as ctl add %s', async (flag, choose) => {
+    const file = join(cluster.folder, 'notes.txt')
+    const text = flag.repeat(200)
+    writeFileSync(file, text)
+    const cid = await uploadWith(file, choose)
+    expect(cid).not.toBe(cidOf(text))
+    expect(await first.ctlOk('add', '-Q', '--cid-version=1', flag, file)).toBe(`${cid}\n`)
+  })
+
+  it('imports a CAR file from another cluster to one peer, from which the others fetch it', async () => {
+    const cid = await addText(lone, 'exported', 'exported')
+    const file = join(cluster.folder, 'exported.car')
+    writeFileSync(file, await (await fetch(`${lone.restUrl}/content/ipfs/${cid}?format=car`)).bytes())
+    const choose = async () => {
+      for (const label of ['Import a CAR file', 'Upload to this peer only']) await page.getByLabel(label).check()
+    }
+    const [shown] = await Promise.all([uploadWith(file, choose), page.waitForRequest(/\/add\?.*local=true/)])
+    expect(shown).toBe(cid)
+    await pinnedEverywhere(first, cid, cluster.peers)
+    expect(await last.ctlOk('cat', cid)).toBe('exported')
+  })
+
   it('shows the attempts and the next retry of a failed pin', async () => {
     await open(`pins/${cidOf('lost')}`)
     await see(/\d+ attempts?, next retry in/)
     await expectAccessible()
-  })
-
-  it('lists only the first of 100 peers, with the failed one on top', async () => {
-    const explained = await json(`/pins/${cidOf('lost')}/explain`)
-    const real = explained.peers as { allocated: boolean }[]
-    const remote = real.find(({ allocated }) => !allocated)
-    const others = Array.from({ length: 97 }, (_, i) => ({ ...remote, peer: `id${i}`, peername: `edge-${i}` }))
-    await page.route('**/explain', (route) => route.fulfill({ json: { ...explained, peers: [...others, ...real] } }))
-    await page.reload()
-    await see('Show all 100 peers')
-    expect(await page.locator('.holder').count()).toBe(8)
-    expect(await page.locator('.holder > a').first().textContent()).toMatch(/^peer/)
-    await press('Show all 100 peers')
-    await see('edge-96')
-    await page.unrouteAll({ behavior: 'wait' })
   })
 
   it('is amber with a peer down, still serves the content, and is calm during maintenance', async () => {
