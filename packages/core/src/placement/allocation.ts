@@ -1,21 +1,12 @@
-import { type AbortOptions, errorText, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
+import { type AbortOptions, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
 import { allocate } from './allocator/allocate.ts'
 import type { AllocationDeps } from './deps.ts'
-
-/** How long to wait for metrics from reachable members before rejecting a pin for lack of peers. */
-const FRESH_METRICS_WAIT_MS = 5_000
-/**
- * If a peer was asked to publish its metrics and did not, this peer allocates pins without waiting for those metrics
- * for this many milliseconds.
- */
-const METRICS_BACKOFF_MS = 30_000
-
-type Excluded = ReadonlyMap<PeerId, string>
+import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
 
 /**
- * Allocates a pin, preferring peers with room for `size` bytes. If there are too few candidates, it first asks the
- * members whose metrics are missing to publish them. Metrics are typically missing right after a restart.
+ * Allocates a pin, preferring peers with room for `size` bytes. Metrics are typically missing right after a start, so
+ * it asks for them before it skips a peer that the user named, or fails for lack of candidates.
  */
 export async function allocatePin(
   deps: AllocationDeps,
@@ -23,6 +14,8 @@ export async function allocatePin(
   current: readonly PeerId[],
   { size, ...options }: { size?: number | undefined } & AbortOptions = {},
 ): Promise<readonly PeerId[]> {
+  if (pin.userAllocations.length > 0 && current.length < pin.replicationFactorMin)
+    await awaitNamedPeers(deps, pin.userAllocations, options)
   try {
     return allocateBySize(deps, pin, current, size, new Map())
   } catch (err) {
@@ -135,59 +128,4 @@ function withoutRoom(
     rejected.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)
   }
   return rejected
-}
-
-/**
- * Asks each member whose metrics this peer lacks to publish them. Resolves when all reachable members have done so, or
- * on timeout. Returns the unreachable members, each with the reason.
- */
-export async function freshMetrics(
-  deps: AllocationDeps,
-  { signal }: AbortOptions,
-  excluded: Excluded = new Map(),
-): Promise<Excluded> {
-  const { allocator, monitor, peerSet, remote, self, metricsTimedOutAt, clock, logger, adminStates, capacity } = deps
-  const drained = adminStates.peers('drain')
-  const lacking = () =>
-    peerSet.storagePeers().filter((peer) => {
-      if (excluded.has(peer) || drained.includes(peer) || capacity.isFull(peer)) return false
-      const has = (metrics: readonly Metric[]) => metrics.some((metric) => metric.peer === peer)
-      return !allocator.metricNames.every((name) => has(monitor.latest(name)))
-    })
-  const since = clock.monotonic() - METRICS_BACKOFF_MS
-  const missing = new Set(
-    lacking().filter((peer) => (metricsTimedOutAt.get(peer) ?? Number.NEGATIVE_INFINITY) <= since),
-  )
-  const unreachable = new Map<PeerId, string>()
-  if (missing.size === 0) return unreachable
-  logger.info('asking peers for metrics', { peers: [...missing] })
-  await new Promise<void>((resolve) => {
-    const check = () => {
-      const still = new Set(lacking())
-      if ([...missing].every((peer) => !still.has(peer))) end()
-    }
-    const timer = clock.schedule(FRESH_METRICS_WAIT_MS, () => {
-      for (const peer of lacking()) if (missing.has(peer)) metricsTimedOutAt.set(peer, clock.monotonic())
-      end()
-    })
-    const unsubscribe = monitor.onMetric(check)
-    const end = () => {
-      timer.cancel()
-      unsubscribe()
-      signal?.removeEventListener('abort', end)
-      resolve()
-    }
-    signal?.addEventListener('abort', end)
-    for (const peer of missing) {
-      // An ID request also makes the peer publish its metrics.
-      const request = peer === self ? Promise.resolve() : remote.id(peer, signal ? { signal } : {})
-      request.catch((err: unknown) => {
-        missing.delete(peer)
-        unreachable.set(peer, errorText(err))
-        check()
-      })
-    }
-  })
-  signal?.throwIfAborted()
-  return unreachable
 }

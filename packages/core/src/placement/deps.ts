@@ -36,6 +36,8 @@ export interface AllocationDeps {
   readonly logger: Logger
   /** For each peer, the last time that it was asked to publish its metrics and did not, in monotonic milliseconds. */
   readonly metricsTimedOutAt: Map<PeerId, number>
+  /** The members that still had no metrics when a user last named them. */
+  readonly skippedNamedPeers: Set<PeerId>
 }
 
 /** For planning and writing new allocations of stored pins. */

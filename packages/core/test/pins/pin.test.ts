@@ -192,6 +192,35 @@ describe('pin', () => {
     expect((await pinning).allocations).toHaveLength(3)
   })
 
+  it('requests the metrics of a named peer before choosing another', async () => {
+    world = await World.start(2)
+    world.crash(1)
+    await world.clock.advance(60_000)
+    world.revive(1)
+    const userAllocations = PEERS.slice(1, 2)
+    const pin = await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations }))
+    expect(pin.allocations).toEqual(userAllocations)
+  })
+
+  it('asks a named peer that is down once per outage', async () => {
+    world = await World.start(2)
+    const pin = async (name: string) => {
+      const options = { ...factors(1), userAllocations: PEERS.slice(1, 2) }
+      return (await world.first.cluster.pin(pinOf(cidOf(name), options))).allocations
+    }
+    for (const outage of [1, 2]) {
+      world.crash(1)
+      for (const name of ['first', 'second']) {
+        await world.clock.advance(60_000)
+        expect(await pin(`${name} of outage ${outage}`)).toEqual([PEERS[0]])
+      }
+      expect(world.first.logger.lines.filter(({ text }) => text === 'asking peers for metrics')).toHaveLength(outage)
+      world.revive(1)
+      await world.clock.advance(60_000)
+      expect(await pin(`after outage ${outage}`)).toEqual([PEERS[1]])
+    }
+  })
+
   it('skips a peer whose disk is full', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.repo = { repoSize: 10n, storageMax: 10n }
