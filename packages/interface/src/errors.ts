@@ -53,7 +53,8 @@ export const ERRORS: ErrorTable = {
     fix: 'wait, then retry the request',
   },
   CATCHING_UP: {
-    text: ({ applied, target }) => `catching up: ${applied} of ${target} log entries applied`,
+    text: ({ applied, target }) =>
+      `catching up: ${applied} of ${target} log entries applied${applied < target ? '' : ', waiting for a leader'}`,
     fix: 'use another peer, or wait until this one is ready',
   },
   NOT_SYNCED: {
