@@ -140,7 +140,7 @@ export interface AccountsApi {
   readonly isEnabled: boolean
   /**
    * Undefined if `isEnabled` can be relied on to admit an anonymous read or write. A peer that has not caught up may
-   * have accounts without knowing it: then the promise resolves once it has, or rejects with STARTING or CATCHING_UP.
+   * have accounts without knowing it: then the promise resolves once it knows, or rejects with STARTING or CATCHING_UP.
    */
   whenKnown(effect: 'read' | 'write'): Promise<void> | undefined
   /** Calls `listener` when `isEnabled`, an account or a token may have changed. Returns a function that removes it. */

@@ -34,6 +34,7 @@ import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
 import { authenticate, createToken, listTokens, revokeToken } from './tokens.ts'
+import { whenKnown } from './when-known.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -79,9 +80,8 @@ export class Accounts implements AccountsApi {
     return this.#isEnabled
   }
 
-  whenKnown(): Promise<void> | undefined {
-    const { consensus, whenReadable } = this.#deps
-    return consensus.accountLog === undefined || consensus.readiness.isCaughtUp ? undefined : whenReadable({})
+  whenKnown(effect: 'read' | 'write'): Promise<void> | undefined {
+    return whenKnown(this.#deps, effect)
   }
 
   onChange(listener: () => void): () => void {

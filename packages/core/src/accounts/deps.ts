@@ -15,7 +15,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'readBack'>
-  readonly remote: Pick<RemotePeers, 'progress'>
+  readonly remote: Pick<RemotePeers, 'progress' | 'accountSupport' | 'hasAccounts'>
   readonly isConnected: (peer: PeerId) => boolean
   readonly random: Random
   /** Resolves when this peer has caught up after its start. */

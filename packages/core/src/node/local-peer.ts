@@ -95,6 +95,10 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       onlyFollows(deps)
         ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
         : content.collectHere(options),
+    hasAccounts: async (options) => {
+      await services.accounts.api.catchUp(options)
+      return services.accounts.api.isEnabled
+    },
     progress: (questions, options) => services.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),

@@ -328,6 +328,8 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 4_096,
   }),
+  /** Whether an account has been created, for a member that has not caught up. The read is linearizable. */
+  'Cluster.HasAccounts': unary({ ...small, as: 'hasAccounts', arg: empty(), reply: bool(), access: 'trusted' }),
   /** Reports how far the peer has got with pins that accounts wait for. */
   'PinTracker.Progress': unary({
     as: 'progress',

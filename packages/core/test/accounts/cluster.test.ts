@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { eventually } from '@cluster/testkit'
+import { eventually, settle } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { STALE_MAX_MS } from '../../src/accounts/tokens.ts'
 import { cidOf } from '../support/cids.ts'
@@ -70,4 +70,24 @@ it('the first account needs an authenticated user, and every member to be reacha
   await down?.stop()
   await expect(accounts?.create('alice', {}, ROOT)).rejects.toThrow(`${down?.id} cannot be asked`)
   expect(accounts?.isEnabled).toBe(false)
+})
+
+it('a member that is catching up admits anonymous reads only while the leader has no accounts', async () => {
+  const peers = await LibraryPeer.three()
+  const follower = peers.find(({ running }) => running.cluster.peerStatus().role === 'follower')
+  if (follower === undefined) throw new Error('no peer follows')
+  const { cluster, session } = follower.running
+  vi.spyOn(session.readiness, 'isCaughtUp', 'get').mockReturnValue(false)
+  const catchingUp = Promise.withResolvers<void>()
+  vi.spyOn(session.readiness, 'whenCaughtUp').mockReturnValue(catchingUp.promise)
+  const write = cluster.accounts.whenKnown('write')
+  await cluster.accounts.whenKnown('read')
+
+  await peers.find((peer) => peer !== follower)?.running.cluster.accounts.create('alice', {}, ROOT)
+  const asked = vi.spyOn(follower.running.internals.components.remote, 'hasAccounts')
+  const read = cluster.accounts.whenKnown('read')
+  await eventually(() => expect(asked).toHaveResolvedWith(true))
+  await settle()
+  catchingUp.reject(new Error('still behind'))
+  await Promise.all([write, read].map((known) => expect(known).rejects.toThrow('still behind')))
 })
