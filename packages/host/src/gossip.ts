@@ -32,6 +32,7 @@ export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
     maxOutboundBufferSize: UNREAD_BYTES_MAX,
     allowPublishToZeroTopicPeers: true,
     msgIdFn: messageId,
+    fastMsgIdFn: duplicateKey,
     // gossipsub recomputes all peer scores periodically, at an interval of at least one second. The scores have no
     // effect, because the score thresholds are set so low that no peer can reach them.
     scoreParams: {
@@ -60,3 +61,12 @@ function messageId(message: Message): Uint8Array {
   new DataView(id.buffer).setBigUint64(16, message.sequenceNumber)
   return id
 }
+
+/**
+ * Identifies a duplicate before its signature is verified. A message arrives once from each mesh peer, and gossipsub
+ * would otherwise verify every copy. It stores the key only after a verification, so a forgery cannot suppress a message.
+ */
+const duplicateKey: GossipsubOpts['fastMsgIdFn'] = ({ from = NO_BYTES, seqno = NO_BYTES }) =>
+  Buffer.concat([from, seqno]).toString('latin1')
+
+const NO_BYTES = new Uint8Array()

@@ -298,6 +298,33 @@ it('pubsub delivers signed messages to the others, not to the sender', async () 
   expect(heard.every(([, from]) => from === a.id)).toBe(true)
 })
 
+it('pubsub verifies the signature of a message once per peer, however many copies arrive', async () => {
+  await using running = new AsyncDisposableStack()
+  const peers: TestPeer[] = []
+  const [grafts, heard] = [vi.fn(), vi.fn()]
+  for (let i = 0; i < 5; i++) {
+    const peer = running.use(await startPeer())
+    peer.host.services.pubsub.addEventListener('gossipsub:graft', ({ detail }) => grafts(peer.id, detail.peerId))
+    new HostPubSub(peer.host).subscribe('t', heard)
+    for (const other of peers) {
+      await peer.book.learn(other.addresses())
+      await peer.connections.connect(other.id)
+    }
+    peers.push(peer)
+  }
+  await eventually(() => expect(new Set(grafts.mock.calls.map(String)).size).toBe(5 * 4))
+  const verify = vi.spyOn(Object.getPrototypeOf((await generateKeyPair('Ed25519')).publicKey), 'verify')
+  onTestFinished(() => verify.mockRestore())
+  // The streams are ordered, so the copies of one round arrive before the messages of the next.
+  for (const [round, text] of ['first round', 'second round'].entries()) {
+    for (const { host } of peers) await new HostPubSub(host).publish('t', Buffer.from(text))
+    await eventually(() => expect(heard).toHaveBeenCalledTimes((round + 1) * 5 * 4))
+  }
+  expect(verify.mock.calls.filter(([data]) => Buffer.from(data as Uint8Array).includes('first round'))).toHaveLength(
+    5 * 4,
+  )
+})
+
 it('pubsub bounds its buffer for a subscriber that never reads', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
