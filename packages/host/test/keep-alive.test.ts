@@ -31,3 +31,16 @@ it('a connection whose remote end has gone is closed within 15 seconds', async (
   await vi.advanceTimersByTimeAsync(1_000)
   expect(ours.status).toBe('aborted')
 })
+
+it('with 99 connections, each is pinged within 30 seconds and closed within 45', async () => {
+  const keepAlive = new KeepAlive(systemClock)
+  const [ping, abort] = [vi.fn(), vi.fn()]
+  for (let i = 0; i < 99; i++) keepAlive.add({ ping, abort })
+  const countsAfter = async (ms: number) => {
+    await vi.advanceTimersByTimeAsync(ms)
+    return [ping.mock.calls.length, abort.mock.calls.length]
+  }
+  expect(await countsAfter(20_000)).toEqual([0, 0])
+  expect(await countsAfter(10_000)).toEqual([99, 0])
+  expect(await countsAfter(15_000)).toEqual([99, 99])
+})

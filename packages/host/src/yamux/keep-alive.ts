@@ -4,6 +4,12 @@ const TICK_MS = 2_500
 /** A connection is pinged after up to 10 seconds of silence, and closed if it stays silent for 5 more. */
 const PING_AFTER_TICKS = 4
 const CLOSE_AFTER_TICKS = 6
+/**
+ * With more connections than this, the ticks get longer, up to yamux's default of a ping every 30 seconds. A full mesh
+ * would otherwise spend most of its idle time on pings, and answer a load spike with a storm of handshakes.
+ */
+const FAST_CONNECTIONS_MAX = 25
+const SLOWDOWN_MAX = 3
 
 export interface Watched {
   /** Sends something that the remote end answers. */
@@ -44,7 +50,8 @@ export class KeepAlive {
   }
 
   #tick(): void {
-    this.#timer = this.#clock.schedule(TICK_MS, () => this.#tick())
+    const slowdown = Math.min(SLOWDOWN_MAX, Math.max(1, this.#silentTicks.size / FAST_CONNECTIONS_MAX))
+    this.#timer = this.#clock.schedule(slowdown * TICK_MS, () => this.#tick())
     for (const [connection, before] of this.#silentTicks) {
       const ticks = before + 1
       this.#silentTicks.set(connection, ticks)
