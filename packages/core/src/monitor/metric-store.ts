@@ -14,6 +14,8 @@ export interface StoredMetric {
   /** When the metric expires, in monotonic milliseconds. */
   expiresAt: number
   readonly arrivals: Arrivals
+  /** When this peer got the metric. For a relayed one, that is later than `arrivals` says. */
+  readonly storedAt: number
   /** Counts the metrics in the order of their arrival. 0 for a metric that is not meant for other peers. */
   readonly position: number
   readonly isTrusted: boolean

@@ -37,6 +37,8 @@ export interface MetricsPushDeps {
 
 /** Other peers can ask this peer to publish its metrics. This peer does so at most once per this interval. */
 const REQUEST_INTERVAL_MIN_MS = 1_000
+/** The default ping interval. A longer one applies only after the start. */
+const STARTING_MS = 15_000
 
 /**
  * Publishes this peer's metrics: a ping every interval, and each informer's metrics at half their TTL. The ping never
@@ -47,7 +49,7 @@ export class MetricsPush implements Startable {
   readonly #refresh: Loop
   readonly #pushes: readonly Loop[]
   readonly #ping: Loop
-  #isStarted = false
+  #startedAt: number | undefined
   #claimedInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
@@ -59,7 +61,9 @@ export class MetricsPush implements Startable {
     const ping = loop('ping', pingIntervalMs, async () => {
       this.#claimedInSync = deps.isInSync()
       await relay.publish(pingMetric(deps))
-      return undefined
+      // A starting peer cannot claim `in_sync` yet, and until it does, every count of replicas queries it.
+      const isStarting = !this.#claimedInSync && clock.monotonic() - (this.#startedAt ?? 0) < STARTING_MS
+      return isStarting ? Math.min(pingIntervalMs, STARTING_MS) : undefined
     })
     this.#refresh = loop('refresh of the IPFS id', pingIntervalMs, async (signal) => {
       const before = identity.current.ipfsId
@@ -76,7 +80,7 @@ export class MetricsPush implements Startable {
   }
 
   async start(): Promise<void> {
-    this.#isStarted = true
+    this.#startedAt = this.#clock.monotonic()
     for (const loop of [this.#refresh, ...this.#pushes]) await loop.start()
   }
 
@@ -103,7 +107,7 @@ export class MetricsPush implements Startable {
   /** Publishes all metrics again, because their values have changed. */
   again(): void {
     // A joining peer is asked for its ID before it knows the members. Its ping would make all of them gossip.
-    if (!this.#isStarted) return
+    if (this.#startedAt === undefined) return
     for (const loop of this.#pushes) loop.trigger()
   }
 }

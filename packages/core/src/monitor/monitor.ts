@@ -32,8 +32,11 @@ const OLD_PREFIX = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')
 /** Minimum interval between two warnings about the same peer. */
 const WARN_INTERVAL_MS = 3_600_000
 
-/** The age of a relayed metric omits its time in transit, which is assumed to be below this fraction of the TTL. */
-const TRANSIT_MAX = 1 / 10
+/**
+ * For this fraction of the TTL, a metric is not replaced by one that expires earlier. Later it is, since the sender's
+ * clock may have been set back. The next renewal then still arrives in time.
+ */
+const REORDER_WINDOW = 1 / 4
 
 const METRICS_EXPIRED = 'the metrics of a peer have expired: it gets no new pins'
 
@@ -90,7 +93,8 @@ export class PubSubMonitor implements Monitor {
   }
 
   get shortestTtlMs(): number {
-    return Math.min(USUAL_TTL_MS, ...this.#deps.ttlMs.values())
+    const { ttlMs } = this.#deps
+    return ttlMs.size === 0 ? USUAL_TTL_MS : Math.min(...ttlMs.values())
   }
 
   /** A metric of this peer itself is not passed on to other peers. */
@@ -100,17 +104,18 @@ export class PubSubMonitor implements Monitor {
 
   /** Stores a metric as if it had arrived when it was published, unless gossip has brought it or a later one. */
   receiveRelayed(aged: AgedMetric): void {
-    const { clock, ttlMs } = this.#deps
     const { name, peer, expire, value } = aged.metric
+    const known = this.latestOf(name, peer)
+    const isKnown = expire === known?.expire && value === known.value
+    if (!isKnown && !this.#isOutdated(aged)) this.#keep(aged, { isShared: true })
+  }
+
+  /** The hub and gossip overtake each other, and gossip resends recent messages to peers that have missed them. */
+  #isOutdated({ metric: { name, peer, expire }, ageMs }: AgedMetric): boolean {
+    const { clock, ttlMs } = this.#deps
     const known = this.#store.get(name, peer)
-    if (known !== undefined) {
-      // Expiry times order only metrics that were published close together, since a clock can be set back.
-      const laterByMs = clock.monotonic() - aged.ageMs - known.arrivals.arrivedAt
-      const isClose = laterByMs < TRANSIT_MAX * (ttlMs.get(name) ?? USUAL_TTL_MS)
-      if (expire === known.metric.expire ? value === known.metric.value : isClose && expire < known.metric.expire)
-        return
-    }
-    this.#keep(aged, { isShared: true })
+    if (known === undefined || expire >= known.metric.expire) return false
+    return clock.monotonic() - ageMs - known.storedAt < REORDER_WINDOW * (ttlMs.get(name) ?? USUAL_TTL_MS)
   }
 
   /** Stores a metric of this peer, for `sharedAfter`. Unlike `publish`, this does not gossip it. */
@@ -159,7 +164,7 @@ export class PubSubMonitor implements Monitor {
     const present = this.#present.get(name)
     if (present !== undefined)
       present.until = this.isValid(name, peer) === metric.valid ? Math.min(present.until, expiresAt) : 0
-    if (!this.#store.put({ metric: received, expiresAt, arrivals, position, isTrusted })) {
+    if (!this.#store.put({ metric: received, expiresAt, arrivals, storedAt: clock.monotonic(), position, isTrusted })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
     }
@@ -245,7 +250,7 @@ export class PubSubMonitor implements Monitor {
       // A sender can put any peer ID into a metric, so accept only its metrics about itself.
       if (metric.peer !== from)
         throw new Error(`the metric is about peer ${metric.peer}, but was signed by peer ${from}`)
-      this.receive(metric)
+      if (!this.#isOutdated({ metric, ageMs: 0 })) this.receive(metric)
     } catch (err) {
       this.#warn(`message ${from}`, 'a peer published a malformed metric, or a metric of another peer', {
         from,

@@ -3,6 +3,7 @@ import { Loop, pause, within } from '@cluster/runtime'
 import { isLeaderless, type Mode } from '../common/consensus.ts'
 import { decodePing } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import { USUAL_TTL_MS } from './lifetime.ts'
 import type { PubSubMonitor } from './monitor.ts'
 
 /** A cluster of up to this many members always gossips. That costs little, and depends on no single peer. */
@@ -57,7 +58,7 @@ export class MetricRelay implements Startable {
     const { self, monitor, clock, logger } = deps
     this.#deps = deps
     this.#onChange = onChange
-    const common = { intervalMs: () => WAIT * monitor.shortestTtlMs, clock, logger }
+    const common = { intervalMs: () => WAIT * this.#ttlMs, clock, logger }
     this.#watch = new Loop({ ...common, name: 'reading metrics', run: (signal) => this.#readTable(signal) })
     this.#report = new Loop({ ...common, name: 'reporting metrics', run: (signal) => this.#sendOwn(signal) })
     monitor.onMetric(({ name, peer, value }) => {
@@ -83,11 +84,24 @@ export class MetricRelay implements Startable {
     return this.#isLarge && !this.#isCutOff
   }
 
+  /**
+   * Whether to publish valid metrics again for a peer that asks. In a large cluster, that peer normally has them from
+   * the hub. Without a leader it cannot pin anyway, and all peers keep asking each other whether they were removed.
+   */
+  get repeatsOnRequest(): boolean {
+    return !this.#isLarge || (this.#mustGossip && this.#deps.hub() !== undefined)
+  }
+
   async publish(metric: Metric): Promise<void> {
     const { monitor } = this.#deps
     if (this.#mustGossip) return monitor.publish(metric)
     monitor.share(metric)
     this.#report.trigger()
+  }
+
+  /** A longer TTL postpones only the fallback on gossip. Polls stay frequent, since they also bring changed pings. */
+  get #ttlMs(): number {
+    return Math.min(USUAL_TTL_MS, this.#deps.monitor.shortestTtlMs)
   }
 
   get #isLarge(): boolean {
@@ -127,12 +141,12 @@ export class MetricRelay implements Startable {
   /** Returns the delay until the next read. */
   async #readTable(signal: AbortSignal): Promise<number | undefined> {
     const { self, monitor, clock } = this.#deps
-    const ttlMs = monitor.shortestTtlMs
+    const ttlMs = this.#ttlMs
     const hub = this.#usableHub()
     const isDone = !this.#isLarge || hub === self || (hub !== undefined && (await this.#readFrom(hub, signal)))
     if (signal.aborted) return undefined
     if (isDone) this.#readAt = clock.monotonic()
-    this.#isCutOff = clock.monotonic() - this.#readAt >= GIVE_UP * ttlMs
+    this.#isCutOff = clock.monotonic() - this.#readAt >= GIVE_UP * monitor.shortestTtlMs
     this.#noteMode()
     if (!isDone) return RETRY * ttlMs
     return hub === undefined || hub === self ? undefined : 0
@@ -140,7 +154,7 @@ export class MetricRelay implements Startable {
 
   async #readFrom(hub: PeerId, signal: AbortSignal): Promise<boolean> {
     const { self, monitor, remote, clock, logger } = this.#deps
-    const ttlMs = monitor.shortestTtlMs
+    const ttlMs = this.#ttlMs
     const request = { after: this.#read?.hub === hub ? this.#read.position : 0, waitMs: Math.ceil(WAIT * ttlMs) }
     try {
       const limitMs = request.waitMs + TIMEOUT * ttlMs
@@ -168,14 +182,12 @@ export class MetricRelay implements Startable {
     const { position, metrics } = monitor.sharedAfter(this.#reported?.hub === hub ? this.#reported.position : 0, [self])
     if (metrics.length === 0) return undefined
     try {
-      await within(clock, TIMEOUT * monitor.shortestTtlMs, { signal }, (call) =>
-        remote.reportMetrics(hub, metrics, call),
-      )
+      await within(clock, TIMEOUT * this.#ttlMs, { signal }, (call) => remote.reportMetrics(hub, metrics, call))
       this.#reported = { hub, position }
       return undefined
     } catch (err) {
       if (!signal.aborted) logger.debug('cannot report metrics to the hub', { hub, err })
-      return RETRY * monitor.shortestTtlMs
+      return RETRY * this.#ttlMs
     }
   }
 }

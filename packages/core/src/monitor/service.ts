@@ -35,6 +35,13 @@ export class MonitorService {
     })
   }
 
+  /** Publishes the metrics for a peer that may lack them. */
+  onRequest(): void {
+    const { self, monitor, informers } = this.#deps
+    const hasAll = informers.every(({ names }) => names.every((name) => monitor.isValid(name, self)))
+    if (this.relay.repeatsOnRequest || !hasAll) this.push.now()
+  }
+
   names(): readonly string[] {
     return this.#deps.monitor.names()
   }

@@ -41,8 +41,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
   const { peers, monitoring, placement, status, content, undo } = services
   return {
     id(options) {
-      // Publish metrics now: the caller may be about to reject a pin because it lacks this peer's metrics.
-      monitoring.push.now()
+      // The caller may be about to reject a pin because it lacks this peer's metrics.
+      monitoring.onRequest()
       return peers.self(options)
     },
     info: (options) => peers.self(options),

@@ -31,13 +31,15 @@ class Group {
   readonly cutFromLeader = new Set<PeerId>()
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   leader: PeerId | undefined = 'p0'
+  ttlMs = TTL_MS
   calls = 0
   /** Each delivered gossip message has a signature to verify. Duplicates in the mesh are not counted. */
   gossip = 0
 
   /** Starts the peers at different times, and waits until nothing changes any more. */
-  static async of(size: number): Promise<Group> {
+  static async of(size: number, ttlMs = TTL_MS): Promise<Group> {
     const group = new Group()
+    group.ttlMs = ttlMs
     for (let i = 0; i < size; i++) group.ids.push(`p${i}`)
     for (const id of group.ids) {
       await group.start(id)
@@ -55,7 +57,7 @@ class Group {
   }
 
   /** A peer that `onlyGossips` sees a cluster too small for a hub, and so behaves like a Go peer. */
-  async start(self: PeerId, { onlyGossips = false, skewMs = 0 } = {}): Promise<void> {
+  async start(self: PeerId, { onlyGossips = false, skewMs = 0, isInSync = true } = {}): Promise<void> {
     if (!this.ids.includes(self)) this.ids.push(self)
     const clock: Clock = {
       now: () => this.clock.now() + skewMs,
@@ -67,12 +69,12 @@ class Group {
     const monitor = new PubSubMonitor({
       ...common,
       pubsub: {
-        publish: async (_, data) => this.#gossip(self, data),
+        publish: async (_, data) => this.deliver(self, data),
         subscribe: (_, handler) => void this.#handlers.set(self, handler),
       },
       codec: jsonMetrics,
       checkIntervalMs: 1_000,
-      ttlMs: new Map(NAMES.map((name) => [name, TTL_MS])),
+      ttlMs: new Map(NAMES.map((name) => [name, this.ttlMs])),
     })
     const adminStates = new AdminStates({ ...common, store: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
@@ -83,11 +85,13 @@ class Group {
       identity: new OwnIdentity(self, ipfs, clock, silentLogger),
       informers: INFORMED.map((name) => ({
         names: [name],
-        ttlMs: TTL_MS,
+        ttlMs: this.ttlMs,
         // The free space differs each time.
-        metrics: async () => [metricOf(common, name, TTL_MS, { value: name === 'freespace' ? `${clock.now()}` : '0' })],
+        metrics: async () => [
+          metricOf(common, name, this.ttlMs, { value: name === 'freespace' ? `${clock.now()}` : '0' }),
+        ],
       })),
-      pingIntervalMs: TTL_MS / 2,
+      pingIntervalMs: this.ttlMs / 2,
       leavesToOthers: () => [],
       isInSync: () => this.member(self).isInSync,
       tracker: { pinsCompleted: 0 },
@@ -103,12 +107,16 @@ class Group {
     })
     const alerts: Alert[] = []
     monitor.onAlert((alert) => alerts.push(alert))
-    this.members.set(self, { monitor, service, adminStates, alerts, isInSync: true })
+    this.members.set(self, { monitor, service, adminStates, alerts, isInSync })
     // The member that adds a peer asks for its ID, and so for its metrics, before the peer knows the peerset.
-    service.push.now()
+    service.onRequest()
     await this.clock.advance(0)
     knowsMembers = true
     for (const task of [monitor, service.push, service.relay]) await task.start()
+  }
+
+  askAll(): void {
+    for (const { service } of this.members.values()) service.onRequest()
   }
 
   /** For each peer that is up, the metrics that it lacks of the other such peers. */
@@ -131,7 +139,7 @@ class Group {
     expect(this.gossip).toBe(0)
   }
 
-  #gossip(from: PeerId, data: Uint8Array): void {
+  deliver(from: PeerId, data: Uint8Array): void {
     for (const [to, handler] of this.#handlers) {
       if (to === from || this.silent.has(from) || this.silent.has(to)) continue
       this.gossip++
@@ -175,6 +183,30 @@ describe('the cost of metrics', () => {
     }
   })
 
+  it('does not grow with requests while there is no leader, but they are answered under a Go leader', async () => {
+    const group = await Group.of(10)
+    const gossipOnRequest = async () => {
+      await group.clock.advance(TTL_MS)
+      group.gossip = 0
+      group.askAll()
+      await group.clock.advance(0)
+      return group.gossip
+    }
+    group.leader = undefined
+    expect(await gossipOnRequest()).toBe(0)
+    await group.start('go', { onlyGossips: true })
+    group.leader = 'go'
+    expect(await gossipOnRequest()).toBe(NAMES.length * 11 * 10)
+  })
+
+  it('includes no gossip until the hub has been silent for a quarter of a long TTL', async () => {
+    const group = await Group.of(7, 240_000)
+    group.silent.add('p0')
+    await group.expectCompleteFor(50_000)
+    expect(group.gossip).toBe(0)
+    await group.expectCompleteFor(300_000)
+  })
+
   it('of a join is about two calls per peer, and no peer publishes again', async () => {
     const group = await Group.of(30)
     const expiry = () => group.member('p1').monitor.latestOf('ping', 'p29')?.expire
@@ -182,6 +214,8 @@ describe('the cost of metrics', () => {
     const before = expiry()
     group.calls = 0
     await group.start('new')
+    // A new peer asks every member for its ID.
+    group.askAll()
     await group.clock.advance(500)
     expect(group.lacking()).toEqual([])
     expect([group.gossip, expiry()]).toEqual([0, before])
@@ -216,6 +250,23 @@ describe('metrics through the hub', () => {
     await group.clock.advance(100)
     expect(decodePing(group.member('p2').monitor.latestOf('ping', 'p1')?.value)).not.toHaveProperty('isInSync')
     expect(group.gossip).toBe(0)
+  })
+
+  it('are not replaced by earlier gossip that arrives late', async () => {
+    const group = await Group.of(7)
+    const earlier = metricOf({ self: 'p0', clock: group.clock }, 'ping', TTL_MS, { value: '{}' })
+    await group.clock.advance(TTL_MS / 2 + 6_000)
+    group.deliver('p0', jsonMetrics.encode(earlier))
+    await group.expectNoGossip()
+  })
+
+  it('say within 15 seconds that a new peer is in sync, however long the ping interval', async () => {
+    const group = await Group.of(7, 600_000)
+    await group.start('new', { isInSync: false })
+    await group.clock.advance(1_000)
+    group.member('new').isInSync = true
+    await group.clock.advance(14_500)
+    expect(decodePing(group.member('p2').monitor.latestOf('ping', 'new')?.value).isInSync).toBe(true)
   })
 
   it('leave out what a drained hub measures only for itself', async () => {
