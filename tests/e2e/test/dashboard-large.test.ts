@@ -1,7 +1,8 @@
+import { cpus } from 'node:os'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually, FakeKubo } from '@cluster/testkit'
 import type { Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -10,9 +11,10 @@ import { cidOf, pinnedEverywhere } from '../src/pins.ts'
 
 /** Every view has its layout for large clusters from 11 peers on. For 100 peers, see docs/testing.md#long-runs. */
 const PEERS = Number(process.env.DASHBOARD_PEERS ?? 11)
+const FILLS_MACHINE = PEERS > 30
 const WAIT_MS = 4_000 * PEERS
 const CITIES = ['amsterdam', 'frankfurt', 'helsinki', 'sao-paulo', 'singapore']
-/** With the default intervals, the periodic work of about 60 peers saturates two cores. */
+/** For peers that get a fiftieth of a core each. */
 const SLOWER = {
   'cluster.monitor_ping_interval': '300s',
   'cluster.dial_peer_timeout': '60s',
@@ -29,6 +31,14 @@ const SLOWER = {
 /** Too many to be listed. Every peer queries each replica of a new pin, so 100 replicas would overload one machine. */
 const REPLICAS = 9
 const CONTENT = 'the annual report'
+
+/** Waits until the CPUs have been idle for a fifth of a second. A join or a write makes work for every peer. */
+async function machineIsFree(): Promise<void> {
+  if (!FILLS_MACHINE) return
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0)
+  const before = idleMs()
+  await eventually(() => idleMs() - before > 200 * cpus().length, { timeoutMs: WAIT_MS })
+}
 
 describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3 * WAIT_MS }, () => {
   const running = new AsyncDisposableStack()
@@ -58,20 +68,16 @@ describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3
         name: `storage-${CITIES[i % CITIES.length]}-${i}`,
         ipfs: { kubo: kubo.api },
       })
-      if (PEERS > 30) await peer.configure(SLOWER)
+      if (FILLS_MACHINE) await peer.configure(SLOWER)
       kubos.set(peer, kubo)
       own ??= peer
     }
     own.start()
     await own.ready(WAIT_MS)
     for (const peer of cluster.peers.slice(1)) {
-      // Members that lack the address of a new peer all search the DHT for it, which overloads one machine.
-      await peer.writePeerstore(cluster.peers)
       peer.start({ args: ['--bootstrap', own.address] })
       await peer.ready(WAIT_MS)
-      // Connect it to all members before the next one joins, so that handshakes do not pile up.
-      const members = () => Array.fromAsync(createClient({ host: peer.restUrl }).peers())
-      await eventually(async () => (await members()).every(({ error }) => error === ''), { timeoutMs: WAIT_MS })
+      await machineIsFree()
     }
     const api = createClient({ host: own.restUrl })
     await eventually(async () => expect(await api.metrics('freespace')).toHaveLength(PEERS), { timeoutMs: WAIT_MS })
@@ -81,6 +87,7 @@ describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3
     page.on('pageerror', (err) => errors.push(err.message))
   }, 5 * WAIT_MS)
 
+  beforeEach(machineIsFree, WAIT_MS)
   afterAll(() => running.disposeAsync())
 
   it('lists ten peers in the overview, and maps all of them', async () => {
