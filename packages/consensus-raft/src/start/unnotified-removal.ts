@@ -8,6 +8,8 @@ import type { Mismatch } from './peerset-check.ts'
 
 /** After this long without a leader, check whether the members still list this peer. */
 const LEADERLESS_MS = 5_000
+/** All members lose the leader together. Their checks must not overload a large cluster while it elects a new one. */
+const LEADERLESS_PER_MEMBER_MS = 500
 
 /**
  * Resolves if this peer finds that it was removed from the cluster without being notified. That happens if its process
@@ -20,7 +22,7 @@ export async function unnotifiedRemoval(deps: StartDeps, peer: RaftSession): Pro
   const isLeaderless = () => (membership.leader() === undefined ? true : undefined)
   for (let round = 0; ; round++) {
     await membership.until(isLeaderless, { signal })
-    await pause(clock, LEADERLESS_MS, signal)
+    await pause(clock, Math.max(LEADERLESS_MS, LEADERLESS_PER_MEMBER_MS * membership.peers().length), signal)
     if (isLeaderless() && (await isUnlisted(deps, peer, round)) && isLeaderless()) return
   }
 }
