@@ -1,4 +1,4 @@
-import { cpus } from 'node:os'
+import { cpus, setPriority } from 'node:os'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually, FakeKubo } from '@cluster/testkit'
 import type { Page } from 'playwright-core'
@@ -24,20 +24,21 @@ const SLOWER = {
   'informer.tags.metric_ttl': '600s',
   'informer.pinqueue.metric_ttl': '600s',
   'ipfs_connector.ipfshttp.connect_swarms_delay': '300s',
-  'consensus.raft.heartbeat_timeout': '10s',
-  'consensus.raft.election_timeout': '10s',
-  'consensus.raft.leader_lease_timeout': '5s',
+  'consensus.raft.heartbeat_timeout': '30s',
+  'consensus.raft.election_timeout': '30s',
+  'consensus.raft.leader_lease_timeout': '15s',
+  'consensus.raft.wait_for_leader_timeout': '120s',
 }
 /** Too many to be listed. Every peer queries each replica of a new pin, so 100 replicas would overload one machine. */
 const REPLICAS = 9
 const CONTENT = 'the annual report'
 
-/** Waits until the CPUs have been idle for a fifth of a second. A join or a write makes work for every peer. */
+/** Waits until the CPUs have been idle for 300 ms in total. A join or a write makes work for every peer. */
 async function machineIsFree(): Promise<void> {
   if (!FILLS_MACHINE) return
   const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0)
   const before = idleMs()
-  await eventually(() => idleMs() - before > 200 * cpus().length, { timeoutMs: WAIT_MS })
+  await eventually(() => idleMs() - before > 300 * cpus().length, { timeoutMs: WAIT_MS })
 }
 
 describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3 * WAIT_MS }, () => {
@@ -78,6 +79,8 @@ describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3
       peer.start({ args: ['--bootstrap', own.address] })
       await peer.ready(WAIT_MS)
       await machineIsFree()
+      // The leader, the mock IPFS nodes and the browser work for all peers, so they need more than an equal share.
+      if (FILLS_MACHINE && peer.pid !== undefined) setPriority(peer.pid, 15)
     }
     const api = createClient({ host: own.restUrl })
     await eventually(async () => expect(await api.metrics('freespace')).toHaveLength(PEERS), { timeoutMs: WAIT_MS })
