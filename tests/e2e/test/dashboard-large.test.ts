@@ -38,7 +38,7 @@ async function machineIsFree(): Promise<void> {
   if (!FILLS_MACHINE) return
   const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0)
   const before = idleMs()
-  await eventually(() => idleMs() - before > 300 * cpus().length, { timeoutMs: WAIT_MS })
+  await eventually(() => idleMs() - before > 300 * cpus().length, { timeoutMs: 3 * WAIT_MS })
 }
 
 describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3 * WAIT_MS }, () => {
@@ -90,7 +90,7 @@ describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3
     page.on('pageerror', (err) => errors.push(err.message))
   }, 5 * WAIT_MS)
 
-  beforeEach(machineIsFree, WAIT_MS)
+  beforeEach(machineIsFree, 3 * WAIT_MS)
   afterAll(() => running.disposeAsync())
 
   it('lists ten peers in the overview, and maps all of them', async () => {
