@@ -99,7 +99,7 @@ export class Components {
   readonly allocator: Allocator
   readonly inFlight: InFlight
   readonly metricsTimedOutAt = new Map<PeerId, number>()
-  readonly skippedNamedPeers = new Set<PeerId>()
+  readonly awaitedOutages = new Map<PeerId, string>()
   readonly #members = () => this.peerSet.storagePeers()
 
   constructor(adapters: PeerPorts, settings: PeerSettings, opened: Opened) {

@@ -29,15 +29,16 @@ export interface AllocationDeps {
   readonly adminStates: AdminStates
   readonly allocator: Allocator
   readonly inFlight: InFlight
-  readonly monitor: Pick<Monitor, 'latest' | 'onMetric'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'>
   readonly capacity: Capacity
   readonly remote: Pick<RemotePeers, 'id'>
   readonly clock: Clock
   readonly logger: Logger
   /** For each peer, the last time that it was asked to publish its metrics and did not, in monotonic milliseconds. */
   readonly metricsTimedOutAt: Map<PeerId, number>
-  /** The members that still had no metrics when a user last named them. */
-  readonly skippedNamedPeers: Set<PeerId>
+  /** For each named peer that a pin has waited for in vain, the expiry times of the metrics that it lacked. */
+  readonly awaitedOutages: Map<PeerId, string>
+  readonly isConnected: (peer: PeerId) => boolean
 }
 
 /** For planning and writing new allocations of stored pins. */

@@ -16,52 +16,62 @@ export type Excluded = ReadonlyMap<PeerId, string>
  * Asks each member whose metrics this peer lacks to publish them. Resolves when all reachable members have done so, or
  * on timeout. Returns the unreachable members, each with the reason.
  */
-export function freshMetrics(deps: AllocationDeps, options: AbortOptions, excluded?: Excluded): Promise<Excluded> {
-  return requestMetrics(deps, (peer) => !excluded?.has(peer), options)
+export async function freshMetrics(
+  deps: AllocationDeps,
+  options: AbortOptions,
+  excluded?: Excluded,
+): Promise<Excluded> {
+  const { peerSet, metricsTimedOutAt, clock } = deps
+  const since = clock.monotonic() - METRICS_BACKOFF_MS
+  const isDue = (peer: PeerId) => !excluded?.has(peer) && (metricsTimedOutAt.get(peer) ?? since) <= since
+  const onTimeout = (peer: PeerId) => metricsTimedOutAt.set(peer, clock.monotonic())
+  return requestMetrics(deps, peerSet.storagePeers().filter(isDue), onTimeout, options)
 }
 
-/** Like `freshMetrics`, for the peers that a user named. Only the first pins of an outage wait for a peer. */
+/** Like `freshMetrics`, for the connected peers that a user named. Only the first pins of an outage wait for a peer. */
 export async function awaitNamedPeers(
   deps: AllocationDeps,
   named: readonly PeerId[],
   options: AbortOptions,
 ): Promise<void> {
-  const { skippedNamedPeers } = deps
-  await requestMetrics(deps, (peer) => named.includes(peer) && !skippedNamedPeers.has(peer), options)
-  for (const peer of named) skippedNamedPeers.delete(peer)
-  for (const peer of lackingMetrics(deps, (peer) => named.includes(peer))) skippedNamedPeers.add(peer)
+  const { self, peerSet, monitor, isConnected, awaitedOutages } = deps
+  const outageOf = (peer: PeerId) =>
+    missingMetrics(deps, peer)
+      .map((name) => monitor.latestOf(name, peer)?.expire)
+      .join()
+  const isDue = (peer: PeerId) =>
+    named.includes(peer) && (peer === self || isConnected(peer)) && awaitedOutages.get(peer) !== outageOf(peer)
+  const onTimeout = (peer: PeerId) => awaitedOutages.set(peer, outageOf(peer))
+  await requestMetrics(deps, peerSet.storagePeers().filter(isDue), onTimeout, options)
 }
 
-/** The wanted members that would be eligible if their metrics were known. */
-function lackingMetrics(deps: AllocationDeps, isWanted: (peer: PeerId) => boolean): readonly PeerId[] {
-  const { allocator, monitor, peerSet, adminStates, capacity } = deps
-  return peerSet.storagePeers().filter((peer) => {
-    if (!isWanted(peer) || adminStates.has('drain', peer) || capacity.isFull(peer)) return false
-    return !allocator.metricNames.every((name) => monitor.latest(name).some((metric) => metric.peer === peer))
-  })
+/** The metrics that a member lacks to be eligible. Empty if it would be ineligible anyway. */
+function missingMetrics(
+  { allocator, monitor, adminStates, capacity }: AllocationDeps,
+  peer: PeerId,
+): readonly string[] {
+  if (adminStates.has('drain', peer) || capacity.isFull(peer)) return []
+  return allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
 }
 
 async function requestMetrics(
   deps: AllocationDeps,
-  isWanted: (peer: PeerId) => boolean,
+  peers: readonly PeerId[],
+  onTimeout: (peer: PeerId) => void,
   { signal }: AbortOptions,
 ): Promise<Excluded> {
-  const { monitor, remote, self, metricsTimedOutAt, clock, logger } = deps
-  const lacking = () => lackingMetrics(deps, isWanted)
-  const since = clock.monotonic() - METRICS_BACKOFF_MS
-  const missing = new Set(
-    lacking().filter((peer) => (metricsTimedOutAt.get(peer) ?? Number.NEGATIVE_INFINITY) <= since),
-  )
+  const { peerSet, monitor, remote, self, clock, logger } = deps
+  const isLacking = (peer: PeerId) => peerSet.storagePeers().includes(peer) && missingMetrics(deps, peer).length > 0
+  const missing = new Set(peers.filter(isLacking))
   const unreachable = new Map<PeerId, string>()
   if (missing.size === 0) return unreachable
   logger.info('asking peers for metrics', { peers: [...missing] })
   await new Promise<void>((resolve) => {
     const check = () => {
-      const still = new Set(lacking())
-      if ([...missing].every((peer) => !still.has(peer))) end()
+      if (![...missing].some(isLacking)) end()
     }
     const timer = clock.schedule(FRESH_METRICS_WAIT_MS, () => {
-      for (const peer of lacking()) if (missing.has(peer)) metricsTimedOutAt.set(peer, clock.monotonic())
+      for (const peer of missing) if (isLacking(peer)) onTimeout(peer)
       end()
     })
     const unsubscribe = monitor.onMetric(check)

@@ -202,22 +202,21 @@ describe('pin', () => {
     expect(pin.allocations).toEqual(userAllocations)
   })
 
-  it('asks a named peer that is down once per outage', async () => {
+  it('waits for a named peer once per outage of its IPFS node, and still asks it for a pin that needs it', async () => {
     world = await World.start(2)
-    const pin = async (name: string) => {
-      const options = { ...factors(1), userAllocations: PEERS.slice(1, 2) }
-      return (await world.first.cluster.pin(pinOf(cidOf(name), options))).allocations
+    const named = { ...factors(1), userAllocations: PEERS.slice(1, 2) }
+    const pin = async (name: string, options: object) => {
+      const from = world.clock.monotonic()
+      const { allocations } = await world.run(world.first.cluster.pin(pinOf(cidOf(name), options)))
+      return { peers: allocations.length, ms: world.clock.monotonic() - from }
     }
     for (const outage of [1, 2]) {
-      world.crash(1)
-      for (const name of ['first', 'second']) {
-        await world.clock.advance(60_000)
-        expect(await pin(`${name} of outage ${outage}`)).toEqual([PEERS[0]])
-      }
-      expect(world.first.logger.lines.filter(({ text }) => text === 'asking peers for metrics')).toHaveLength(outage)
-      world.revive(1)
-      await world.clock.advance(60_000)
-      expect(await pin(`after outage ${outage}`)).toEqual([PEERS[1]])
+      world.peer(1).ipfs.away = true
+      await world.clock.advance(61_000)
+      expect(await pin(`first ${outage}`, named)).toEqual({ peers: 1, ms: 5_000 })
+      expect(await pin(`second ${outage}`, named)).toEqual({ peers: 1, ms: 0 })
+      world.peer(1).ipfs.away = false
+      expect(await pin(`both ${outage}`, factors(2))).toMatchObject({ peers: 2 })
     }
   })
 
