@@ -66,6 +66,8 @@ export class MetricRelay implements Startable {
       if (decodePing(value).isRelayed) this.#gossipers.delete(peer)
       else this.#gossipers.add(peer)
       this.#noteMode()
+      // The cluster may just have become large, and then the newest member reports only to the hub.
+      if (this.#mode !== undefined && this.#read === undefined && peer === this.#usableHub()) this.#watch.trigger()
     })
   }
 

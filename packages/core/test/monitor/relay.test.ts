@@ -243,6 +243,12 @@ describe('metrics through the hub', () => {
     ])
   })
 
+  it('arrive at once from the peer that makes the cluster large', async () => {
+    const group = await Group.of(5)
+    await group.start('sixth')
+    await group.expectCompleteFor(500)
+  })
+
   it('bring a changed ping at once', async () => {
     const group = await Group.of(7)
     group.member('p1').isInSync = false
