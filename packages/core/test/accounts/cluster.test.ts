@@ -80,11 +80,12 @@ it('a member that is catching up admits anonymous reads only while the leader ha
   vi.spyOn(session.readiness, 'isCaughtUp', 'get').mockReturnValue(false)
   const catchingUp = Promise.withResolvers<void>()
   vi.spyOn(session.readiness, 'whenCaughtUp').mockReturnValue(catchingUp.promise)
+  const asked = vi.spyOn(follower.running.internals.components.remote, 'hasAccounts')
+  asked.mockRejectedValueOnce(new Error('the leader has changed'))
   const write = cluster.accounts.whenKnown('write')
   await cluster.accounts.whenKnown('read')
 
   await peers.find((peer) => peer !== follower)?.running.cluster.accounts.create('alice', {}, ROOT)
-  const asked = vi.spyOn(follower.running.internals.components.remote, 'hasAccounts')
   const read = cluster.accounts.whenKnown('read')
   await eventually(() => expect(asked).toHaveResolvedWith(true))
   await settle()
