@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Icon, type IconName } from './components.tsx'
 import { attempt, notify } from './notices.tsx'
 import { texts } from './texts.ts'
@@ -70,7 +70,8 @@ export const Dialog = ({
 }) => {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
-  useEffect(() => {
+  // `useEffect` runs only after the next paint, so the first keys would be lost.
+  useLayoutEffect(() => {
     const dialog = element.current
     const before = document.activeElement
     dialog?.showModal()
