@@ -9,6 +9,7 @@ import { useOnce } from './once.ts'
 import { Pending } from './pending.tsx'
 import { nameOf, undo } from './pin-actions.ts'
 import { pinTexts } from './pin-texts.ts'
+import { valuesOf } from './pin-values.ts'
 import { usePolled } from './poll.ts'
 import { to } from './route.ts'
 import { longRunningClient, server } from './server.ts'
@@ -145,8 +146,9 @@ export const PinHistory = ({ cid, pin }: { cid: string; pin: Pin | undefined }) 
     for await (const entry of server.history({ cid, signal })) if (entries.push(entry) === MAX_LISTED) break
     return entries
   }
-  // Every new entry comes with a new version of the pin, so there is no need to poll.
-  const { value, error } = useOnce(request, `${cid} ${pin?.timestamp}`)
+  // Every new entry comes with a new version of the pin, so there is no need to poll. The timestamp alone does not
+  // identify a version, because it is stored in whole seconds.
+  const { value, error } = useOnce(request, `${cid} ${pin?.timestamp} ${pin && JSON.stringify(valuesOf(pin))}`)
   return (
     <Panel title={t.title} more={<a href={to(['history'])}>{t.all}</a>}>
       <ul class="feed">
