@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -277,6 +277,30 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await press('Undo')
     await see('Restored 1 pin.')
     expect(await allocations(lone, '?name=renamed')).toEqual(new Set([cidOf('crdt')]))
+  })
+
+  it('lists a change of a pin that has the same timestamp as the version before', async () => {
+    const cid = await addText(lone, 'draft', 'draft', '&cid-version=1&name=draft')
+    // Timestamps are stored in whole seconds.
+    await page.route(`**/pins/${cid}/explain`, async (route) => {
+      const body = await (await route.fetch()).json()
+      await route.fulfill({ json: { ...body, pin: { ...body.pin, timestamp: '2026-01-02T03:04:05Z' } } })
+    })
+    onTestFinished(() => page.unrouteAll({ behavior: 'wait' }))
+    await Promise.all([page.waitForResponse(new RegExp(`history.*${cid}`)), open(`pins/${cid}`, lone)])
+    await pin(lone, cid, '?name=final')
+    await see('Options changed')
+  })
+
+  it('gives a dialog the focus before the next key can arrive', async () => {
+    await open(`pins/${await addText(lone, 'memo', 'memo')}`, lone)
+    const hasFocus = await page.getByRole('button', { name: 'Edit' }).evaluate(async (button) => {
+      button.click()
+      // Preact renders in a microtask.
+      await Promise.resolve()
+      return button.ownerDocument.activeElement.matches('dialog input')
+    })
+    expect(hasFocus).toBe(true)
   })
 
   it('has no script errors', () => expect(errors).toEqual([]))
