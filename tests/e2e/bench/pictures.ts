@@ -149,7 +149,7 @@ async function photographCluster(browser: Browser): Promise<void> {
   })
   await take('peer', `peers/${last.id}`, see('Safe to wipe its disk'))
   await last.kill()
-  await take('attention', '', see(/pins are under-replicated/))
+  await take('attention', '', (page) => page.locator('.health').getByText('pins are under-replicated').waitFor())
   await take('tools', 'tools', async (page) => {
     for (const name of ['Download backup', 'Verify']) await press(page, name)
     for (const text of ['The backup is complete', 'could not be fully checked']) await see(text)(page)
