@@ -44,6 +44,7 @@ export interface RaftProviderOptions
 /** Replicates the pinset with raft. It bootstraps, joins, and recovers from a lost disk: docs/architecture.md#startup. */
 export class RaftProvider implements ConsensusProvider<RaftSession> {
   readonly folder: RaftFolder | undefined
+  readonly supportsAccounts = true
   readonly #options: RaftProviderOptions
   readonly #deps: Omit<StartDeps, 'signal'>
   readonly #log: OwnLog

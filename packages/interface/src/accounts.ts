@@ -136,14 +136,13 @@ export interface RequestApi {
  * the HTTP APIs. The first write throws ACCOUNTS_UNSUPPORTED unless every member supports accounts.
  */
 export interface AccountsApi {
-  /** Whether an account has ever been created. From then on, no API may serve anonymous requests. */
+  /** Whether an account has ever been created. */
   readonly isEnabled: boolean
-  /**
-   * Undefined if `isEnabled` can be relied on to admit an anonymous read or write. A peer that has not caught up may
-   * have accounts without knowing it: then the promise resolves once it knows, or rejects with STARTING or CATCHING_UP.
-   */
-  whenKnown(effect: 'read' | 'write'): Promise<void> | undefined
-  /** Calls `listener` when `isEnabled`, an account or a token may have changed. Returns a function that removes it. */
+  /** Whether this peer must refuse anonymous requests. It does so before it gets the first account, and for good. */
+  readonly requiresCredentials: boolean
+  /** Until this peer has caught up after its start, the cluster may have accounts that it does not know of. */
+  readonly isCaughtUp: boolean
+  /** Calls `listener` when `requiresCredentials`, an account or a token may have changed. Returns a function that removes it. */
   onChange(listener: () => void): () => void
   /**
    * Verifies a bearer token against this peer's state. Throws TOKEN_INVALID, or TOKENS_SUSPENDED if this peer could have

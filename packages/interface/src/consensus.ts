@@ -18,6 +18,8 @@ export interface ConsensusProvider<Session extends ConsensusSession = ConsensusS
   start(): Promise<void>
   /** Answers the provider of another peer, at any time after `start`. Throws STARTING if there is no answer yet. */
   handshake?(from: PeerId, message: string): string
+  /** Whether its sessions have an `accountLog`. */
+  readonly supportsAccounts?: boolean
   /** Decides how this peer enters its cluster. This may wait for other peers, and may replace `folder` by an empty one. */
   prepare(options: { readonly signal: AbortSignal }): Promise<void>
   open(hooks: SessionHooks): Promise<Session>
@@ -183,6 +185,8 @@ export interface SessionHooks {
   readonly journal: StateJournal
   /** Stops everything that acts on the pinset. The provider calls this when the pinset has diverged. */
   readonly stopWork: () => Promise<void>
+  /** For a provider with accounts: resolves once a peer, which may be this one, refuses anonymous requests for good. */
+  readonly requireCredentials?: (peer: PeerId, options: AbortOptions) => Promise<void>
   /** The peer's current tags, which name its failure domains. */
   readonly tags?: () => Readonly<Record<string, string>>
   /**

@@ -378,17 +378,3 @@ describe('the pinning service of an account', () => {
     ])
   })
 })
-
-test('an anonymous request waits until a joining peer knows whether there are accounts', async () => {
-  const { api, accounts, rest, service, proxy } = await setUp({})
-  const known = Promise.withResolvers<void>()
-  const whenKnown = vi.fn(() => known.promise)
-  Object.assign(accounts, { isEnabled: false, whenKnown })
-  const writes = [rest(`DELETE /pins/${CID}`), service(`DELETE /pins/${CID}`), proxy(`GET /api/v0/pin/rm?arg=${CID}`)]
-  const reads = [rest(`GET /content/ipfs/${CID}`), service('GET /pins'), proxy('POST /api/v0/refs/local')]
-  await until(() => whenKnown.mock.calls.length === writes.length + reads.length)
-  accounts.isEnabled = true
-  known.resolve()
-  expect((await Promise.all([...writes, ...reads])).map(({ status }) => status)).toEqual(Array(6).fill(401))
-  expect(api.calls).toEqual([])
-})

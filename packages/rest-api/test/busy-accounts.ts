@@ -24,9 +24,12 @@ const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
 export function withAccounts<Api extends ClusterApi>(api: Api) {
   const accounts: AccountsApi = {
     isEnabled: false,
+    get requiresCredentials() {
+      return this.isEnabled
+    },
+    isCaughtUp: true,
     onChange: () => () => {},
     authenticate: () => TOKEN,
-    whenKnown: () => undefined,
     catchUp: async () => {},
     throttle: () => {},
     list: async () => [ACCOUNT],

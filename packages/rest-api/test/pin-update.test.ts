@@ -43,7 +43,7 @@ const start = (replicas = -1) => {
   const control = new AbortController()
   const replace = async () => {
     const outcome = { text: '' }
-    replacePin({ api, clock }, OLD, `/ipfs/${NEW}`, control.signal).then(
+    replacePin({ api, clock, limit: {} }, OLD, `/ipfs/${NEW}`, control.signal).then(
       () => {
         outcome.text = 'done'
       },

@@ -40,7 +40,7 @@ async function serve({ method, path, body: kind }: Route) {
     new Proxy(target, {
       get: (_, name) => (name in fixed ? fixed[name] : (...args: unknown[]) => record(String(name), args)),
     })
-  const accounts = recording({}, { isEnabled: false, onChange: () => () => {}, whenKnown: () => undefined })
+  const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
   const api = recording<ClusterApi>(fakeApi(), { accounts, version: () => '1' })
   const { port } = await startServer(api)
   const target = path

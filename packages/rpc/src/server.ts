@@ -9,6 +9,14 @@ import type { CallContext, Handlers, Method, Methods, StreamingMethod, UnaryMeth
 import { type Failure, failureOf, NOT_FOUND, notAuthorized, serverFailure } from './remote-error.ts'
 import { finish, type StreamTimeouts, withDefaultTimeouts } from './timeouts.ts'
 
+export interface IncomingCall {
+  readonly from: PeerId
+  /** The name of the method, such as `Cluster.ID`. */
+  readonly name: string
+  /** The same object for all calls over one connection. */
+  readonly connection: object
+}
+
 export interface RpcServerDeps<M extends Methods> {
   readonly libp2p: Pick<Libp2p, 'handle' | 'unhandle'>
   readonly protocol: string
@@ -19,6 +27,8 @@ export interface RpcServerDeps<M extends Methods> {
    * and sends any error that it throws to the caller. By default no peer is trusted.
    */
   readonly isTrusted?: (peer: PeerId) => boolean | Promise<boolean>
+  /** Runs before each authorized call. A returned promise delays the call, and its error is sent to the caller. */
+  readonly beforeCall?: (call: IncomingCall) => Promise<void> | undefined
   readonly clock?: Clock
   /** Default: nothing is logged. */
   readonly logger?: Logger
@@ -39,7 +49,13 @@ export class RpcServer<M extends Methods> {
   #openCalls = 0
 
   constructor(deps: RpcServerDeps<M>, timeouts: Partial<StreamTimeouts> = {}) {
-    this.#deps = { isTrusted: () => false, clock: systemClock, logger: silentLogger, ...deps }
+    this.#deps = {
+      isTrusted: () => false,
+      beforeCall: () => undefined,
+      clock: systemClock,
+      logger: silentLogger,
+      ...deps,
+    }
     this.#timeouts = withDefaultTimeouts(timeouts)
     this.#services = new Set(Object.keys(deps.methods).map((name) => name.slice(0, name.indexOf('.'))))
   }
@@ -64,7 +80,7 @@ export class RpcServer<M extends Methods> {
 
   readonly #serve = (stream: Stream, connection: Connection): void => {
     const from = connection.remotePeer.toString()
-    const calls = this.#serveStream(stream, from).catch((err: unknown) => {
+    const calls = this.#serveStream(stream, from, connection).catch((err: unknown) => {
       stream.abort(asError(err))
       this.#deps.logger.debug('call aborted', { peer: from, why: errorText(err) })
     })
@@ -72,7 +88,7 @@ export class RpcServer<M extends Methods> {
     void calls.finally(() => this.#streams.delete(stream))
   }
 
-  async #serveStream(stream: Stream, from: PeerId): Promise<void> {
+  async #serveStream(stream: Stream, from: PeerId, connection: Connection): Promise<void> {
     const { clock, protocol } = this.#deps
     const reader = new StreamReader(stream, { maxValueBytes: SERVICE_ID_BYTES_MAX * 2 })
     const writer = new FrameWriter(stream)
@@ -82,7 +98,7 @@ export class RpcServer<M extends Methods> {
       if (isKept && (await reader.ended())) break
       this.#openCalls++
       try {
-        canReuse = await this.#serveCall({ stream, reader, writer, isKept }, from)
+        canReuse = await this.#serveCall({ stream, reader, writer, isKept }, from, connection)
       } finally {
         this.#openCalls--
       }
@@ -95,7 +111,7 @@ export class RpcServer<M extends Methods> {
   }
 
   /** Serves the next call. Returns true if the stream can be reused. */
-  async #serveCall(io: CallStream, from: PeerId): Promise<boolean> {
+  async #serveCall(io: CallStream, from: PeerId, connection: Connection): Promise<boolean> {
     const { clock } = this.#deps
     const { stream, reader } = io
     const id = reader.isReady()
@@ -112,7 +128,7 @@ export class RpcServer<M extends Methods> {
         return await call.fail(serverFailure(`${NOT_FOUND} ${what}`))
       }
       if (method.kind === 'closed') return await call.fail(notAuthorized(name))
-      const refusal = await this.#refusalOf(name, method, from)
+      const refusal = await this.#refusalOf({ from, name, connection }, method, call)
       if (refusal !== undefined) return await call.fail(refusal)
       const context = { from, signal: call.signal }
       // `Handlers<M>` guarantees a handler of the right type for each method, but TypeScript cannot infer that here.
@@ -125,10 +141,13 @@ export class RpcServer<M extends Methods> {
     }
   }
 
-  async #refusalOf(name: string, { access }: Method, from: PeerId): Promise<Failure | undefined> {
-    if (access === 'open') return undefined
+  async #refusalOf(incoming: IncomingCall, { access }: Method, call: Call): Promise<Failure | undefined> {
+    const { isTrusted, beforeCall } = this.#deps
     try {
-      return (await this.#deps.isTrusted(from)) ? undefined : notAuthorized(name)
+      if (access !== 'open' && !(await isTrusted(incoming.from))) return notAuthorized(incoming.name)
+      const delay = beforeCall(incoming)
+      if (delay !== undefined) await delay.then(() => call.signal.throwIfAborted())
+      return undefined
     } catch (err) {
       return failureOf(err)
     }

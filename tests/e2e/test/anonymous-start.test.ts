@@ -1,41 +1,64 @@
-import { rm } from 'node:fs/promises'
+import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { FakeKubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { newAccount, WITH_ADMIN } from '../src/accounts.ts'
+import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
-/** The status of an anonymous command that the proxy forwards to IPFS. */
-const forwarded = async ({ setup }: Peer): Promise<number> =>
-  (await fetch(`http://127.0.0.1:${setup.ports.proxy}/api/v0/id`, { method: 'POST' })).status
+const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-const listening = (peer: Peer) => within(30_000, [peer], () => fetch(`${peer.restUrl}/health`))
+/** The status of a command that the proxy forwards to IPFS. */
+const forwarded = async ({ setup }: Peer, headers = {}): Promise<number> =>
+  (await fetch(`http://127.0.0.1:${setup.ports.proxy}/api/v0/id`, { method: 'POST', headers })).status
 
-it('a peer serves anonymous clients before it has caught up only if it knows of a cluster without accounts', async () => {
+it('without accounts, a new peer serves anonymous clients before it has a leader, unless it is configured not to', async () => {
   await using kubo = await FakeKubo.start()
   await using cluster = await TestCluster.create()
-  const [one, two, joiner] = await cluster.addPeers(3, { ipfs: { kubo: kubo.api } })
-  if (!one || !two || !joiner) throw new Error('expected three peers')
-  await one.configure(WITH_ADMIN)
-  await cluster.startFixed([one, two])
-  await Promise.all([one.stop(), two.stop()])
-  two.start()
-  await listening(two)
-  expect(await forwarded(two), 'a member without a quorum').toBe(200)
+  const [peer, absent] = await cluster.addPeers(2, { ipfs: { kubo: kubo.api } })
+  if (!peer || !absent) throw new Error('expected two peers')
+  await peer.configure({ ...WITH_ADMIN, 'consensus.raft.init_peerset': [peer.id, absent.id] })
+  await peer.writePeerstore([absent])
+  peer.start()
+  expect(await within(30_000, [peer], () => forwarded(peer))).toBe(200)
+  await peer.stop()
+  peer.start({ env: { CLUSTER_REQUIRECREDENTIALS: 'true' } })
+  expect(await within(30_000, [peer], () => forwarded(peer))).toBe(401)
+  expect(await forwarded(peer, { authorization: `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}` })).toBe(200)
+})
 
-  one.start()
-  await within(30_000, [one, two], () => newAccount(one, 'acme'))
-  one.signal('SIGSTOP')
-  joiner.start({ args: ['--bootstrap', one.address] })
-  await listening(joiner)
-  expect(await forwarded(joiner), 'a peer that cannot join yet').toBe(503)
-  const waiting = forwarded(joiner)
-  one.signal('SIGCONT')
-  await joiner.ready()
-  expect([401, 503]).toContain(await waiting)
-  expect(await forwarded(joiner)).toBe(401)
+it('a member that is rolled back to before the first account does not carry out an anonymous write', async () => {
+  await using kubo = await FakeKubo.start()
+  await using cluster = await TestCluster.create()
+  const [one, two, old] = await cluster.addPeers(3, { ipfs: { kubo: kubo.api } })
+  if (!one || !two || !old) throw new Error('expected three peers')
+  const { folder } = old.setup
+  await one.configure(WITH_ADMIN)
+  await cluster.startFixed()
+  await old.ctlOk('pin', 'add', '--no-status', CID)
+  await old.stop()
+  await cp(folder, `${folder}.copy`, { recursive: true })
+  old.start()
+  await old.ready()
+  await newAccount(one, 'acme')
+  expect(await forwarded(old)).toBe(401)
+  await old.stop()
+  await rm(folder, { recursive: true })
+  await cp(`${folder}.copy`, folder, { recursive: true })
+
+  for (const peer of [one, two]) peer.signal('SIGSTOP')
+  old.start()
+  const isServing = async () => expect((await fetch(`${old.restUrl}/version`)).status).toBe(200)
+  await within(30_000, [old], isServing)
+  const unpin = fetch(`${old.restUrl}/pins/${CID}`, { method: 'DELETE' })
+  await isServing()
+  for (const peer of [one, two]) peer.signal('SIGCONT')
+  await expect(unpin).rejects.toThrow('fetch failed')
+  await old.ready()
+  expect(await forwarded(old)).toBe(401)
+  await old.stop()
+  expect(await adminOf(one).allocation(CID)).toMatchObject({ cid: CID })
 })
 
 it('a peer that loses its accounts stays closed until its marker is deleted', async () => {

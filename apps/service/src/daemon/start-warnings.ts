@@ -5,7 +5,7 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
-import { hasAccounts } from '../upgrade/account-markers.ts'
+import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 
 export interface RuntimeEnvironment {
   container: boolean
@@ -39,7 +39,7 @@ export function startWarnings(
   const mode = modeOf(config)
   return [
     ...(mode.name === 'raft' ? peersetWarnings(mode.section, id) : crdtWarnings(mode.section, config.cluster)),
-    ...(hasAccounts(config) ? [] : openApiWarnings(config)),
+    ...(requiresCredentials(config) ? markerWarnings(config) : openApiWarnings(config)),
     ...addressWarnings(config, environment),
     ...containerWarnings(config, environment),
   ]
@@ -67,6 +67,14 @@ export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[
   const { listen_multiaddress = [] } = ipfsproxy ?? {}
   check('ipfsproxy', listen_multiaddress, 'listen on 127.0.0.1, or put an authenticating reverse proxy in front of it')
   return warnings
+}
+
+/** Warns if only the accounts keep an API that other machines can reach from serving anonymous clients. */
+export function markerWarnings(config: ServiceConfig): readonly ConfigWarning[] {
+  if (config.cluster.require_credentials || openApiWarnings(config).length === 0) return []
+  const text =
+    'an API without users is reachable from other machines: a new peer with this configuration would serve anonymous clients until it reaches the cluster'
+  return [{ text, fix: 'set cluster.require_credentials, or CLUSTER_REQUIRECREDENTIALS=true' }]
 }
 
 /** Warns about likely mistakes in `init_peerset`. An empty list is fine: the peer runs alone or joins a cluster. */

@@ -1,17 +1,17 @@
 import { errorText, type PeerInfo } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
-import { openApiWarnings } from '../daemon/start-warnings.ts'
-import { hasAccounts } from '../upgrade/account-markers.ts'
+import { markerWarnings, openApiWarnings } from '../daemon/start-warnings.ts'
+import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 import { type Finding, warn } from './finding.ts'
 
 export function checkApiAccess(config: ServiceConfig): readonly Finding[] {
-  if (!hasAccounts(config))
+  if (!requiresCredentials(config))
     return [...openApiWarnings(config).map(({ text, fix }) => warn('API', text, fix)), ...checkApiUsers(config)]
-  if (config.api.restapi?.basic_auth_credentials !== null) return []
-  const text =
-    'the cluster has accounts, but this peer has no users: it cannot be administered while there is no leader'
-  return [warn('API', text, `set ${USERS_KEY}`)]
+  const findings = markerWarnings(config).map(({ text, fix }) => warn('API', text, fix))
+  if (config.api.restapi?.basic_auth_credentials !== null) return findings
+  const text = 'this peer requires credentials, but has no users: only tokens work, and only while there is a leader'
+  return [...findings, warn('API', text, `set ${USERS_KEY}`)]
 }
 
 /** Warns about APIs that bypass the users of the REST API. Even on loopback, every local user can reach them. */
@@ -32,7 +32,7 @@ export function checkApiUsers({ api: { restapi, pinsvcapi, ipfsproxy } }: Servic
       : [
           bypass(
             'ipfsproxy',
-            'remove that section, or listen on a /unix socket in a private directory: the proxy does not support users',
+            'set cluster.require_credentials, remove that section, or listen on a /unix socket in a private directory',
           ),
         ]),
   ]

@@ -49,6 +49,7 @@ export const INHERITED_KEYS: readonly string[] = [
   'cluster.repin_grace_period',
   'cluster.history_retention',
   'cluster.removal_grace_period',
+  'cluster.require_credentials',
   'consensus.raft.heartbeat_timeout',
   'consensus.raft.election_timeout',
   'consensus.raft.leader_lease_timeout',

@@ -1,48 +1,34 @@
-import { existsSync } from 'node:fs'
-import { type AccountsApi, type Clock, ClusterError, type Logger } from '@cluster/interface'
-import { within } from '@cluster/runtime'
-import type { ConsensusMode } from '../config/consensus.ts'
-import { accountsMarkerOf, markAccounts, noAccountsMarkerOf } from '../upgrade/account-markers.ts'
+import { type AccountsApi, ClusterError, type Logger } from '@cluster/interface'
+import { modeOf } from '../config/consensus.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+import { accountsMarkerOf, hasAccounts, markAccounts } from '../upgrade/accounts-marker.ts'
 
 export interface LateAccounts {
   readonly accounts: AccountsApi
+  /** Refuses anonymous requests from now on. Resolves when the marker is on disk, or rejects with DISK_FAILED. */
+  requireCredentials(): Promise<void>
   /** Forwards all further calls. Once `caughtUp` resolves, the peer knows whether it has accounts. */
   open(accounts: AccountsApi, caughtUp: Promise<void>): void
-  /** Resolves when the markers are on disk. */
+  /** Resolves when no write of the marker is pending. */
   flush(): Promise<void>
 }
 
-/** How long an anonymous read waits for a new peer to open its state. */
-const OPEN_WAIT_MS = 5_000
-
 /**
  * The accounts of a peer that may still be starting. Its APIs listen before it has its state, and the proxy forwards to
- * IPFS without any. So two marker files record what the peer last knew (docs/operations/accounts.md#starting-peers).
+ * IPFS without any. So a marker file records that they require credentials.
  */
-export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger): LateAccounts {
-  const { folder } = mode
-  let isMarked = existsSync(accountsMarkerOf(folder))
-  let isCaughtUp = false
+export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccounts {
+  const { folder } = modeOf(config)
+  let isMarked = hasAccounts(config)
   let opened: AccountsApi | undefined
-  const opening = Promise.withResolvers<AccountsApi>()
   let saving = Promise.resolve()
   const listeners = new Set<() => void>()
-  const mark = (isEnabled: boolean) => {
-    if (mode.name === 'raft')
-      saving = saving
-        .then(() => markAccounts(folder, isEnabled))
-        .catch((err: unknown) => logger.error('cannot record whether accounts are enabled', { err }))
-    isMarked = isEnabled
+  const requireCredentials = () => {
+    isMarked = true
     for (const listener of listeners) listener()
-  }
-  const starting = () => Promise.reject(new ClusterError('STARTING', {}))
-  const whenKnown: AccountsApi['whenKnown'] = (effect) => {
-    if (effect === 'write') return opened === undefined ? starting() : opened.whenKnown(effect)
-    if (isCaughtUp || mode.name !== 'raft' || existsSync(noAccountsMarkerOf(folder))) return undefined
-    return within(clock, OPEN_WAIT_MS, {}, () => opening.promise).then(
-      (accounts) => accounts.whenKnown(effect),
-      starting,
-    )
+    const saved = saving.then(() => markAccounts(folder))
+    saving = saved.catch((err: unknown) => logger.error('cannot record that this peer requires credentials', { err }))
+    return saved
   }
   const real = (): AccountsApi => {
     if (opened === undefined) throw new ClusterError('STARTING', {})
@@ -51,9 +37,14 @@ export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger):
   return {
     accounts: {
       get isEnabled() {
-        return isMarked
+        return opened?.isEnabled ?? isMarked
       },
-      whenKnown,
+      get requiresCredentials() {
+        return isMarked || config.cluster.require_credentials
+      },
+      get isCaughtUp() {
+        return opened?.isCaughtUp ?? false
+      },
       onChange(listener) {
         listeners.add(listener)
         return () => void listeners.delete(listener)
@@ -71,21 +62,19 @@ export function lateAccounts(mode: ConsensusMode, clock: Clock, logger: Logger):
       revokeToken: async (...args) => real().revokeToken(...args),
       requests: async (...args) => real().requests(...args),
     },
+    requireCredentials,
     flush: () => saving,
     open(accounts, caughtUp) {
       opened = accounts
-      const follow = () => (isMarked || accounts.isEnabled) && mark(true)
+      const follow = () => void ((isMarked || accounts.isEnabled) && requireCredentials())
       accounts.onChange(follow)
       follow()
-      opening.resolve(accounts)
-      // The daemon reports a failed start, after which the markers stay as they are.
+      // The daemon reports a failed start.
       caughtUp.then(
         () => {
-          isCaughtUp = true
-          if (!isMarked) mark(false)
-          else if (!accounts.isEnabled)
+          if (isMarked && !accounts.isEnabled)
             logger.warn(
-              'this peer had accounts, but its current state has none. Its APIs still require credentials: to allow anonymous access again, delete this file and restart',
+              'this peer was prepared for accounts, but its cluster has none. Its APIs still require credentials: to allow anonymous access again, delete this file and restart',
               { file: accountsMarkerOf(folder) },
             )
         },

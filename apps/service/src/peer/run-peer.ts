@@ -7,7 +7,6 @@ import { Stops, systemRandom } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
-import { modeOf } from '../config/consensus.ts'
 import { clashOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { shownValues } from '../config/show.ts'
@@ -107,7 +106,7 @@ async function startDaemonPeer(
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
   const webhooks = new Webhooks({ ...options, network, facts })
   observers.add(() => webhooks.close())
-  const early = lateAccounts(modeOf(config), clock, logger.child('cluster'))
+  const early = lateAccounts(config, logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
@@ -137,6 +136,7 @@ async function startDaemonPeer(
     host: { ...hostInfoOf(options, network, apis), invitations: inviter, webhooks: (text) => webhooks.answer(text) },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
+    onCredentialsRequired: early.requireCredentials,
     onRemoved: ipfs.whenUnneeded,
     tracing,
     signal: starting.signal,

@@ -7,10 +7,7 @@ import pjson from '../../package.json' with { type: 'json' }
 import { modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { raftLines } from '../state/raft/export.ts'
-import { markAccounts } from './account-markers.ts'
 import { currentFormat, markData, rejectNewerData } from './format-marker.ts'
-
-const FIRST_FORMAT_WITH_ACCOUNTS = 3
 
 /**
  * If an earlier version wrote the peer's data, backs up the pinset and returns the path of the backup. Call this before
@@ -23,11 +20,10 @@ export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<str
   const marker = await rejectNewerData(folder)
   if (marker?.format === currentFormat(folder) && marker.version === pjson.version) return undefined
   const isOlder = marker !== undefined && marker.format < currentFormat(folder)
-  let backup: string | undefined
-  if (isOlder && mode.name === 'raft' && !mode.folder.hasGoData()) {
-    backup = await backUpBeforeUpgrade(peer, mode, logger)
-    if (marker.format < FIRST_FORMAT_WITH_ACCOUNTS) await markAccounts(folder, false)
-  }
+  const backup =
+    isOlder && mode.name === 'raft' && !mode.folder.hasGoData()
+      ? await backUpBeforeUpgrade(peer, mode, logger)
+      : undefined
   await markData(folder)
   return backup
 }

@@ -1,5 +1,13 @@
 import { Tables } from '@cluster/accounts'
-import { type AbortOptions, type Clock, ClusterError, errorText, type PeerId, type Rows } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  errorText,
+  type PeerId,
+  type Rows,
+  type SessionHooks,
+} from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
 import { within } from '@cluster/runtime'
 import { isAccountCommand } from '../log/account-command.ts'
@@ -13,6 +21,7 @@ export interface AccountSupportDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
   readonly state: { readonly rows: Rows }
   readonly remote: Pick<RaftRemote, 'accountSupport'>
+  readonly requireCredentials?: SessionHooks['requireCredentials']
   readonly clock: Clock
 }
 
@@ -33,8 +42,8 @@ export class AccountSupport {
   }
 
   /**
-   * Runs `propose`. The first command needs all members to support accounts. So does the first account, since a member
-   * that missed it would go on serving anonymous clients. Throws ACCOUNTS_UNSUPPORTED.
+   * Runs `propose`. The first command needs all members to support accounts. Before the first account, they must also
+   * require credentials, since any of them could miss the commit. Throws ACCOUNTS_UNSUPPORTED.
    */
   async proposing<T>(commands: readonly string[], propose: () => Promise<T>, options: AbortOptions): Promise<T> {
     if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose()
@@ -42,17 +51,16 @@ export class AccountSupport {
     try {
       const { configuration, committedConfiguration } = this.#deps.raft.status()
       const members = [...configuration.servers, ...committedConfiguration.servers].map(({ id }) => id)
-      const faults = await Promise.all(
-        [...new Set([...members, ...this.#entering])].map((peer) =>
-          this.#faultOf(peer, options).catch((err: unknown) => {
-            options.signal?.throwIfAborted()
-            return `${peer} cannot be asked (${errorText(err)})`
-          }),
-        ),
-      )
-      const why = faults.filter((fault) => fault !== undefined).join('; ')
-      if (why !== '')
-        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      const peers = [...new Set([...members, ...this.#entering])]
+      const why = await faultsOf(peers, (peer) => this.#faultOf(peer, options), options)
+      if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      // A second round, so that the usual refusals change nothing.
+      const open =
+        commands.some(createsAccount) && (await faultsOf(peers, (peer) => this.#close(peer, options), options))
+      if (open)
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+          why: `cannot create the first account: ${open}. The other members already require credentials, so repeat the command`,
+        })
       return await propose()
     } finally {
       this.#starting--
@@ -70,10 +78,15 @@ export class AccountSupport {
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `this cluster uses accounts or named pins, but ${fault}`,
         })
+      if (this.#tables.isEnabled) await this.#close(peer, options)
       await admit()
     } finally {
       this.#entering.splice(this.#entering.indexOf(peer), 1)
     }
+  }
+
+  async #close(peer: PeerId, options: AbortOptions): Promise<undefined> {
+    await this.#deps.requireCredentials?.(peer, options)
   }
 
   async #faultOf(peer: PeerId, options: AbortOptions): Promise<string | undefined> {
@@ -83,4 +96,17 @@ export class AccountSupport {
     if (support === 'supported') return undefined
     return `${peer} ${support === 'go' ? 'is a Go peer' : 'runs an earlier release'}`
   }
+}
+
+/** Asks all peers at once, and joins their faults into one text. */
+async function faultsOf(
+  peers: readonly PeerId[],
+  ask: (peer: PeerId) => Promise<string | undefined>,
+  { signal }: AbortOptions,
+): Promise<string> {
+  const faults = await Promise.all(
+    peers.map((peer) => ask(peer).catch((err: unknown) => `${peer} cannot be asked (${errorText(err)})`)),
+  )
+  signal?.throwIfAborted()
+  return faults.filter((fault) => fault !== undefined).join('; ')
 }

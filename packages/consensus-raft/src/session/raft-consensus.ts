@@ -26,7 +26,7 @@ import { encodeAccountCommand } from '../log/account-command.ts'
 import { checkLogOp, encodeLogOp, type LogOp } from '../log/log-op.ts'
 import type { ApplyOutcome, PinState } from '../log/pin-state.ts'
 import type { RaftRemote } from '../remote.ts'
-import { AccountSupport } from './account-support.ts'
+import { AccountSupport, type AccountSupportDeps } from './account-support.ts'
 import { Autopilot, type AutopilotDeps } from './autopilot.ts'
 import { ownReadIndex, readBarrier } from './consistent-read.ts'
 import { LatestWrites } from './latest-writes.ts'
@@ -43,6 +43,7 @@ export interface RaftConsensusDeps extends AutopilotDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly tracing?: Tracing | undefined
+  readonly requireCredentials?: AccountSupportDeps['requireCredentials']
   /** Called on the leader with the commit latency of each write, in milliseconds. */
   readonly onCommit?: ((ms: number) => void) | undefined
   /** How long a write is retried; 0 retries until its signal aborts. */

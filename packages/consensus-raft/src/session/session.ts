@@ -17,7 +17,7 @@ import { Freshness } from './freshness.ts'
 import { Membership } from './membership.ts'
 import { PinsetComparison } from './pinset-comparison.ts'
 import { Quarantine, type QuarantineStore } from './quarantine.ts'
-import { RaftConsensus } from './raft-consensus.ts'
+import { RaftConsensus, type RaftConsensusDeps } from './raft-consensus.ts'
 import { RemovalWatch } from './removal-watch.ts'
 import { TransportGate } from './transport-gate.ts'
 import { VoterPolicy, type VoterPolicyPorts } from './voter-policy.ts'
@@ -66,7 +66,7 @@ export interface RaftSession extends ConsensusSession {
 export async function openRaftSession(
   deps: RaftSessionDeps,
   settings: RaftSessionSettings,
-  { journal, stopWork, onTrace, tags = () => ({}) }: SessionHooks,
+  { journal, stopWork, onTrace, requireCredentials, tags = () => ({}) }: SessionHooks,
   bootstrap?: Configuration,
 ): Promise<RaftSession> {
   const { self, clock, random, logger } = deps
@@ -111,7 +111,15 @@ export async function openRaftSession(
     state,
     logger: logger.child('cluster'),
   })
-  return sessionOf(deps, settings, { raft, state, watch, membership, quarantine, comparison, policy })
+  return sessionOf({ ...deps, requireCredentials }, settings, {
+    raft,
+    state,
+    watch,
+    membership,
+    quarantine,
+    comparison,
+    policy,
+  })
 }
 
 interface Components {
@@ -124,7 +132,11 @@ interface Components {
   readonly policy: VoterPolicy | undefined
 }
 
-function sessionOf(deps: RaftSessionDeps, settings: RaftSessionSettings, components: Components): RaftSession {
+function sessionOf(
+  deps: RaftSessionDeps & Pick<RaftConsensusDeps, 'requireCredentials'>,
+  settings: RaftSessionSettings,
+  components: Components,
+): RaftSession {
   const { raft, state, watch, membership, quarantine, comparison, policy } = components
   const { self, clock, logger } = deps
   const freshness = new Freshness({ raft, watch, clock })

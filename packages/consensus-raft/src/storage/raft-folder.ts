@@ -74,7 +74,6 @@ export interface JoinIntent {
  * | `cluster.json` | the cluster ID |
  * | `voters.json` | the cluster's `max_voters` (`VoterRecord`) |
  * | `joined.json` | the addresses through which the peer has joined |
- * | `no-accounts` | this data is from a cluster without accounts; managed by the service |
  *
  * | next to it | |
  * | --- | --- |

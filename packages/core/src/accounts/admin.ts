@@ -34,7 +34,6 @@ import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
 import { authenticate, createToken, listTokens, revokeToken } from './tokens.ts'
-import { whenKnown } from './when-known.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -69,10 +68,14 @@ export class Accounts implements AccountsApi {
     this.#deps = deps
     this.#rates = new RateLimiter(clock)
     this.#isEnabled = store.tables.isEnabled
+    const notify = () => {
+      for (const listener of this.#listeners) listener()
+    }
+    deps.credentials.onRequired(notify)
     consensus.accountLog?.onRows((writes) => {
       if (writes !== undefined && !writes.some(({ key }) => subjectOfKey(key) === 'access')) return
       this.#isEnabled = store.tables.isEnabled
-      for (const listener of this.#listeners) listener()
+      notify()
     })
   }
 
@@ -80,8 +83,13 @@ export class Accounts implements AccountsApi {
     return this.#isEnabled
   }
 
-  whenKnown(effect: 'read' | 'write'): Promise<void> | undefined {
-    return whenKnown(this.#deps, effect)
+  get requiresCredentials(): boolean {
+    return this.#isEnabled || this.#deps.credentials.isRequired
+  }
+
+  get isCaughtUp(): boolean {
+    const { accountLog, readiness } = this.#deps.consensus
+    return accountLog === undefined || readiness.isCaughtUp
   }
 
   onChange(listener: () => void): () => void {

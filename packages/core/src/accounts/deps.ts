@@ -5,6 +5,7 @@ import type { PinService, PinsDeps } from '../pins/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { StatusService } from '../status/index.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { CredentialPolicy } from './credential-policy.ts'
 import type { AccountStore } from './store.ts'
 
 export type AccountServiceDeps = PinsDeps & {
@@ -15,7 +16,8 @@ export type AccountServiceDeps = PinsDeps & {
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'readBack'>
-  readonly remote: Pick<RemotePeers, 'progress' | 'accountSupport' | 'hasAccounts'>
+  readonly remote: Pick<RemotePeers, 'progress'>
+  readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean
   readonly random: Random
   /** Resolves when this peer has caught up after its start. */

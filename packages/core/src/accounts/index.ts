@@ -1,1 +1,2 @@
+export { CredentialPolicy } from './credential-policy.ts'
 export { AccountService } from './service.ts'

@@ -8,6 +8,7 @@ import {
   type StateChange,
   type StateJournal,
 } from '@cluster/interface'
+import { CredentialPolicy } from '../accounts/index.ts'
 import { adoptionTasks } from '../adoption/adoption.ts'
 import { History } from '../history/history.ts'
 import { memoryHistoryStores } from '../history/stores.ts'
@@ -48,6 +49,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   adapters: PeerPorts,
   settings: PeerSettings,
   open: (hooks: SessionHooks) => Promise<Session>,
+  credentials = new CredentialPolicy(adapters),
 ): Promise<AssembledPeer<Session>> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}
@@ -56,13 +58,14 @@ export async function assemblePeer<Session extends ConsensusSession>(
     open({
       journal,
       stopWork: () => stopWork(),
+      requireCredentials: (peer, options) => credentials.requireOf(peer, options),
       onTrace: traced?.record,
       tags: () => ownTags,
       presentPeers: (name) => presentPeers(name),
     }),
   )
   const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)
-  const components = new Components(adapters, settings, { session, history, traced, isRestart, collect })
+  const components = new Components(adapters, settings, { session, history, traced, credentials, isRestart, collect })
   const {
     adminStates,
     steadyClock,
@@ -79,7 +82,6 @@ export async function assemblePeer<Session extends ConsensusSession>(
   await steadyClock.load()
   const services = servicesOf(components)
   const cluster = new Cluster(services, new Tasks(components, services))
-  const local = localPeerOf(components, services)
   const { pinset: state } = session
   const adoption = adoptionTasks(
     { ...adapters, ...settings.tracker, clusterId: () => session.status().cluster, sync: session.sync },
@@ -129,7 +131,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     session,
     internals: { components, services },
     cluster,
-    local,
+    local: localPeerOf(components, services),
     configure({ cluster: next, tags }) {
       for (const informer of informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags

@@ -14,6 +14,7 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
+import type { CredentialPolicy } from '../accounts/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
 import { AddHolds } from '../content/adder/add-holds.ts'
@@ -53,6 +54,7 @@ export interface Opened {
   readonly session: ConsensusSession
   readonly history: History
   readonly traced: TracedPins | undefined
+  readonly credentials: CredentialPolicy
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
   /** Collects garbage because the disk is full. */
@@ -72,6 +74,7 @@ export class Components {
   readonly failureLog: FailureLog
   readonly slowPeers: SlowPeers
   readonly remote: RemotePeers
+  readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean
   readonly addresses: PeerAddresses
   readonly host: HostInfo
@@ -115,6 +118,7 @@ export class Components {
     this.failureLog = new FailureLog(logger)
     this.slowPeers = new SlowPeers(clock)
     this.remote = adapters.remote
+    this.credentials = opened.credentials
     this.isConnected = adapters.isConnected
     this.addresses = adapters.addresses
     this.host = adapters.host

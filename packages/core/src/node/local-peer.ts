@@ -7,6 +7,7 @@ import {
   type PeerId,
   type StateReader,
 } from '@cluster/interface'
+import type { CredentialPolicy } from '../accounts/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import { onlyFollows } from '../common/consensus.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
@@ -24,7 +25,8 @@ import type { Services } from './services.ts'
 export interface LocalPeerDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog'>
+  readonly credentials: CredentialPolicy
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly tracker: ControlledTracker
   readonly replicas: Pick<ReplicaObserver, 'reporter'>
@@ -95,9 +97,11 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       onlyFollows(deps)
         ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
         : content.collectHere(options),
-    hasAccounts: async (options) => {
-      await services.accounts.api.catchUp(options)
-      return services.accounts.api.isEnabled
+    async requireCredentials() {
+      // Without raft, peers that are trusted with nothing can make this call.
+      if (consensus.accountLog === undefined)
+        throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RequireCredentials' })
+      await deps.credentials.requireOf(self)
     },
     progress: (questions, options) => services.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',

@@ -1,6 +1,6 @@
 import { type Clock, ClusterError, type PeerId, type PeerNetwork, type Startable } from '@cluster/interface'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
-import { CLUSTER_RPC_PROTOCOL, type Handlers, RpcClient } from '@cluster/rpc'
+import { CLUSTER_RPC_PROTOCOL, type Handlers, type IncomingCall, RpcClient } from '@cluster/rpc'
 import { type PeerMethods, peerMethods } from '../rpc/methods.ts'
 import type { PeerClient } from '../rpc/rpc-remote-peers.ts'
 
@@ -11,6 +11,8 @@ export interface RpcService {
   readonly handlers: Handlers<PeerMethods>
   /** Throws STARTING until the peer knows its peerset. */
   readonly isTrusted: (peer: PeerId) => boolean
+  /** A call must wait for the result, and fail with its error. */
+  readonly beforeCall?: (call: IncomingCall) => Promise<void> | undefined
 }
 
 /** How a peer reaches other peers. The peer starts it after registering its protocols, and stops it last. */

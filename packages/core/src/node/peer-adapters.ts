@@ -68,6 +68,11 @@ export interface PeerAdapters extends RaftAdapters {
    * omitted, those pins are never removed.
    */
   adoption?: AdoptionStore
+  /**
+   * Records durably that this peer must refuse anonymous requests, because its cluster has or is getting accounts. It is
+   * called repeatedly, also before the pinset is open. Without it, a restarted peer knows only what its log says.
+   */
+  onCredentialsRequired?: () => Promise<void>
   /** Free bytes on the disk of the IPFS repository, if known. */
   freeBytes?: DiskInformerDeps['freeBytes']
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
+import { CredentialPolicy } from '../accounts/index.ts'
 import type { PubSub } from '../monitor/pubsub.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
@@ -122,12 +123,18 @@ async function open<Session extends ConsensusSession>(
     client: network.client,
     recipients: () => serving?.session.peers.storagePeers().filter((id) => id !== self && isConnected(id)) ?? [],
   })
+  const credentials = new CredentialPolicy({ ...options, ...context })
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
       deliver: direct.deliver,
+      requireCredentials: provider.supportsAccounts ? () => credentials.requireOf(self) : undefined,
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
+    beforeCall: (call) =>
+      serving?.cluster.accounts.isEnabled && serving.session.peers.isTrusted(call.from)
+        ? credentials.confirm(call)
+        : undefined,
   })
   // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
   // identify response, so they would miss protocols registered later.
@@ -153,7 +160,7 @@ async function open<Session extends ConsensusSession>(
     ...options,
     ...context,
   }
-  const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks))
+  const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
   stops.add(() => opened.stop())
   // Without a membership, peers find each other by their metrics, so there is nobody to send the first ones to.
   if (opened.session.sync !== undefined) transport = gossipOf(options.libp2p) ?? direct

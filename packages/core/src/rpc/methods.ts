@@ -328,8 +328,14 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 4_096,
   }),
-  /** Whether an account has been created, for a member that has not caught up. The read is linearizable. */
-  'Cluster.HasAccounts': unary({ ...small, as: 'hasAccounts', arg: empty(), reply: bool(), access: 'trusted' }),
+  /** Ends anonymous access to the peer's APIs. A peer that is starting or joining serves it too, and knows no members. */
+  'Cluster.RequireCredentials': unary({
+    ...small,
+    as: 'requireCredentials',
+    arg: empty(),
+    reply: empty(),
+    access: 'open',
+  }),
   /** Reports how far the peer has got with pins that accounts wait for. */
   'PinTracker.Progress': unary({
     as: 'progress',

@@ -9,6 +9,7 @@ export interface EarlyHandlers {
   readonly handshake?: ((from: PeerId, message: string) => string) | undefined
   /** Receives a pubsub message that was sent by RPC. By default, it is dropped. */
   readonly deliver?: (from: PeerId, topic: string, data: Uint8Array) => void
+  readonly requireCredentials?: (() => Promise<void>) | undefined
 }
 
 const starting = (): never => {
@@ -18,10 +19,11 @@ const starting = (): never => {
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function peerHandlers(
   local: () => LocalPeer,
-  { handshake = starting, deliver }: EarlyHandlers = {},
+  { handshake = starting, deliver, requireCredentials }: EarlyHandlers = {},
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
+    ...(requireCredentials && { 'Cluster.RequireCredentials': () => noReply(requireCredentials()) }),
     'Cluster.IDStream': async function* (_, context) {
       yield await local().info(context)
     },

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { eventually, settle } from '@cluster/testkit'
+import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { STALE_MAX_MS } from '../../src/accounts/tokens.ts'
 import { cidOf } from '../support/cids.ts'
@@ -69,26 +69,43 @@ it('the first account needs an authenticated user, and every member to be reacha
   await expect(accounts?.create('alice')).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
   await down?.stop()
   await expect(accounts?.create('alice', {}, ROOT)).rejects.toThrow(`${down?.id} cannot be asked`)
-  expect(accounts?.isEnabled).toBe(false)
+  expect(accounts).toMatchObject({ isEnabled: false, requiresCredentials: false })
 })
 
-it('a member that is catching up admits anonymous reads only while the leader has no accounts', async () => {
-  const peers = await LibraryPeer.three()
-  const follower = peers.find(({ running }) => running.cluster.peerStatus().role === 'follower')
-  if (follower === undefined) throw new Error('no peer follows')
-  const { cluster, session } = follower.running
-  vi.spyOn(session.readiness, 'isCaughtUp', 'get').mockReturnValue(false)
-  const catchingUp = Promise.withResolvers<void>()
-  vi.spyOn(session.readiness, 'whenCaughtUp').mockReturnValue(catchingUp.promise)
-  const asked = vi.spyOn(follower.running.internals.components.remote, 'hasAccounts')
-  asked.mockRejectedValueOnce(new Error('the leader has changed'))
-  const write = cluster.accounts.whenKnown('write')
-  await cluster.accounts.whenKnown('read')
+it('the first account is created only once every member has recorded that it requires credentials', async () => {
+  const [first, , last] = await LibraryPeer.three()
+  const onCredentialsRequired = vi.fn(async () => {}).mockRejectedValueOnce(new Error('the disk is full'))
+  await last.stop()
+  await last.start({ onCredentialsRequired })
+  const { cluster } = first.running
+  await cluster.viewOf('admin', ALL).requests.set({ name: 'site', cid: a })
+  expect(onCredentialsRequired, 'after a named pin').not.toHaveBeenCalled()
+  await expect(cluster.accounts.create('alice', {}, ROOT)).rejects.toThrow(/the disk is full.*repeat the command/)
+  expect(cluster.accounts).toMatchObject({ isEnabled: false, requiresCredentials: true })
+  await expect(cluster.accounts.create('alice', {}, ROOT)).resolves.toMatchObject({ name: 'alice' })
+})
 
-  await peers.find((peer) => peer !== follower)?.running.cluster.accounts.create('alice', {}, ROOT)
-  const read = cluster.accounts.whenKnown('read')
-  await eventually(() => expect(asked).toHaveResolvedWith(true))
-  await settle()
-  catchingUp.reject(new Error('still behind'))
-  await Promise.all([write, read].map((known) => expect(known).rejects.toThrow('still behind')))
+it('a peer that has lost its disk gets no reply from the members until it requires credentials', async () => {
+  const [first, , last] = await LibraryPeer.three()
+  await account(first.running.cluster, 'alice')
+  await last.names()
+  await last.stop()
+  last.wipe()
+  const saved = Promise.withResolvers<void>()
+  const onCredentialsRequired = vi.fn(() => saved.promise)
+  const starting = last.start({ onCredentialsRequired, waitUntilReady: false })
+  await eventually(() => expect(onCredentialsRequired).toHaveBeenCalledTimes(2))
+  expect(last.isReady).toBe(false)
+  saved.resolve()
+  expect((await starting).cluster.accounts.requiresCredentials).toBe(true)
+})
+
+it('a peer requires credentials before it becomes a member', async () => {
+  const [first, joiner] = [await LibraryPeer.create(), await LibraryPeer.create()]
+  const { cluster, session } = await first.start()
+  await account(cluster, 'alice')
+  const members: (readonly string[])[] = []
+  const onCredentialsRequired = async () => void members.push(session.peers.storagePeers())
+  await joiner.start({ bootstrap: [first.address], onCredentialsRequired })
+  expect(members[0]).toEqual([first.id])
 })

@@ -165,8 +165,8 @@ class RecordingPeer implements LocalPeer {
   async invitations() {
     return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
   }
-  async hasAccounts() {
-    return true
+  async requireCredentials() {
+    return undefined
   }
   async webhooks(question: string) {
     return `about ${question}`
@@ -411,7 +411,7 @@ describe('peer RPC', () => {
     expect(await remote.invitations(to)).toEqual(await local.invitations())
     for (const id of ['a1', 'b2'])
       expect(await remote.revokeInvitation(to, id)).toEqual(await local.revokeInvitation(id))
-    expect(await remote.hasAccounts(to)).toBe(true)
+    await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])

@@ -30,8 +30,6 @@ declare module 'fastify' {
     /** Required on the routes of an API. */
     access?: Access
     managesAccounts?: boolean
-    /** The route neither reveals nor changes pins or content, and works while the peer cannot catch up. */
-    isDiagnostic?: boolean
     /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
     isPrivate?: true
   }
@@ -81,12 +79,10 @@ function accessOf(
   { method, originalUrl }: FastifyRequest,
   { config, url }: FastifyRequest['routeOptions'],
 ): RouteAccess {
-  if (method === 'OPTIONS') return { access: 'open', effect: undefined }
+  if (method === 'OPTIONS') return { access: 'open' }
   // Only a request that matches no route has no `access`.
-  const { access = 'any', managesAccounts = false, isDiagnostic } = config
-  const isRead = method === 'GET' || method === 'HEAD'
-  const effect = config.access === undefined || isDiagnostic ? undefined : isRead ? 'read' : 'write'
-  return { access: access === 'open' && originalUrl.split('?', 1)[0] !== url ? 'any' : access, managesAccounts, effect }
+  const { access = 'any', managesAccounts = false } = config
+  return { access: access === 'open' && originalUrl.split('?', 1)[0] !== url ? 'any' : access, managesAccounts }
 }
 
 const passThrough = (text: string): string => text

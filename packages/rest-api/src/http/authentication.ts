@@ -166,7 +166,7 @@ export const createAuthentication = (
     const token = accessTokenIn(request)
     const identity = token === undefined ? undefined : byAccessToken(token)
     if (identity !== undefined) return identity
-    if (users() === null && !areAccountsEnabled()) return ANONYMOUS
+    if (users() === null && !accounts()?.requiresCredentials) return ANONYMOUS
     const { authorization } = request.headers
     return authorization === undefined ? byCookie(request) : byHeader(authorization)
   }

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   type AccessToken,
@@ -35,6 +36,11 @@ export interface Caller {
   readonly token?: AccessToken | undefined
   /** If set, the request must be served from this view, and never from the cluster's own API. */
   readonly view?: AccountView | undefined
+  /**
+   * Set for an anonymous request to a peer that has not caught up. It aborts if the cluster turns out to have accounts,
+   * and must cancel any write that outlives its connection.
+   */
+  readonly revoked?: AbortSignal | undefined
 }
 
 export type Verdict = ({ readonly ok: true } & Caller) | Refusal
@@ -44,8 +50,6 @@ export interface RouteAccess {
   readonly access: Access
   /** The route manages accounts, so it makes no difference in which one an administrator acts. */
   readonly managesAccounts?: boolean
-  /** What the route does to the cluster's data. Undefined for a route that must work while a peer cannot catch up. */
-  readonly effect: 'read' | 'write' | undefined
 }
 
 /** Throws unless a route declares who may call it. */
@@ -84,11 +88,13 @@ export class Authorization {
   readonly #logins: LoginGuard
   readonly #streams: OpenStreams
   readonly #catchUp: () => Promise<void>
+  readonly #anonymous = new AbortController()
   #stopWatching: (() => void) | undefined
 
   constructor({ api, users, clock, logger }: AuthorizationDeps) {
     const authentication = createAuthentication(users, clock, () => accountsOf(api))
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
+    setMaxListeners(0, this.#anonymous.signal)
     this.#api = api
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
@@ -119,16 +125,15 @@ export class Authorization {
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
     this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
     const identity = this.#identify(res.req)
-    const isAnonymous = identity.ok && identity.user === undefined
-    // Anonymous clients are administrators only in a cluster without accounts, which a joining peer cannot tell yet.
-    const known = isAnonymous && route.effect && accountsOf(this.#api)?.whenKnown(route.effect)
-    if (known) return known.then(() => this.check(res, { ...route, effect: undefined }), refusalOf)
     const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
     return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
   }
 
   #accountsChanged(): void {
-    if (this.#authentication.areAccountsEnabled()) this.#streams.closeAnonymous()
+    if (accountsOf(this.#api)?.requiresCredentials) {
+      this.#streams.closeAnonymous()
+      this.#anonymous.abort(denied('this peer now requires credentials'))
+    }
     this.#streams.check()
   }
 
@@ -158,7 +163,8 @@ export class Authorization {
       const view = this.#viewFor(token, selectedAccount(res.req), route)
       // Anonymous requests are tracked too, since a reload may add the first user.
       this.#streams.add(res, user === undefined)
-      return { ok: true, user, token, view }
+      const isProvisional = user === undefined && accountsOf(this.#api)?.isCaughtUp === false
+      return { ok: true, user, token, view, revoked: isProvisional ? this.#anonymous.signal : undefined }
     } catch (err) {
       return { ...refusalOf(err), user }
     }

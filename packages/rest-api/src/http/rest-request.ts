@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type AccessToken, type AccountView, type Clock, ClusterError } from '@cluster/interface'
+import { type AccessToken, type AccountView, type ChangeOptions, type Clock, ClusterError } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
@@ -23,6 +23,7 @@ export class RestRequest implements Caller {
   readonly user: string | undefined
   readonly token: AccessToken | undefined
   readonly view: AccountView | undefined
+  readonly revoked: AbortSignal | undefined
   readonly #reply: FastifyReply | undefined
   readonly #raw: IncomingMessage
   readonly #res: ServerResponse
@@ -36,6 +37,7 @@ export class RestRequest implements Caller {
     this.user = caller?.user
     this.token = caller?.token
     this.view = caller?.view
+    this.revoked = caller?.revoked
     this.#reply = reply
     this.#raw = res.req
     this.#res = res
@@ -85,6 +87,11 @@ export class RestRequest implements Caller {
       this.#signal = controller.signal
     }
     return this.#signal
+  }
+
+  /** The options of a write that goes on if the client disconnects, since it may be committed already. */
+  get write(): ChangeOptions {
+    return this.revoked === undefined ? { by: this } : { by: this, signal: this.revoked }
   }
 
   header(name: 'accept' | 'content-type' | 'content-length' | 'last-event-id'): string {

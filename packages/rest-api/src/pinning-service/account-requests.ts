@@ -36,14 +36,14 @@ export const forAccount = {
   }),
   add: async (request, requests) => ({
     status: 202,
-    text: await encode(requests, await requests.create(await wantedOf(request), { by: request })),
+    text: await encode(requests, await requests.create(await wantedOf(request), request.write)),
   }),
   replace: async (request, requests) => ({
     status: 202,
-    text: await encode(requests, await requests.replace(idOf(request), await wantedOf(request), { by: request })),
+    text: await encode(requests, await requests.replace(idOf(request), await wantedOf(request), request.write)),
   }),
   remove: async (request, requests) => {
-    await requests.remove(idOf(request), { by: request })
+    await requests.remove(idOf(request), request.write)
     return { status: 202, text: '' }
   },
 } as const satisfies Record<string, AccountHandler>

@@ -90,7 +90,7 @@ const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
 const bodyOf = async (request: RestRequest): Promise<PinRequest> => parsePinRequest(await request.body(BODY_LIMIT))
 
 /** The specification calls `created` immutable. */
-const optionsOf = (by: RestRequest): ChangeOptions => ({ by, keepsTimestamp: true })
+const optionsOf = (request: RestRequest): ChangeOptions => ({ ...request.write, keepsTimestamp: true })
 
 /** Creates a pin. The write is not cancelled when the client disconnects, since it may be committed already. */
 export const add: Handler = async (request, api) => {
@@ -115,6 +115,6 @@ export const remove: Handler = async (request, api) => {
   // A failed lookup is ignored, because the local pinset may lag behind. `unpin` then looks the pin up itself.
   const pin = await api.pinGet(cid).catch(() => undefined)
   if (pin !== undefined && successorOf(pin) !== undefined) return { status: 404, text: notFound }
-  await api.unpin(cid, { by: request })
+  await api.unpin(cid, request.write)
   return { status: 202, text: '' }
 }

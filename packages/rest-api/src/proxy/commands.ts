@@ -125,7 +125,7 @@ export const pinUpdate: Command = async (exchange, deps) => {
   const pinUpdate = await api.resolve(fromPath, limit)
   const signal = AbortSignal.any([exchange.disconnected, ...(limit.signal === undefined ? [] : [limit.signal])])
   const { cid } = unpinsOld
-    ? await replacePin({ ...deps, ...(limit.by && { by: limit.by }) }, pinUpdate, toPath, signal)
+    ? await replacePin(deps, pinUpdate, toPath, signal)
     : await api.pinPath(toPath, { ...defaultPinOptions(), pinUpdate }, limit)
   exchange.json(pinsText([pinUpdate, cid].map(write)))
 }

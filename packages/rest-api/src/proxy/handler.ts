@@ -4,7 +4,7 @@ import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
 import type { Access } from '../contract/access.ts'
 import type { Refusal, Users } from '../http/authentication.ts'
-import { Authorization, requireAccess, responseOf } from '../http/authorization.ts'
+import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
 import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
@@ -161,14 +161,15 @@ export const createProxyHandler = (
 ): ProxyHandler => {
   const { clock, logger } = deps
   for (const [name, command] of INTERCEPTED) requireAccess(name, command)
-  // As in Go, the proxy is open to everybody unless the cluster has accounts.
-  const users = () => (deps.api.accounts?.isEnabled ? (deps.users?.() ?? null) : null)
+  // As in Go, the proxy is open to everybody unless this peer requires credentials.
+  const users = () => (deps.api.accounts?.requiresCredentials ? (deps.users?.() ?? null) : null)
   const authorization = new Authorization({ ...deps, users })
   const node = endpoint === undefined ? noIpfsNode : createIpfsNode(endpoint)
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
-  const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, api: ClusterApi): Promise<void> => {
+  const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
+    const api = caller.view ?? deps.api
     const own = ['Content-Type', 'application/json', 'Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
@@ -189,7 +190,7 @@ export const createProxyHandler = (
         clock,
         logger,
         node,
-        limit: { ...timeoutOf(exchange, clock), by: exchange.requester },
+        limit: { ...timeoutOf(exchange, clock, caller.revoked), by: exchange.requester },
       })
     } catch (err) {
       if (isUnexpected(err, res)) logger.warn('request failed', { path: req.url, err })
@@ -202,18 +203,16 @@ export const createProxyHandler = (
     const target = originForm(req.url ?? '/')
     const clean = cleanedTarget(target)
     const found = clean === undefined ? matchOf(req, target) : undefined
-    const effect = found === undefined || READS.has(found.run) ? 'read' : 'write'
-    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH, effect })
+    const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH })
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)
     if (clean !== undefined) return void res.writeHead(301, ['Location', clean, 'Content-Length', '0']).end()
     const { view } = verdict
-    if (found !== undefined && (view !== undefined || !found.accountsOnly))
-      return respond(req, res, found, view ?? deps.api)
+    if (found !== undefined && (view !== undefined || !found.accountsOnly)) return respond(req, res, found, verdict)
     if (endpoint !== undefined) return passThrough(req, res)
     const missing = { access: PASS_THROUGH, run: failWithoutDaemon, path: target, arg: undefined }
-    return respond(req, res, { ...missing, parameters: new Parameters('') }, deps.api)
+    return respond(req, res, { ...missing, parameters: new Parameters('') }, verdict)
   }
   return {
     handle: (req, res) =>
@@ -230,6 +229,6 @@ export const createProxyHandler = (
 
 export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ClusterApi
-  /** The administrators' passwords by username. They are required only once the cluster has accounts. */
+  /** The administrators' passwords by username. They are required only while `accounts.requiresCredentials` is true. */
   readonly users?: (() => Users) | undefined
 }

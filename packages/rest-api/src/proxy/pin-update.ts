@@ -1,11 +1,11 @@
 import {
   type AbortOptions,
+  type ChangeOptions,
   type Clock,
   type ClusterApi,
   ClusterError,
   defaultPinOptions,
   type Pin,
-  type Requester,
   replicationStatusOf,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
@@ -22,7 +22,6 @@ const SETTLED_AFTER_MS = 3_000
 interface Deps {
   readonly api: ClusterApi
   readonly clock: Clock
-  readonly by?: Requester
 }
 
 /**
@@ -30,17 +29,16 @@ interface Deps {
  * pinning fails or the signal aborts, throws and leaves both CIDs in the pinset.
  */
 export async function replacePin(
-  { api, clock, by }: Deps,
+  { api, clock, limit }: Deps & { readonly limit: ChangeOptions },
   from: string,
   path: string,
   signal: AbortSignal,
 ): Promise<Pin> {
-  const changeOptions = by && { by }
-  const pin = await api.pinPath(path, { ...defaultPinOptions(), pinUpdate: from }, changeOptions)
+  const pin = await api.pinPath(path, { ...defaultPinOptions(), pinUpdate: from }, limit)
   // Updating a pin to its own CID changes nothing. A Go peer would unpin the CID in this case.
   if (pin.cid === from) return pin
   await untilHeld({ api, clock }, pin, { signal })
-  await api.unpin(from, changeOptions)
+  await api.unpin(from, limit.by && { by: limit.by })
   return pin
 }
 

@@ -88,24 +88,24 @@ export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute
     createAccount: async (request) => {
       const { name, quota = {} } = await bodyOf(request, 'NewAccount')
       const limits = Object.entries(quota).filter(([, limit]) => limit !== null)
-      return accounts().create(name, Object.fromEntries(limits), { by: request })
+      return accounts().create(name, Object.fromEntries(limits), request.write)
     },
     setQuota: async (request) =>
-      accounts().setQuota(nameOf(request), (await bodyOf(request, 'QuotaChange')).quota, { by: request }),
+      accounts().setQuota(nameOf(request), (await bodyOf(request, 'QuotaChange')).quota, request.write),
     removeAccount: (request) =>
-      accounts().remove(nameOf(request), { isForced: parseBoolean(request.query, REMOVE_REQUESTS), by: request }),
+      accounts().remove(nameOf(request), { isForced: parseBoolean(request.query, REMOVE_REQUESTS), ...request.write }),
     tokens: ({ query, signal }) => accounts().tokens(query.get(TOKENS_ACCOUNT.name) || undefined, { signal }),
     createToken: async (request) => {
       const { expires_at: expiry, ...others } = await bodyOf(request, 'TokenOptions')
       const token = { ...others, expiresAt: expiry ? Date.parse(expiry) : undefined }
       if (request.token !== undefined) requireWeaker(token, request.token)
       request.setHeader('cache-control', 'no-store')
-      return accounts().createToken(token, { by: request })
+      return accounts().createToken(token, request.write)
     },
     revokeToken: (request) => {
       const { id = '' } = request.params
       if (id.startsWith(TOKEN_PREFIX)) throw badRequest('a token is revoked by its ID, not by the token itself')
-      return accounts().revokeToken(id, { by: request })
+      return accounts().revokeToken(id, request.write)
     },
   }
 }
@@ -157,7 +157,7 @@ export function requestHandlers(
       return view?.requests.list(wanted, { signal }) ?? (accountsOf(api) ?? unsupported()).requests(wanted, { signal })
     },
     request: (request) => withOwner(request, (requests, id) => requests.get(id, { signal: request.signal })),
-    removeRequest: (request) => withOwner(request, (requests, id) => requests.remove(id, { by: request })),
+    removeRequest: (request) => withOwner(request, (requests, id) => requests.remove(id, request.write)),
     setNamedPin: async (request) => {
       const { name = '' } = request.params
       const options = await requestedPinOptions(request, clock)
@@ -165,7 +165,7 @@ export function requestHandlers(
         throw badRequest(`parameter name differs from the name in the path: ${JSON.stringify(options.name)}`)
       const keep = integerOf(request.query, KEEP, 1)
       const cid = await targetOf(api, request)
-      return (view?.requests ?? requestsOf(ADMIN_ACCOUNT)).set({ ...options, name, cid }, { keep, by: request })
+      return (view?.requests ?? requestsOf(ADMIN_ACCOUNT)).set({ ...options, name, cid }, { keep, ...request.write })
     },
   }
 }

@@ -59,14 +59,14 @@ export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =>
       const isDryRun = parseBoolean(query, DRY_RUN)
       return supported(api.peerDrain?.bind(api))(peerOf(request), { isForced, isDryRun, signal, by: request })
     },
-    undrain: (request) => supported(api.peerUndrain?.bind(api))(peerOf(request), { by: request }),
+    undrain: (request) => supported(api.peerUndrain?.bind(api))(peerOf(request), request.write),
     maintenance: (request) =>
-      supported(api.peerMaintenance?.bind(api))(peerOf(request), durationOf(request), { by: request }),
-    endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, { by: request }),
+      supported(api.peerMaintenance?.bind(api))(peerOf(request), durationOf(request), request.write),
+    endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, request.write),
     adminStates,
     upkeep: adminStates,
     repoGcWithProgress: ({ signal }) => supported(api.repoGcWithProgress?.bind(api))({ signal }),
-    stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))({ by: request }),
+    stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))(request.write),
     rebalance: (request) => {
       const { query, signal } = request
       const isDryRun = parseBoolean(query, DRY_RUN)

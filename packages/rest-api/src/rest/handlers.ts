@@ -177,7 +177,7 @@ export const createHandlers = (
     id: () => api.id(),
     version: () => api.version(),
     peers: ({ signal }) => oneByOne(api.peers({ signal })),
-    peerAdd: async (request) => api.peerAdd(await peerOfBody(request), { by: request }),
+    peerAdd: async (request) => api.peerAdd(await peerOfBody(request), request.write),
     // Removing a peer may take hours. If the client disconnects, the signal ends the wait, but the removal continues.
     peerRemove: (request) => api.peerRemove(peerOf(request), { by: request, signal: request.signal }),
     allocations: (request) => {
@@ -208,7 +208,8 @@ export const createHandlers = (
       const parsedCids = cids.split(',').map((cid) => parsed('error decoding Cid', () => parseCidText(cid)))
       return reads.list(request, () => statusOf(api, parsedCids, options))
     },
-    recover: (request) => api.recover(checkedCid(request), isLocal(request)),
+    recover: (request) =>
+      api.recover(checkedCid(request), { ...isLocal(request), ...(request.revoked && { signal: request.revoked }) }),
     recoverAll: (request) => api.recoverAll({ ...isLocal(request), signal: request.signal }),
     status: (request) => {
       const cid = checkedCid(request)
@@ -216,16 +217,16 @@ export const createHandlers = (
     },
     pin: async (request) => {
       const cid = cidOf(request)
-      return api.pin(pinOf(cid, await requestedPinOptions(request, clock)), { by: request })
+      return api.pin(pinOf(cid, await requestedPinOptions(request, clock)), request.write)
     },
     pinPath: async (request) => {
       const path = pathOf(request)
-      return api.pinPath(path, await requestedPinOptions(request, clock), { by: request })
+      return api.pinPath(path, await requestedPinOptions(request, clock), request.write)
     },
-    unpin: (request) => api.unpin(checkedCid(request), { by: request }),
+    unpin: (request) => api.unpin(checkedCid(request), request.write),
     unpinPath: (request) => {
       optionsOf(request)
-      return api.unpinPath(pathOf(request), { by: request })
+      return api.unpinPath(pathOf(request), request.write)
     },
     repoGc: (request) => api.repoGc({ ...isLocal(request), signal: request.signal }),
     graph: ({ signal }) => api.connectGraph({ signal }),

@@ -40,14 +40,14 @@ export function invitationHandlers(
       const why = refusalOf(request, credentials)
       if (why !== undefined) throw new ClusterError('ACCESS_DENIED', { why })
       request.setHeader('cache-control', 'no-store')
-      return api.invite?.({ ...optionsOf(request), by: request }) ?? unsupported()
+      return api.invite?.({ ...optionsOf(request), ...request.write }) ?? unsupported()
     },
     invitations: ({ signal }) => api.invitations?.({ signal }) ?? unsupported(),
     revokeInvitation: (request) => {
       const { id = '' } = request.params
       // The value is not quoted, since it may be a token.
       if (!isInvitationId(id)) throw badRequest('an invitation ID has 16 hexadecimal digits')
-      return api.revokeInvitation?.(id, { by: request }) ?? unsupported()
+      return api.revokeInvitation?.(id, request.write) ?? unsupported()
     },
   }
 }

@@ -98,24 +98,6 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): R
 
 /** The routes that accept pin options in the request body, although the route table declares no body for them. */
 const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath, ROUTES.setNamedPin])
-/** The routes that an operator needs while a peer cannot catch up. They neither reveal nor change pins or content. */
-const DIAGNOSTIC: ReadonlySet<Route> = new Set([
-  ROUTES.id,
-  ROUTES.version,
-  ROUTES.peers,
-  ROUTES.graph,
-  ROUTES.alerts,
-  ROUTES.bandwidth,
-  ROUTES.metrics,
-  ROUTES.metricNames,
-  ROUTES.openapi,
-  ROUTES.logLevels,
-  ROUTES.reloadConfig,
-  ROUTES.setLogLevels,
-  ROUTES.login,
-  ROUTES.logout,
-  ROUTES.token,
-])
 const BODY_LIMIT = 64 * 1024
 
 const MANAGE_ACCOUNTS: ReadonlySet<Route> = new Set([
@@ -188,7 +170,6 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         config: {
           access: route.access,
           managesAccounts,
-          isDiagnostic: DIAGNOSTIC.has(route),
           ...(PRIVATE.has(route) && { isPrivate: true }),
         },
         handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),

@@ -41,6 +41,11 @@ const keys = z.strictObject({
   history_max_bytes: peer.history_max_bytes,
   removal_grace_period: peer.removal_grace_period,
   follower_mode: peer.follower_mode,
+  require_credentials: about(
+    z.boolean().meta({ hidden: true }).prefault(false),
+    'Whether all APIs refuse anonymous requests, including the IPFS proxy, which then accepts the users of `api.restapi`.',
+    'Accounts have the same effect, but only once the peer has reached its cluster.',
+  ),
   log_level: about(
     z
       .string()

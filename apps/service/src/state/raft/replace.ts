@@ -6,7 +6,7 @@ import type { Logger, PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { RaftMode } from '../../config/consensus.ts'
-import { markAccounts } from '../../upgrade/account-markers.ts'
+import { markAccounts } from '../../upgrade/accounts-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -28,7 +28,7 @@ export async function replaceRaftState(
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
     const { hasAccounts } = await buildState(draft, { self, meta }, pins, logger)
     // Written first, so that no crash leaves accounts without their marker.
-    await markAccounts(hasAccounts ? target : draft, hasAccounts)
+    if (hasAccounts) await markAccounts(target)
     await cleanRaftFolder(mode, logger, draft)
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })

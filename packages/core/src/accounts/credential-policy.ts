@@ -1,0 +1,69 @@
+import { type AbortOptions, type Clock, ClusterError, errorText, type PeerId } from '@cluster/interface'
+import type { IncomingCall } from '@cluster/rpc'
+import { within } from '@cluster/runtime'
+import { lacksMethod } from '../rpc/lacks-method.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+
+const TIMEOUT_MS = 5_000
+
+export interface CredentialPolicyDeps {
+  readonly self: PeerId
+  readonly remote: Pick<RemotePeers, 'requireCredentials'>
+  readonly onCredentialsRequired?: (() => Promise<void>) | undefined
+  readonly clock: Clock
+}
+
+/**
+ * Whether this peer must refuse anonymous clients, who are administrators in a cluster without accounts. A peer cannot
+ * tell from a log that it has not received yet, so the peers that have accounts tell it
+ * (docs/operations/accounts.md#anonymous-access).
+ */
+export class CredentialPolicy {
+  readonly #deps: CredentialPolicyDeps
+  readonly #listeners: (() => void)[] = []
+  /** By connection, since a peer that reconnects may have lost its disk. */
+  readonly #confirmations = new WeakMap<object, Promise<void>>()
+  #isRequired = false
+
+  constructor(deps: CredentialPolicyDeps) {
+    this.#deps = deps
+  }
+
+  get isRequired(): boolean {
+    return this.#isRequired
+  }
+
+  onRequired(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Resolves once `peer`, which may be this one, refuses anonymous requests for good. */
+  async requireOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { self, remote, clock, onCredentialsRequired } = this.#deps
+    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.requireCredentials(peer, to))
+    this.#isRequired = true
+    for (const listener of this.#listeners.splice(0)) listener()
+    await onCredentialsRequired?.()
+  }
+
+  /** Delays the call of a member until that member requires credentials, since it may act for an anonymous client. */
+  confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
+    if (name === 'Cluster.RequireCredentials') return undefined
+    const known = this.#confirmations.get(connection)
+    if (known !== undefined) return known
+    const confirmation = this.requireOf(from).catch((err: unknown) => {
+      this.#confirmations.delete(connection)
+      if (lacksMethod(err))
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+          why: `this cluster uses accounts, but ${from} does not support them`,
+        })
+      // The caller retries after this error, and knows that nothing was written.
+      throw new ClusterError('PEER_UNREACHABLE', {
+        peer: from,
+        attempts: [{ address: `/p2p/${from}`, error: errorText(err) }],
+      })
+    })
+    this.#confirmations.set(connection, confirmation)
+    return confirmation
+  }
+}
