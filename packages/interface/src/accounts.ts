@@ -127,8 +127,11 @@ export interface RequestApi {
    */
   set(wanted: WantedPin, options?: { readonly keep?: number | undefined } & ChangeOptions): Promise<PinRequest>
   remove(id: string, options?: ChangeOptions): Promise<PinRequest>
-  /** The addresses of the IPFS nodes that will fetch the content of a request. */
-  delegates(request: PinRequest): Promise<readonly MultiaddrText[]>
+  /**
+   * The addresses of up to `max` IPFS nodes, by node: all, or those that a new request is most likely to be allocated to.
+   * The allocations of a CID would reveal whether others have pinned it.
+   */
+  delegates(max: number): readonly (readonly MultiaddrText[])[]
 }
 
 /**

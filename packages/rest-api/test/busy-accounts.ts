@@ -44,7 +44,7 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
   }
   const one = async () => REQUEST
   const requests: AccountView['requests'] = {
-    ...{ account: async () => ACCOUNT, list: async () => PAGE, delegates: async () => [] },
+    ...{ account: async () => ACCOUNT, list: async () => PAGE, delegates: () => [] },
     ...{ get: one, create: one, replace: one, set: one, remove: one },
   }
   const view: AccountView = Object.assign(Object.create(api), { requests })

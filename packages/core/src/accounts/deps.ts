@@ -2,6 +2,7 @@ import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random } fr
 import type { ContentService } from '../content/index.ts'
 import type { PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
+import type { Placement } from '../placement/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { StatusService } from '../status/index.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -12,6 +13,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
   readonly peers: Pick<PeerService, 'version'>
   readonly pins: PinService
+  readonly placement: Pick<Placement, 'bestCandidates'>
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>

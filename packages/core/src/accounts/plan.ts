@@ -4,6 +4,8 @@ import { hash } from 'node:crypto'
 import { type CommandOf, higher, KEEP_MAX, type RequestRecord, TIME_MAX } from '@cluster/accounts'
 import {
   type AbortOptions,
+  ADMIN_ACCOUNT,
+  type CidText,
   ClusterError,
   errorText,
   isClusterError,
@@ -110,10 +112,15 @@ export interface PlaceOptions extends AbortOptions {
 }
 
 /**
- * Chooses the peers for a request. Whether it succeeds does not depend on other requests for the CID, so an account
- * learns nothing about those. Throws NOT_ENOUGH_PEERS.
+ * Chooses the peers for a request. Whether it succeeds does not depend on what others have pinned: a full cluster
+ * also refuses a CID that it already holds for them. Throws NOT_ENOUGH_PEERS.
  */
-export async function place(deps: AccountDeps, pin: Pin, options: PlaceOptions): Promise<readonly PeerId[]> {
+export async function place(
+  deps: AccountDeps,
+  account: string,
+  pin: Pin,
+  options: PlaceOptions,
+): Promise<readonly PeerId[]> {
   const { state, placement, capacity } = deps
   assertIsContent(pin.cid)
   const stored = await state.get(pin.cid)
@@ -121,14 +128,33 @@ export async function place(deps: AccountDeps, pin: Pin, options: PlaceOptions):
   const current = stored?.allocations ?? []
   const size = await capacity.sizes.peek(pin, options)
   const request = { ...pin, userAllocations: options.preferred ?? [] }
-  const allocations = await placement.allocate(request, current, { ...options, size }).catch(withoutPeers)
-  if (stored !== undefined && isEverywhere(stored)) return []
+  const allocate = (holders: readonly PeerId[]) =>
+    placement.allocate(request, holders, { ...options, size }).catch(withoutPeers)
+  const own = ownShare(deps, account, pin.cid, current)
+  const alone = await allocate(own)
+  const allocations = own.length < current.length ? await allocate(current) : alone
+  // Not `allocations`: a reservation changes the order of the candidates, which the delegates show.
   if (!options.isDryRun)
     placement.reserve(
-      allocations.filter((peer) => !current.includes(peer)),
+      alone.filter((peer) => !own.includes(peer)),
       size,
     )
-  return allocations
+  return stored !== undefined && isEverywhere(stored) ? [] : allocations
+}
+
+/** As many of a CID's holders as the account's own requests ask for. Administrators may know of all. */
+function ownShare(
+  { store }: AccountDeps,
+  account: string,
+  cid: CidText,
+  holders: readonly PeerId[],
+): readonly PeerId[] {
+  if (holders.length === 0 || account === ADMIN_ACCOUNT) return holders
+  const factors = store.tables.needs(cid).map(([owner, , max]) => (owner === account ? max : 0))
+  return holders.slice(
+    0,
+    factors.reduce((most, max) => Math.max(most, max), 0),
+  )
 }
 
 /** The reasons why peers were rejected describe the cluster, which is not an account's business. */

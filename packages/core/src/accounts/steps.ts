@@ -108,10 +108,15 @@ async function placeAgain(
 ): Promise<{ allocations: readonly PeerId[]; isUnderReplicated?: true }> {
   const pin = pinOfRequest(request)
   try {
-    return { allocations: await place(deps, pin, { ...options, preferred }) }
+    return { allocations: await place(deps, request.account, pin, { ...options, preferred }) }
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || pin.replicationFactorMin <= 1) throw err
-    const allocations = await place(deps, { ...pin, replicationFactorMin: 1 }, { ...options, preferred })
+    const allocations = await place(
+      deps,
+      request.account,
+      { ...pin, replicationFactorMin: 1 },
+      { ...options, preferred },
+    )
     return { allocations, isUnderReplicated: true }
   }
 }

@@ -1,4 +1,4 @@
-import { type AbortOptions, isClusterError, type PeerId, type Pin } from '@cluster/interface'
+import { type AbortOptions, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
 import { allocate } from './allocator/allocate.ts'
 import type { AllocationDeps } from './deps.ts'
@@ -112,6 +112,15 @@ export function candidatesFor(
     ...excluded,
   ])
   return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected)
+}
+
+export function bestCandidates(deps: AllocationDeps, count: number): readonly PeerId[] {
+  try {
+    return candidatesFor(deps, pinOf(''), { count, excluded: new Map(), size: undefined })
+  } catch (err) {
+    if (isClusterError(err, 'NOT_ENOUGH_PEERS')) return []
+    throw err
+  }
 }
 
 /** The members that have no room for `size` bytes, with the reason. */

@@ -13,7 +13,7 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import { allocatePin } from './allocation.ts'
+import { allocatePin, bestCandidates } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { checkPeer } from './peer-check.ts'
@@ -40,6 +40,11 @@ export class Placement {
     options: { size?: number | undefined } & AbortOptions,
   ): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
+  }
+
+  /** Up to `count` peers that a new pin would be allocated to, best first. */
+  bestCandidates(count: number): readonly PeerId[] {
+    return bestCandidates(this.#deps, count)
   }
 
   /** Counts a pin against these peers until their metrics reflect it. */

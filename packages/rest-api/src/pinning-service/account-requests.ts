@@ -1,6 +1,14 @@
-import { jsonList, jsonString, nanosOf, type PinRequest, type RequestApi, type WantedPin } from '@cluster/interface'
+import {
+  jsonList,
+  jsonString,
+  type MultiaddrText,
+  nanosOf,
+  type PinRequest,
+  type RequestApi,
+  type WantedPin,
+} from '@cluster/interface'
 import type { RestRequest } from '../http/rest-request.ts'
-import { delegatesAmong } from './delegates.ts'
+import { accountDelegates } from './delegates.ts'
 import { parseFilter } from './filter.ts'
 import { BODY_LIMIT, parsePinRequest } from './pin-body.ts'
 import { encodeRequestStatus } from './pin-status.ts'
@@ -9,9 +17,8 @@ import type { ServiceResponse } from './requests.ts'
 /** Serves a route for one account, whose requests have their own ids (docs/go/pinning-service.md#accounts). */
 export type AccountHandler = (request: RestRequest, requests: RequestApi) => Promise<ServiceResponse>
 
-async function encode(requests: RequestApi, request: PinRequest): Promise<string> {
+function encode(delegates: readonly MultiaddrText[], request: PinRequest): string {
   const { id, status, createdAt, cid, name, origins, metadata: meta, error } = request
-  const delegates = delegatesAmong(await requests.delegates(request))
   const info = error === undefined ? '{}' : `{"status_details":${jsonString(error)}}`
   return encodeRequestStatus(id, { status, created: nanosOf(createdAt), cid, name, origins, meta, delegates }, info)
 }
@@ -23,24 +30,28 @@ async function wantedOf(request: RestRequest): Promise<WantedPin> {
 
 const idOf = ({ params }: RestRequest): string => params.id ?? ''
 
-/** Writes are not cancelled when the client disconnects, since they may be committed already. */
+/** The delegates are read before a write, because its allocation changes the order of the candidates. */
 export const forAccount = {
   list: async ({ query, signal }, requests) => {
     const page = await requests.list({ ...parseFilter(query).query, withCount: true }, { signal })
-    const results = await Promise.all(page.requests.map((request) => encode(requests, request)))
+    const delegates = accountDelegates(requests)
+    const results = page.requests.map((request) => encode(delegates, request))
     return { status: 200, text: `{"count":${page.count},"results":${jsonList(results, String)}}` }
   },
   get: async (request, requests) => ({
     status: 200,
-    text: await encode(requests, await requests.get(idOf(request), { signal: request.signal })),
+    text: encode(accountDelegates(requests), await requests.get(idOf(request), { signal: request.signal })),
   }),
   add: async (request, requests) => ({
     status: 202,
-    text: await encode(requests, await requests.create(await wantedOf(request), request.write)),
+    text: encode(accountDelegates(requests), await requests.create(await wantedOf(request), request.write)),
   }),
   replace: async (request, requests) => ({
     status: 202,
-    text: await encode(requests, await requests.replace(idOf(request), await wantedOf(request), request.write)),
+    text: encode(
+      accountDelegates(requests),
+      await requests.replace(idOf(request), await wantedOf(request), request.write),
+    ),
   }),
   remove: async (request, requests) => {
     await requests.remove(idOf(request), request.write)

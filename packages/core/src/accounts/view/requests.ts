@@ -5,7 +5,6 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
-  isEverywhere,
   type MultiaddrText,
   type PeerId,
   type Pin,
@@ -116,15 +115,11 @@ export class AccountRequests implements RequestApi {
     return publicRequest(request)
   }
 
-  /** No more peers than the request asks for, and not the first ones: either would reveal that others need the CID too. */
-  async delegates({ id, cid, replicationFactorMax: max }: PinRequest): Promise<readonly MultiaddrText[]> {
-    const { state, monitor, peerSet } = this.deps
-    const pin = await state.get(cid)
-    const peers = pin === undefined || isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
-    const start = Number.parseInt(id.slice(0, 6), 16) % peers.length
-    return (max < 0 ? peers : [...peers.slice(start), ...peers.slice(0, start)].slice(0, max)).flatMap(
-      (peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses,
-    )
+  delegates(max: number): readonly (readonly MultiaddrText[])[] {
+    const { monitor, peerSet, placement } = this.deps
+    const all = peerSet.storagePeers()
+    const peers = all.length <= max ? all : [...new Set([...placement.bestCandidates(max), ...all])].slice(0, max)
+    return peers.map((peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses)
   }
 
   /** Plans the request that `ClusterApi.pin` maintains. `allocations` are those of an upload. */
@@ -197,7 +192,7 @@ export class AccountRequests implements RequestApi {
     const { deps, name } = this
     const pin: Pin = checkedPin(deps, name, wanted)
     const preferred = former && (await deps.state.get(former.cid))?.allocations
-    const allocations = options.allocations ?? (await place(deps, pin, { ...options, preferred }))
+    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
     return { type: 'put', how, request: recordOfPin(deps, name, id, pin), allocations, operation }
   }

@@ -1,0 +1,51 @@
+import { ClusterError, errorText, pinOf, TrackerStatus } from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
+import { describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { LibraryPeer } from '../support/library-peer.ts'
+import { account, onePeer, reaches } from './support.ts'
+
+const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
+const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
+
+describe('an account cannot tell that another has pinned a CID', () => {
+  it('from whether a full cluster accepts it, but can still edit its own pin', async () => {
+    const { cluster, internals } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    await alice.pin(pinOf(shared, ONE))
+    vi.spyOn(internals.components.capacity, 'isFull').mockReturnValue(true)
+    const outcomes = (cid: string) =>
+      Promise.all([bob.pinDryRun?.(pinOf(cid, ONE)), bob.pin(pinOf(cid, ONE))].map((pin) => pin?.catch(errorText)))
+    const refusals = await outcomes(fresh)
+    expect(refusals).toEqual(Array(2).fill(expect.stringContaining('not enough peers')))
+    expect(await outcomes(shared)).toEqual(refusals)
+    expect(await alice.pin(pinOf(shared, { ...ONE, name: 'renamed' }))).toMatchObject({ name: 'renamed' })
+  })
+
+  it.each(['alice', 'the administrator'])('from an earlier failure of the pin of %s', async (other) => {
+    const { cluster, ipfs } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    ipfs.failingPins.set(shared, new ClusterError('IPFS_FAILED', { why: 'no providers' }))
+    await (other === 'alice' ? alice : cluster).pin(pinOf(shared))
+    await eventually(async () =>
+      (await cluster.status(shared)).peerMap.values().every(({ status }) => status === TrackerStatus.pinError),
+    )
+    ipfs.failingPins.clear()
+    ipfs.stuck.add(shared)
+    await reaches(bob, (await bob.requests.create({ cid: shared })).id, 'pinning')
+  })
+
+  it('from the delegates, which are all peers, or the best candidates for a new pin', async () => {
+    const [{ running }] = await LibraryPeer.three()
+    const { cluster } = running
+    const [alice, { requests }] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    await eventually(() => expect(requests.delegates(3).flat()).toHaveLength(3))
+    await eventually(() => running.internals.services.placement.bestCandidates(3).length === 3)
+    // The peers are equal, so they take turns: two requests leave one best candidate, whatever their CIDs.
+    await alice.pin(pinOf(shared, ONE))
+    await requests.create({ cid: shared, ...ONE })
+    const best = new Set(Array.from({ length: 20 }, () => requests.delegates(1)[0]?.[0]?.split('/').at(-1)))
+    await requests.create({ cid: fresh, ...ONE })
+    expect((await cluster.pinGet(fresh)).allocations).toEqual([...best])
+  })
+})
