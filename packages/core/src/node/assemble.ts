@@ -65,18 +65,10 @@ export async function assemblePeer<Session extends ConsensusSession>(
     }),
   )
   const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)
-  const components = new Components(adapters, settings, { session, history, traced, credentials, isRestart, collect })
-  const {
-    adminStates,
-    steadyClock,
-    changes,
-    capacity,
-    ungatedTracker: tracker,
-    holds,
-    links,
-    monitor,
-    informers,
-  } = components
+  const isProvisional = (): boolean => !cluster.accounts.isCaughtUp && !cluster.accounts.requiresCredentials
+  const opened = { session, history, traced, credentials, isRestart, isProvisional, collect }
+  const components = new Components(adapters, settings, opened)
+  const { adminStates, steadyClock, changes, capacity, ungatedTracker: tracker, holds, links, monitor } = components
   presentPeers = (name) => monitor.present(name)
   await adminStates.load()
   await steadyClock.load()
@@ -117,6 +109,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   let stopping: Promise<void> | undefined
   let starting = Promise.resolve()
   const startTasks = async () => {
+    adminStates.settle(cluster.accounts)
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
       // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
       // storage while the task is using it.
@@ -133,7 +126,8 @@ export async function assemblePeer<Session extends ConsensusSession>(
     cluster,
     local: localPeerOf(components, services),
     configure({ cluster: next, tags }) {
-      for (const informer of informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
+      for (const informer of components.informers)
+        if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
       cluster.configure(next)
     },

@@ -57,6 +57,8 @@ export interface Opened {
   readonly credentials: CredentialPolicy
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
+  /** See `AdminStatesDeps`. */
+  readonly isProvisional: () => boolean
   /** Collects garbage because the disk is full. */
   readonly collect: (options: AbortOptions) => Promise<void>
 }
@@ -145,6 +147,7 @@ export class Components {
       store: adapters.upkeep ?? adapters.adminStates,
       members,
       isOpen: isLeaderless(this),
+      isProvisional: opened.isProvisional,
       clock,
       logger,
     })

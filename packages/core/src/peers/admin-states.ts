@@ -40,6 +40,8 @@ export const adminRecord = z.object({
   perSecond: z.number().positive().optional(),
   /** For a `rebalance` that has ended: true if an operator cancelled it before it finished. */
   isCancelled: z.boolean().optional(),
+  /** The record is not shared yet: see `AdminStates.settle`. */
+  isProvisional: z.boolean().optional(),
 })
 /** Desired state that lives outside the pinset, such as "this peer is draining". */
 export type AdminRecord = z.infer<typeof adminRecord>
@@ -57,6 +59,8 @@ export interface AdminStatesDeps {
   readonly members: () => readonly PeerId[]
   /** Set if the cluster has no membership. A peer that is offline is then not in `members`, but keeps its state. */
   readonly isOpen?: boolean
+  /** Whether this peer serves anonymous clients, but has not caught up, so that the cluster may have accounts. */
+  readonly isProvisional?: () => boolean
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -148,8 +152,24 @@ export class AdminStates {
     const before = this.#records.get(keyOf({ peer, what }))
     // Make the new record newer than the previous record, which may come from a peer whose clock is ahead of ours.
     const saidAt = Math.max(this.#deps.clock.now(), (before?.saidAt ?? 0) + 1)
-    this.#apply({ peer, what, until, saidAt, ...details })
+    this.#apply({ peer, what, until, saidAt, ...details, ...(this.#deps.isProvisional?.() && { isProvisional: true }) })
     await this.#write()
+  }
+
+  /**
+   * Call this once the peer has caught up. Setting a record needs no leader, so an anonymous client can do it on a peer
+   * that has not heard of the cluster's accounts. Such records are dropped, and the pings bring back what they replaced.
+   */
+  settle({ requiresCredentials }: { readonly requiresCredentials: boolean }): void {
+    const provisional = [...this.#records.values()].filter((record) => record.isProvisional)
+    if (provisional.length === 0) return
+    for (const { isProvisional: _, ...record } of provisional) {
+      if (requiresCredentials) {
+        this.#records.delete(keyOf(record))
+        this.#deps.logger.warn('discarding a change that was made before this peer knew of accounts', record)
+      } else this.#apply(record)
+    }
+    this.#save()
   }
 
   /** Merges records received from another member. Invalid records are ignored. */
@@ -186,6 +206,7 @@ export class AdminStates {
   }
 
   #isShared(record: AdminRecord, members: ReadonlySet<PeerId>): boolean {
+    if (record.isProvisional) return false
     const outlastsMembership = this.#deps.isOpen || record.what === 'evict' || record.what === 'rebalance'
     return members.has(record.peer) || (outlastsMembership && !this.#isStale(record))
   }
@@ -200,6 +221,10 @@ export class AdminStates {
   #applyAll(records: readonly AdminRecord[]): void {
     if (records.length === 0) return
     this.#apply(...records)
+    this.#save()
+  }
+
+  #save(): void {
     this.#write().catch((err: unknown) => this.#deps.logger.error(errorText(err)))
   }
 

@@ -109,3 +109,13 @@ it('a peer requires credentials before it becomes a member', async () => {
   await joiner.start({ bootstrap: [first.address], onCredentialsRequired })
   expect(members[0]).toEqual([first.id])
 })
+
+it('without accounts, a maintenance that was set without a leader spreads once there is one', async () => {
+  const [first, second, third] = await LibraryPeer.three()
+  await Promise.all([first, second, third].map((peer) => peer.stop()))
+  const { cluster, internals } = await first.start({ waitUntilReady: false })
+  await cluster.peerMaintenance(third.id, 600_000)
+  expect(internals.components.adminStates.records).toEqual([])
+  const other = await second.start()
+  await eventually(() => expect(other.cluster.adminStates()).toMatchObject([{ peer: third.id }]))
+})
