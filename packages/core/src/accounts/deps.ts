@@ -17,7 +17,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>
-  readonly ipfs: Pick<IpfsConnector, 'readBack'>
+  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean

@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type CidText,
   depthOfMode,
+  IpfsPinStatus,
   type Pin,
   pinOf,
   type ReadBack,
@@ -57,9 +58,11 @@ export class ProgressReporter {
     const stored = await state.get(cid)
     // This peer has not applied the request yet.
     if (stored === undefined || (mode === 'recursive' && stored.maxDepth >= 0)) return { status: 'queued' }
-    const status = STATUSES.get((await tracker.status(cid, options)).status) ?? 'queued'
-    if (size === undefined || status === 'queued') return { status }
     const pin = pinOf(cid, { mode })
+    const tracked = STATUSES.get((await tracker.status(cid, options)).status) ?? 'queued'
+    const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
+    const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
+    if (size === undefined || status === 'queued') return { status }
     const declared = await this.#declared(pin, options)
     if (status !== 'pinned') {
       const fetched = mode === 'recursive' ? (await tracker.explain(cid)).operation?.bytes : undefined
@@ -70,6 +73,11 @@ export class ProgressReporter {
     if (isDeclared || ipfs.readBack === undefined) return { status, bytes: declared, sizing: 'done' }
     const { bytes, sizing } = this.#measure(pin)
     return { status, bytes: larger(declared, bytes), sizing }
+  }
+
+  /** If IPFS cannot tell, the tracker's status already says so. */
+  async #isPinnedDirectly(pin: Pin, options: AbortOptions): Promise<boolean> {
+    return (await this.#deps.ipfs.pinLsCid(pin, options).catch(() => undefined)) === IpfsPinStatus.direct
   }
 
   async #declared(pin: Pin, options: AbortOptions): Promise<number | undefined> {

@@ -4,8 +4,11 @@ import {
   ADMIN_ACCOUNT,
   ClusterError,
   type ConsensusSession,
+  ownPinOf,
   type PeerSet,
+  type Pin,
   type Rows,
+  requestersOf,
 } from '@cluster/interface'
 import { assertWritable, type WritableDeps } from '../common/consensus.ts'
 
@@ -73,6 +76,14 @@ export class AccountStore {
       for (const text of await log.commit(batch, signal && { signal })) outcomes.push(JSON.parse(text))
     return outcomes.slice(update.length)
   }
+}
+
+/** Whether an account or the administrator has a direct pin among those that `pin` combines. */
+export function needsRoot({ accountLog }: Pick<ConsensusSession, 'accountLog'>, pin: Pin): boolean {
+  if (accountLog === undefined || requestersOf(pin).length === 0) return false
+  return (
+    ownPinOf(pin)?.maxDepth === 0 || new Tables(accountLog.rows).needs(pin.cid).some(([, , , depth]) => depth === 0)
+  )
 }
 
 export const errorOf = ({ code, data }: NonNullable<Outcome['refusal']>): ClusterError => new ClusterError(code, data)

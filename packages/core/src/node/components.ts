@@ -14,7 +14,7 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
-import type { CredentialPolicy } from '../accounts/index.ts'
+import { type CredentialPolicy, needsRoot } from '../accounts/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
 import { AddHolds } from '../content/adder/add-holds.ts'
@@ -225,6 +225,7 @@ export class Components {
       config: settings.tracker,
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
+      needsRoot: (pin) => needsRoot(this.consensus, pin),
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.

@@ -6,6 +6,7 @@ import {
   type Pin,
   type PinProgress,
   PinType,
+  pinOf,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
@@ -153,7 +154,11 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   await own.started(cid)
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
-  await ipfs.pin(pin, { signal, isOffline: run.isOffline, onProgress })
+  const options = { signal, isOffline: run.isOffline, onProgress }
+  // One account's direct pin must not depend on the rest of the DAG, which another account asks for.
+  if (pin.maxDepth < 0 && deps.needsRoot?.(pin) && !(await isHeld(deps, pin, signal)))
+    await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
+  await ipfs.pin(pin, options)
   await own.held(cid)
 }
 

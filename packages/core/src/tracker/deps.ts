@@ -35,6 +35,8 @@ export interface TrackerDeps {
   sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'> | undefined
   /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
   catchUp?: (options: AbortOptions) => Promise<void>
+  /** Whether a recursive pin also stands for a direct one, which is then made first. */
+  needsRoot?: (pin: Pin) => boolean
   /** Whether a CID was removed from the pinset, but has to stay pinned in IPFS until its grace period ends. */
   isHeld?: (cid: CidText) => boolean
   /** For a CID that was removed from the pinset and is still in its grace period: the pin that it had, if known. */

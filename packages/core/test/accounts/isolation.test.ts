@@ -1,4 +1,4 @@
-import { ClusterError, errorText, pinOf, TrackerStatus } from '@cluster/interface'
+import { ClusterError, errorText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
@@ -33,6 +33,21 @@ describe('an account cannot tell that another has pinned a CID', () => {
     ipfs.failingPins.clear()
     ipfs.stuck.add(shared)
     await reaches(bob, (await bob.requests.create({ cid: shared })).id, 'pinning')
+  })
+
+  it('from a direct pin that waits for the missing children of a recursive one', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const pinRoot = ipfs.pin.bind(ipfs)
+    vi.spyOn(ipfs, 'pin').mockImplementation((pin, options) =>
+      pin.maxDepth === 0 ? pinRoot(pin, options) : Promise.reject(new ClusterError('IPFS_FAILED', { why: 'no child' })),
+    )
+    const { id } = await alice.requests.create({ cid: shared })
+    await reaches(alice, id, 'failed')
+    await reaches(bob, (await bob.requests.create({ cid: shared, mode: 'direct' })).id, 'pinned')
+    expect([ipfs.pinned.get(shared), (await alice.requests.get(id)).status]).toEqual([IpfsPinStatus.direct, 'failed'])
+    await Promise.all([alice.unpin(shared), bob.unpin(shared)])
+    await eventually(() => expect(ipfs.pinned.size).toBe(0))
   })
 
   it('from the delegates, which are all peers, or the best candidates for a new pin', async () => {
