@@ -3,7 +3,8 @@ import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account, onePeer, reaches } from './support.ts'
+import { addOptions } from '../support/uploads.ts'
+import { account, once, onePeer, reaches } from './support.ts'
 
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
@@ -48,6 +49,19 @@ describe('an account cannot tell that another has pinned a CID', () => {
     expect([ipfs.pinned.get(shared), (await alice.requests.get(id)).status]).toEqual([IpfsPinStatus.direct, 'failed'])
     await Promise.all([alice.unpin(shared), bob.unpin(shared)])
     await eventually(() => expect(ipfs.pinned.size).toBe(0))
+  })
+
+  it('from the size of a direct pin of sharded content', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const bob = await account(cluster, 'bob')
+    async function* file() {
+      yield { type: 'file', path: 'file', content: once(new Uint8Array(600_000)) } as const
+    }
+    const added = await Array.fromAsync(cluster.add(file(), addOptions({ shard: true })))
+    const cid = added.findLast(({ name }) => name === 'file')?.cid ?? ''
+    const { id } = await bob.requests.create({ cid, mode: 'direct' })
+    await reaches(bob, id, 'pinned')
+    expect((await bob.requests.get(id)).size).toBe((await ipfs.blockGet(cid)).length)
   })
 
   it('from the delegates, which are all peers, or the best candidates for a new pin', async () => {

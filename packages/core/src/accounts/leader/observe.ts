@@ -129,7 +129,12 @@ function findingOf(watched: Watched, now: number): Finding {
 }
 
 /** An administrator has added this CID in shards. The cluster's own add has established its size. */
-async function ofSharded({ status }: AccountDeps, { cid }: StoredRequest, options: AbortOptions): Promise<Finding> {
+async function ofSharded(deps: AccountDeps, { cid, mode }: StoredRequest, options: AbortOptions): Promise<Finding> {
+  const { status, ipfs, clock } = deps
   const { replicas, size } = await status.ofPin(cid, options)
-  return { status: replicas !== undefined && replicas.confirmed >= replicas.required ? 'pinned' : 'pinning', size }
+  if (replicas === undefined || replicas.confirmed < replicas.required) return { status: 'pinning' }
+  if (mode === 'recursive') return { status: 'pinned', size }
+  // If the root cannot be read, the next round tries again.
+  const root = await within(clock, TIMEOUT_MS, options, (to) => ipfs.blockGet(cid, to)).catch(() => undefined)
+  return root === undefined ? { status: 'pinning' } : { status: 'pinned', size: root.length }
 }
