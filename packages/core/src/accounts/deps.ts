@@ -1,6 +1,6 @@
 import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random } from '@cluster/interface'
 import type { ContentService } from '../content/index.ts'
-import type { PeerService } from '../peers/index.ts'
+import type { AdminStates, PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -12,6 +12,7 @@ import type { AccountStore } from './store.ts'
 export type AccountServiceDeps = PinsDeps & {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
   readonly peers: Pick<PeerService, 'version'>
+  readonly adminStates: Pick<AdminStates, 'has'>
   readonly pins: PinService
   readonly placement: Pick<Placement, 'bestCandidates'>
   readonly content: ContentService

@@ -5,7 +5,6 @@ import { type CommandOf, higher, KEEP_MAX, type RequestRecord, TIME_MAX } from '
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
-  type CidText,
   ClusterError,
   errorText,
   isClusterError,
@@ -126,36 +125,30 @@ export async function place(
   const stored = await state.get(pin.cid)
   if (pin.replicationFactorMax < 0) return []
   const current = stored?.allocations ?? []
+  if (isCovered(deps, account, pin)) return current
   const size = await capacity.sizes.peek(pin, options)
   const request = { ...pin, userAllocations: options.preferred ?? [] }
   const allocate = (holders: readonly PeerId[]) =>
     placement.allocate(request, holders, { ...options, size }).catch(withoutPeers)
-  const own = ownShare(deps, account, pin.cid, current)
-  const alone = await allocate(own)
-  const allocations = own.length < current.length ? await allocate(current) : alone
+  // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
+  const present = current.filter(
+    (peer) => peer === deps.self || deps.isConnected(peer) || !deps.adminStates.has('maintenance', peer),
+  )
+  const visible = account === ADMIN_ACCOUNT ? present : []
+  const alone = await allocate(visible)
+  const allocations = visible.length < present.length ? await allocate(present) : alone
   // Not `allocations`: a reservation changes the order of the candidates, which the delegates show.
   if (!options.isDryRun)
     placement.reserve(
-      alone.filter((peer) => !own.includes(peer)),
+      alone.filter((peer) => !visible.includes(peer)),
       size,
     )
   return stored !== undefined && isEverywhere(stored) ? [] : allocations
 }
 
-/** As many of a CID's holders as the account's own requests ask for. Administrators may know of all. */
-function ownShare(
-  { store }: AccountDeps,
-  account: string,
-  cid: CidText,
-  holders: readonly PeerId[],
-): readonly PeerId[] {
-  if (holders.length === 0 || account === ADMIN_ACCOUNT) return holders
-  const factors = store.tables.needs(cid).map(([owner, , max]) => (owner === account ? max : 0))
-  return holders.slice(
-    0,
-    factors.reduce((most, max) => Math.max(most, max), 0),
-  )
-}
+/** Whether the account already asks for as many replicas of the CID, so that no further peer is needed. */
+const isCovered = ({ store }: AccountDeps, account: string, { cid, replicationFactorMin }: Pin): boolean =>
+  store.tables.needs(cid).some(([owner, min]) => owner === account && min >= replicationFactorMin)
 
 /** The reasons why peers were rejected describe the cluster, which is not an account's business. */
 export function withoutPeers(err: unknown): never {

@@ -64,6 +64,17 @@ describe('an account cannot tell that another has pinned a CID', () => {
     expect((await bob.requests.get(id)).size).toBe((await ipfs.blockGet(cid)).length)
   })
 
+  it('from a holder that is away for maintenance', async () => {
+    const [{ running }, , away] = await LibraryPeer.three()
+    const { cluster } = running
+    const bob = await account(cluster, 'bob')
+    await cluster.pin(pinOf(shared, { ...ONE, userAllocations: [away.id] }))
+    await cluster.peerMaintenance(away.id, 600_000)
+    await away.stop()
+    await eventually(() => !running.internals.components.isConnected(away.id))
+    await reaches(bob, (await bob.requests.create({ cid: shared, ...ONE })).id, 'pinned')
+  })
+
   it('from the delegates, which are all peers, or the best candidates for a new pin', async () => {
     const [{ running }] = await LibraryPeer.three()
     const { cluster } = running
