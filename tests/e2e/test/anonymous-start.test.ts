@@ -81,3 +81,15 @@ it('a peer that loses its accounts stays closed until its marker is deleted', as
   await restartWithout('raft.accounts')
   expect(await forwarded(peer)).toBe(200)
 })
+
+it('a peer that is invited into a cluster with accounts requires credentials before it has reached anyone', async () => {
+  await using cluster = await TestCluster.create()
+  const inviter = await cluster.addPeer()
+  await inviter.configure(WITH_ADMIN)
+  await cluster.startFixed()
+  await newAccount(inviter, 'acme')
+  const joiner = await cluster.addPeer({ initArgs: ['--join', (await adminOf(inviter).invite()).token] })
+  await inviter.stop()
+  joiner.start()
+  expect(await within(30_000, [joiner], () => forwarded(joiner))).toBe(401)
+})

@@ -36,6 +36,8 @@ export interface InviterDeps {
 
 /** What the inviter needs to know about its running peer. */
 export interface InvitingPeer {
+  /** If true, the new peer requires credentials from its first start. */
+  hasAccounts?(): boolean
   cluster(): string | undefined
   /** Throws unless the peer is a member in good standing. */
   assertMember(): void
@@ -132,12 +134,14 @@ export class Inviter implements LocalInvitations, JoinListener {
 
   #offer(peer: InvitingPeer, joiner: PeerId): Offer {
     const values = [...peer.settings()]
+    const inherited = values.filter(({ key }) => INHERITED_KEYS.includes(key))
     const others = peer.members().filter((id) => id !== this.#deps.self && id !== joiner)
     return {
       fingerprint: secretFingerprint(this.#secret()),
-      settings: Object.fromEntries(
-        values.filter(({ key }) => INHERITED_KEYS.includes(key)).map(({ key, value }) => [key, value]),
-      ),
+      settings: {
+        ...Object.fromEntries(inherited.map(({ key, value }) => [key, value])),
+        ...(peer.hasAccounts?.() && { 'cluster.require_credentials': 'true' }),
+      },
       members: others.slice(0, MEMBERS_MAX).flatMap((id) => peer.addressesOf(id).slice(0, ADDRESSES_MAX)),
       hasUsers: values.some(({ key, value }) => key === 'api.restapi.basic_auth_credentials' && value !== 'null'),
     }

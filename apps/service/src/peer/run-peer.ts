@@ -204,6 +204,7 @@ function invitingPeerOf(
     members: () => session.peers.storagePeers(),
     assertMember: () => consensus.assertCanInvite(peer),
     cluster: () => session.status().cluster,
+    hasAccounts: () => peer.cluster.accounts.isEnabled,
     addressesOf: (member) => (member === network.self ? network.addresses() : network.book.addressesOf(member)),
     settings: () => shownValues(live?.settings ?? { config, origins: new Map() }),
   }
