@@ -4,6 +4,7 @@ import {
   type Clock,
   ClusterError,
   errorText,
+  isClusterError,
   type PeerId,
   type Rows,
   type SessionHooks,
@@ -67,18 +68,20 @@ export class AccountSupport {
     }
   }
 
-  /** Runs `admit`, with accounts only if the peer supports them. Throws ACCOUNTS_UNSUPPORTED, PEER_UNREACHABLE. */
+  /** Runs `admit`, with accounts only if the peer supports them. Throws ACCOUNTS_UNSUPPORTED. */
   async admitting(peer: PeerId, admit: () => Promise<void>, options: AbortOptions): Promise<void> {
     const { raft } = this.#deps
     this.#entering.push(peer)
     try {
       const isInLog = () => raft.entriesAfter(raft.appliedIndex).some(({ data }) => isAccountCommand(data))
-      const fault = (this.#tables.isInUse || this.#starting > 0 || isInLog()) && (await this.#faultOf(peer, options))
+      const check = async () =>
+        (await this.#faultOf(peer, options)) ?? (this.#tables.isEnabled ? this.#close(peer, options) : undefined)
+      const fault =
+        (this.#tables.isInUse || this.#starting > 0 || isInLog()) && (await faultsOf([peer], check, options))
       if (fault)
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `this cluster uses accounts or named pins, but ${fault}`,
         })
-      if (this.#tables.isEnabled) await this.#close(peer, options)
       await admit()
     } finally {
       this.#entering.splice(this.#entering.indexOf(peer), 1)
@@ -105,7 +108,11 @@ async function faultsOf(
   { signal }: AbortOptions,
 ): Promise<string> {
   const faults = await Promise.all(
-    peers.map((peer) => ask(peer).catch((err: unknown) => `${peer} cannot be asked (${errorText(err)})`)),
+    peers.map((peer) =>
+      ask(peer).catch((err: unknown) =>
+        isClusterError(err, 'ACCOUNTS_UNSUPPORTED') ? err.data.why : `${peer} cannot be asked (${errorText(err)})`,
+      ),
+    ),
   )
   signal?.throwIfAborted()
   return faults.filter((fault) => fault !== undefined).join('; ')

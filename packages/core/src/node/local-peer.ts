@@ -25,7 +25,7 @@ import type { Services } from './services.ts'
 export interface LocalPeerDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog' | 'peers'>
   readonly credentials: CredentialPolicy
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly tracker: ControlledTracker
@@ -97,10 +97,12 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       onlyFollows(deps)
         ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
         : content.collectHere(options),
-    async requireCredentials() {
-      // Without raft, peers that are trusted with nothing can make this call.
-      if (consensus.accountLog === undefined)
-        throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RequireCredentials' })
+    async requireCredentials({ from }) {
+      // Without raft, any peer can make this call. With raft, so can another cluster that has the same secret.
+      const { isCaughtUp, requiresCredentials } = services.accounts.api
+      const isForeign = isCaughtUp && !requiresCredentials && !consensus.peers.isTrusted(from)
+      if (consensus.accountLog === undefined || isForeign)
+        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
       await deps.credentials.requireOf(self)
     },
     progress: (questions, options) => services.accounts.progress.report(questions, options),

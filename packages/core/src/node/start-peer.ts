@@ -128,7 +128,8 @@ async function open<Session extends ConsensusSession>(
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
       deliver: direct.deliver,
-      requireCredentials: provider.supportsAccounts ? () => credentials.requireOf(self) : undefined,
+      requireCredentials: () =>
+        provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
     beforeCall: (call) =>

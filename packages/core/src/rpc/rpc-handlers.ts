@@ -9,7 +9,8 @@ export interface EarlyHandlers {
   readonly handshake?: ((from: PeerId, message: string) => string) | undefined
   /** Receives a pubsub message that was sent by RPC. By default, it is dropped. */
   readonly deliver?: (from: PeerId, topic: string, data: Uint8Array) => void
-  readonly requireCredentials?: (() => Promise<void>) | undefined
+  /** Returns undefined to leave the call to the local peer. */
+  readonly requireCredentials?: () => Promise<void> | undefined
 }
 
 const starting = (): never => {
@@ -23,7 +24,8 @@ export function peerHandlers(
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
-    ...(requireCredentials && { 'Cluster.RequireCredentials': () => noReply(requireCredentials()) }),
+    'Cluster.RequireCredentials': async (_, context) =>
+      noReply(requireCredentials?.() ?? local().requireCredentials(context)),
     'Cluster.IDStream': async function* (_, context) {
       yield await local().info(context)
     },

@@ -119,3 +119,14 @@ it('without accounts, a maintenance that was set without a leader spreads once t
   const other = await second.start()
   await eventually(() => expect(other.cluster.adminStates()).toMatchObject([{ peer: third.id }]))
 })
+
+it('adding a peer that is offline or belongs to another cluster is refused with the reason, and leaves it open', async () => {
+  const [first, foreign] = [await LibraryPeer.create(), await LibraryPeer.create()]
+  const { cluster, internals } = await first.start()
+  await account(cluster, 'alice')
+  await expect(cluster.peerAdd(foreign.id)).rejects.toThrow(`${foreign.id} cannot be asked`)
+  const other = await foreign.start()
+  await internals.components.addresses.learn([foreign.address])
+  await expect(cluster.peerAdd(foreign.id)).rejects.toThrow(`but ${foreign.id} belongs to another cluster`)
+  expect(other.cluster.accounts.requiresCredentials).toBe(false)
+})
