@@ -22,6 +22,8 @@ it('without accounts, a new peer serves anonymous clients before it has a leader
   await peer.writePeerstore([absent])
   peer.start()
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(200)
+  const intercepted = await fetch(`http://127.0.0.1:${peer.setup.ports.proxy}/api/v0/pin/ls`, { method: 'POST' })
+  expect([intercepted.status, await intercepted.text()]).toEqual([503, expect.stringContaining('still starting')])
   await peer.stop()
   peer.start({ env: { CLUSTER_REQUIRECREDENTIALS: 'true' } })
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(401)

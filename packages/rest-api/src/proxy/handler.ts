@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { ClusterApi } from '@cluster/interface'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, isClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
 import type { Access } from '../contract/access.ts'
-import type { Refusal, Users } from '../http/authentication.ts'
+import { type Refusal, refusalOf, type Users } from '../http/authentication.ts'
 import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
 import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
@@ -217,6 +217,7 @@ export const createProxyHandler = (
   return {
     handle: (req, res) =>
       void serve(req, res).catch((err: unknown) => {
+        if (isClusterError(err, 'STARTING') && !res.headersSent) return refuse(res, refusalOf(err))
         logger.error('request failed', { path: req.url, err })
         res.destroy()
       }),
