@@ -78,9 +78,9 @@ export class AccountStore {
   }
 }
 
-/** Whether an account or the administrator has a direct pin among those that `pin` combines. */
+/** Whether an account or the administrator has a direct pin among those that a recursive `pin` combines. */
 export function needsRoot({ accountLog }: Pick<ConsensusSession, 'accountLog'>, pin: Pin): boolean {
-  if (accountLog === undefined || requestersOf(pin).length === 0) return false
+  if (accountLog === undefined || pin.maxDepth >= 0 || requestersOf(pin).length === 0) return false
   return (
     ownPinOf(pin)?.maxDepth === 0 || new Tables(accountLog.rows).needs(pin.cid).some(([, , , depth]) => depth === 0)
   )

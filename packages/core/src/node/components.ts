@@ -9,6 +9,7 @@ import type {
   PeerAddresses,
   PeerId,
   PeerSet,
+  Pin,
   PinsetView,
   Random,
   StateReader,
@@ -105,6 +106,7 @@ export class Components {
   readonly inFlight: InFlight
   readonly metricsTimedOutAt = new Map<PeerId, number>()
   readonly awaitedOutages = new Map<PeerId, string>()
+  readonly needsRoot = (pin: Pin): boolean => needsRoot(this.consensus, pin)
   readonly #members = () => this.peerSet.storagePeers()
 
   constructor(adapters: PeerPorts, settings: PeerSettings, opened: Opened) {
@@ -225,7 +227,7 @@ export class Components {
       config: settings.tracker,
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
-      needsRoot: (pin) => needsRoot(this.consensus, pin),
+      needsRoot: this.needsRoot,
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.

@@ -9,6 +9,7 @@ import type {
   PeerAddresses,
   PeerId,
   PeerSet,
+  Pin,
   StateReader,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
@@ -46,6 +47,8 @@ export interface MoveDeps extends AllocationDeps {
   readonly state: StateReader
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
+  /** Whether a recursive pin also stands for a direct one. */
+  readonly needsRoot: (pin: Pin) => boolean
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }

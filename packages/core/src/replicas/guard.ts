@@ -1,4 +1,12 @@
-import { type AbortOptions, type Clock, isEverywhere, type PeerId, type Pin, TrackerStatus } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  isEverywhere,
+  type PeerId,
+  type Pin,
+  type PinInfo,
+  TrackerStatus,
+} from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin } from './observed.ts'
@@ -12,6 +20,8 @@ export interface GuardDeps {
   readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
+  /** Whether a peer, which may be the local one, has pinned at least the root block. */
+  readonly pinsRoot: (peer: PeerId, pin: Pin, options: AbortOptions) => Promise<boolean>
   readonly clock: Clock
 }
 
@@ -36,7 +46,15 @@ export interface CoverOptions {
   readonly isLenient?: boolean
 }
 
-export type ConfirmOptions = CoverOptions & AbortOptions
+export interface ConfirmOptions extends CoverOptions, AbortOptions {
+  /** Count the replicas of the root block, for a direct pin that is combined with an incomplete recursive one. */
+  readonly isRootOnly?: boolean
+}
+
+const rootStatus = (isPinned: boolean) => ({
+  status: isPinned ? TrackerStatus.pinned : TrackerStatus.unpinned,
+  ipfsPeerId: undefined,
+})
 
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
@@ -90,10 +108,11 @@ export class ReplicaGuard {
 
   /** Counts a pin's replicas by querying the peers now. Each peer checks its IPFS node. */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Cover> {
-    const { status, clock, ipfsIdOf } = this.#deps
+    const { status, pinsRoot, clock, ipfsIdOf } = this.#deps
     const { signal, without, dropping = [] } = options
     const needed = this.#needed(pin, options)
-    const call = (peer: PeerId, to: AbortOptions) => status(peer, pin.cid, to)
+    const call = (peer: PeerId, to: AbortOptions): Promise<Pick<PinInfo, 'status' | 'ipfsPeerId'>> =>
+      options.isRootOnly ? pinsRoot(peer, pin, to).then(rootStatus) : status(peer, pin.cid, to)
     const nodes = new Set(
       [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
     )

@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   type Clock,
+  type IpfsConnector,
   isEverywhere,
   type PeerId,
   type PinsetSync,
@@ -13,6 +14,7 @@ import { callAll } from '@cluster/runtime'
 import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { ReplicaGuard } from './guard.ts'
 import { discountSharedNodes, Report } from './report.ts'
@@ -32,8 +34,8 @@ export interface ObserverDeps {
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
   readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
-  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain'>
-  readonly ipfs: ReporterDeps['ipfs']
+  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain' | 'progress'>
+  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
   readonly role: () => ReconcilerRole
@@ -94,6 +96,10 @@ export class ReplicaObserver {
       isUntrusted,
       ipfsIdOf,
       status,
+      pinsRoot: async (peer, { cid }, to) =>
+        peer === self
+          ? isRootPinned(deps.ipfs, cid, to)
+          : (await remote.progress(peer, [{ cid, mode: 'direct' }], to))[0]?.status === 'pinned',
       clock,
     })
     this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }

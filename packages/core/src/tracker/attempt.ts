@@ -16,7 +16,7 @@ import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
-import { hasRoot } from './root-checks.ts'
+import { hasRoot, isRootPinned } from './root-checks.ts'
 import { type Outcome, type Running, recordProgress, unlessNotHere } from './run.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
@@ -156,7 +156,7 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   const options = { signal, isOffline: run.isOffline, onProgress }
   // One account's direct pin must not depend on the rest of the DAG, which another account asks for.
-  if (pin.maxDepth < 0 && deps.needsRoot?.(pin) && !(await isHeld(deps, pin, signal)))
+  if (deps.needsRoot?.(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
   await ipfs.pin(pin, options)
   await own.held(cid)
@@ -187,18 +187,14 @@ async function removePin(
   pin: Pin | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ledger, own, ipfs, handover, onHold } = deps
+  const { ledger, own, ipfs, onHold } = deps
   const { cid } = operation
   const mark = await ledger.get(cid)
   if (mark === undefined || ipfs.keepsPins || (pin === undefined && deps.isHeld?.(cid))) return
   // Unpin only if IPFS has a cluster-created pin: a user may be pinning the same CID right now.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
   const isKnown = isHeldMark(mark) || isDamagedMark(mark)
-  if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(deps, pin, signal)))) {
-    if (!isKnown) await own.held(cid)
-    const { held, needed } = await handover(pin, { signal })
-    if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
-  }
+  if (pin !== undefined && pin.type !== PinType.meta) await assertHandedOver(deps, pin, { isKnown, signal })
   await own.started(cid)
   signal.throwIfAborted()
   // Meanwhile the CID may have been pinned again and then removed by a bulk command. Its content then has to stay in
@@ -207,6 +203,20 @@ async function removePin(
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)
+}
+
+/** Throws COPIES_PENDING unless enough other peers hold what this one does: the pin, or only its root. */
+async function assertHandedOver(
+  deps: AttemptDeps,
+  pin: Pin,
+  { isKnown, signal }: { isKnown: boolean; signal: AbortSignal },
+): Promise<void> {
+  const { cid } = pin
+  const isWhole = isKnown || (await isHeld(deps, pin, signal))
+  if (!isWhole && !deps.needsRoot?.(pin)) return
+  if (isWhole && !isKnown) await deps.own.held(cid)
+  const { held, needed } = await deps.handover(pin, { signal, isRootOnly: !isWhole })
+  if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
 }
 
 /** Asks IPFS whether it has the pin. This is needed when the outcome of the last pin request was not recorded. */

@@ -30,7 +30,7 @@ export interface TrackerDeps {
    * For a pin that was reallocated away from this peer, counts how many other peers hold it and how many are needed.
    * This peer unpins its own replica only once enough other peers hold the pin.
    */
-  handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
+  handover: (pin: Pin, options: { isRootOnly?: boolean } & AbortOptions) => Promise<{ held: number; needed: number }>
   /** Set if the consensus provider has no leader. Nothing is unpinned on the basis of a pinset that is not synced. */
   sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'> | undefined
   /** Waits a limited time for `sync`. Throws NOT_SYNCED. */

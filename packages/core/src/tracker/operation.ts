@@ -178,7 +178,8 @@ export const OPERATION_STATUSES: StatusFilter =
  * Returns the "shape" of a pin: its options that matter to IPFS, as a string. Two pins of one CID with the same shape
  * need the same IPFS request.
  */
-export const shapeOf = (pin: Pin): string => `${pin.maxDepth} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
+export const shapeOf = (pin: Pin, needsRoot = false): string =>
+  `${pin.maxDepth}${needsRoot ? '+root' : ''} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
 
 /** What `shapeOf` returns for most pins: recursive, with no origins, and not an update of another pin. */
 export const PLAIN_SHAPE = '-1  '

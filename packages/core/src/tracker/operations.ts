@@ -214,7 +214,8 @@ export class Operations implements OperationsReader {
     const before = this.get(cid)
     const isHeld = pin === undefined && before?.kind === 'pin' && heldPin?.(cid) !== undefined
     const account = pin && this.queue.accountFor(pin)
-    return targetOf(pin, { self, before, hasTried, isHeld, account, now: clock.now() })
+    const needsRoot = pin && this.#deps.needsRoot?.(pin)
+    return targetOf(pin, { self, before, hasTried, isHeld, needsRoot, account, now: clock.now() })
   }
 
   #add(operation: Operation): void {

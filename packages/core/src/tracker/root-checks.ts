@@ -1,4 +1,11 @@
-import { type AbortOptions, type CidText, type IpfsConnector, isClusterError, type Pin } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  type IpfsConnector,
+  IpfsPinStatus,
+  isClusterError,
+  type Pin,
+} from '@cluster/interface'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
@@ -17,6 +24,14 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
+}
+
+/** Whether IPFS has a direct or a recursive pin of the CID. */
+export async function isRootPinned(ipfs: Pick<IpfsConnector, 'pinLsCid'>, cid: CidText, options: AbortOptions) {
+  return (
+    (await ipfs.pinLsCid({ cid, maxDepth: 0 }, options)) === IpfsPinStatus.direct ||
+    (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
+  )
 }
 
 /** Whether IPFS stores all blocks of a pin, pinned or not. */

@@ -222,6 +222,7 @@ export const targetOf = (
     before,
     hasTried = false,
     isHeld = false,
+    needsRoot = false,
     account = NO_ACCOUNT,
     now,
   }: {
@@ -229,6 +230,7 @@ export const targetOf = (
     before?: Operation | undefined
     hasTried?: boolean
     isHeld?: boolean
+    needsRoot?: boolean | undefined
     account?: string | undefined
     now: number
   },
@@ -236,7 +238,7 @@ export const targetOf = (
   const createdAt = pin?.timestamp === undefined ? now : millisOf(pin.timestamp)
   if (pin === undefined && !isHeld) return { kind: 'unpin', shape: '', createdAt }
   if (pin !== undefined && pinnedHere(pin, self))
-    return { kind: 'pin', shape: shapeOf(pin), createdAt, allocations: pin.allocations, account }
+    return { kind: 'pin', shape: shapeOf(pin, needsRoot), createdAt, allocations: pin.allocations, account }
   if (before?.kind === 'pin' && !(hasTried && before.shape === MOVED_SHAPE))
     return { kind: 'pin', shape: MOVED_SHAPE, createdAt: before.createdAt, account: before.account }
   return { kind: pin === undefined ? 'unpin' : 'remote', shape: '', createdAt }

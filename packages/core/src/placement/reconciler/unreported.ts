@@ -1,5 +1,6 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { isCovered } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
 import { hasAllBlocks, hasRoot } from '../../tracker/root-checks.ts'
@@ -71,8 +72,10 @@ export class UnreportedContent {
 
   async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
     const { pin } = observed
-    const needsAll = kind === 'current' && !isAwaited(observed, peer)
     const deps = this.#deps
+    const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
+    const isRootNeeded = deps.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
+    const needsAll = kind === 'current' && !isAwaited(observed, peer) && !isRootNeeded
     const call = async (to: AbortOptions) => {
       if (peer === deps.self) return needsAll ? hasAllBlocks(deps.ipfs, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)

@@ -1,0 +1,75 @@
+import { ClusterError, IpfsPinStatus } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
+import { eventually } from '@cluster/testkit'
+import { describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import type { FakeIpfs } from '../support/fake-ipfs.ts'
+import { LibraryPeer } from '../support/library-peer.ts'
+import { account, onePeer, reaches } from './support.ts'
+
+const cid = cidOf('root')
+
+/** Makes a node behave like Kubo with a DAG whose children nobody has. It can pin the root once that is in `blocks`. */
+function loseChildren(ipfs: FakeIpfs): void {
+  const [pin, pinLsCid] = [ipfs.pin.bind(ipfs), ipfs.pinLsCid.bind(ipfs)]
+  vi.spyOn(ipfs, 'pin').mockImplementation(async (wanted, options) => {
+    if (wanted.maxDepth === 0 && ipfs.blocks.has(cid)) return pin(wanted, options)
+    throw options?.isOffline
+      ? new ClusterError('CONTENT_NOT_HERE', { cid })
+      : new ClusterError('IPFS_FAILED', { why: 'no providers' })
+  })
+  vi.spyOn(ipfs, 'pinLsCid').mockImplementation(async (wanted) =>
+    wanted.maxDepth === 0 ? pinLsCid(wanted) : IpfsPinStatus.unpinned,
+  )
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'a child is missing' })
+}
+
+describe("a direct request for the CID of another account's recursive request", () => {
+  it('does not wait for its download', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const pin = ipfs.pin.bind(ipfs)
+    const downloading = Promise.withResolvers<void>()
+    vi.spyOn(ipfs, 'pin').mockImplementation((wanted, options = {}) => {
+      if (wanted.maxDepth === 0) return pin(wanted, options)
+      options.onProgress?.({ blocks: 1, bytes: 1 })
+      downloading.resolve()
+      return unlessAborted(new Promise<void>(() => {}), options.signal)
+    })
+    const { id } = await alice.requests.create({ cid })
+    await downloading.promise
+    await reaches(bob, (await bob.requests.create({ cid, mode: 'direct' })).id, 'pinned')
+    await reaches(alice, id, 'pinning')
+    expect(ipfs.pinned.get(cid)).toBe(IpfsPinStatus.direct)
+  })
+
+  it('keeps its only replica through a drain, until another peer has pinned the root', async () => {
+    const peers = await LibraryPeer.three()
+    const { cluster, internals } = peers[0].running
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const wanted = { cid, replicationFactorMin: 1, replicationFactorMax: 1 }
+    await reaches(bob, (await bob.requests.create({ ...wanted, mode: 'direct' })).id, 'pinned')
+    const holder = peers.find(({ ipfs }) => ipfs.pinned.has(cid))
+    if (holder === undefined) throw new Error('no peer has the pin')
+    holder.ipfs.blocks.set(cid, Uint8Array.of(1))
+    for (const { ipfs } of peers) loseChildren(ipfs)
+    await reaches(alice, (await alice.requests.create(wanted)).id, 'failed')
+    const atRisk = async () => (await cluster.peerCheck(holder.id)).wipe.pins.count
+    expect(await atRisk()).toBe(1)
+
+    await internals.components.adminStates.set('drain', holder.id, Number.MAX_SAFE_INTEGER)
+    const { ungatedTracker: tracker } = holder.running.internals.components
+    await eventually(async () =>
+      expect((await tracker.explain(cid)).operation).toMatchObject({ lastErrorCode: 'COPIES_PENDING' }),
+    )
+    expect([holder.ipfs.pinned.get(cid), await atRisk()]).toEqual([IpfsPinStatus.direct, 1])
+
+    for (const { ipfs } of peers) ipfs.blocks.set(cid, Uint8Array.of(1))
+    await eventually(async () => {
+      await Promise.all(peers.map(({ running }) => running.cluster.recover(cid, { local: true })))
+      expect(holder.ipfs.pinned.size).toBe(0)
+    })
+    expect(peers.filter(({ ipfs }) => ipfs.pinned.has(cid))).toHaveLength(1)
+    await eventually(async () => expect(await atRisk()).toBe(0))
+  })
+})
