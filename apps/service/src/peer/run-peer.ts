@@ -136,6 +136,7 @@ async function startDaemonPeer(
     host: { ...hostInfoOf(options, network, apis), invitations: inviter, webhooks: (text) => webhooks.answer(text) },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
+    requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     onRemoved: ipfs.whenUnneeded,
     tracing,

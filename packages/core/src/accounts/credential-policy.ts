@@ -9,6 +9,7 @@ const TIMEOUT_MS = 5_000
 export interface CredentialPolicyDeps {
   readonly self: PeerId
   readonly remote: Pick<RemotePeers, 'requireCredentials'>
+  readonly requiresCredentials?: boolean | undefined
   readonly onCredentialsRequired?: (() => Promise<void>) | undefined
   readonly clock: Clock
 }
@@ -23,10 +24,11 @@ export class CredentialPolicy {
   readonly #listeners: (() => void)[] = []
   /** By connection, since a peer that reconnects may have lost its disk. */
   readonly #confirmations = new WeakMap<object, Promise<void>>()
-  #isRequired = false
+  #isRequired: boolean
 
   constructor(deps: CredentialPolicyDeps) {
     this.#deps = deps
+    this.#isRequired = deps.requiresCredentials ?? false
   }
 
   get isRequired(): boolean {

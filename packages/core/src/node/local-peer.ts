@@ -99,8 +99,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
         : content.collectHere(options),
     async requireCredentials({ from }) {
       // Without raft, any peer can make this call. With raft, so can another cluster that has the same secret.
-      const { isCaughtUp, requiresCredentials } = services.accounts.api
-      const isForeign = isCaughtUp && !requiresCredentials && !consensus.peers.isTrusted(from)
+      const { isCaughtUp, isEnabled } = services.accounts.api
+      const isForeign = isCaughtUp && !isEnabled && !consensus.peers.isTrusted(from)
       if (consensus.accountLog === undefined || isForeign)
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
       await deps.credentials.requireOf(self)

@@ -73,6 +73,8 @@ export interface PeerAdapters extends RaftAdapters {
    * called repeatedly, also before the pinset is open. Without it, a restarted peer knows only what its log says.
    */
   onCredentialsRequired?: () => Promise<void>
+  /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
+  requiresCredentials?: boolean
   /** Free bytes on the disk of the IPFS repository, if known. */
   freeBytes?: DiskInformerDeps['freeBytes']
 }

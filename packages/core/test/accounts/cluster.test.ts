@@ -130,3 +130,12 @@ it('adding a peer that is offline or belongs to another cluster is refused with 
   await expect(cluster.peerAdd(foreign.id)).rejects.toThrow(`but ${foreign.id} belongs to another cluster`)
   expect(other.cluster.accounts.requiresCredentials).toBe(false)
 })
+
+it('a peer that requires credentials from its start keeps a maintenance that was set without a leader', async () => {
+  const [first, second, third] = await LibraryPeer.three()
+  await Promise.all([first, second, third].map((peer) => peer.stop()))
+  const { cluster, ready } = await first.start({ waitUntilReady: false, requiresCredentials: true })
+  await cluster.peerMaintenance(third.id, 600_000, ROOT)
+  await Promise.all([second.start(), ready])
+  expect([cluster.accounts.requiresCredentials, cluster.adminStates()]).toMatchObject([true, [{ peer: third.id }]])
+})
