@@ -81,9 +81,13 @@ export class AccountStore {
 /** Whether an account or the administrator has a direct pin among those that a recursive `pin` combines. */
 export function needsRoot({ accountLog }: Pick<ConsensusSession, 'accountLog'>, pin: Pin): boolean {
   if (accountLog === undefined || pin.maxDepth >= 0 || requestersOf(pin).length === 0) return false
-  return (
-    ownPinOf(pin)?.maxDepth === 0 || new Tables(accountLog.rows).needs(pin.cid).some(([, , , depth]) => depth === 0)
-  )
+  if (ownPinOf(pin)?.maxDepth === 0) return true
+  try {
+    return new Tables(accountLog.rows).needs(pin.cid).some(([, , , depth]) => depth === 0)
+  } catch {
+    // The tracker's state transitions must not throw. If the store is closed or corrupt, keeping the root is safe.
+    return true
+  }
 }
 
 export const errorOf = ({ code, data }: NonNullable<Outcome['refusal']>): ClusterError => new ClusterError(code, data)

@@ -73,3 +73,16 @@ describe("a direct request for the CID of another account's recursive request", 
     await eventually(async () => expect(await atRisk()).toBe(0))
   })
 })
+
+it('assumes that a root is needed if the requests cannot be read', async () => {
+  const { cluster, internals } = await onePeer()
+  await (await account(cluster, 'alice')).requests.create({ cid })
+  const { consensus, needsRoot } = internals.components
+  const pin = await consensus.pinset.get(cid)
+  if (pin === undefined || consensus.accountLog === undefined) throw new Error('the request was not stored')
+  expect(needsRoot(pin)).toBe(false)
+  vi.spyOn(consensus.accountLog.rows, 'get').mockImplementationOnce(() => {
+    throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why: 'wrong checksum' })
+  })
+  expect(needsRoot(pin)).toBe(true)
+})
