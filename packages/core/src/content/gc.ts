@@ -11,6 +11,7 @@ import {
   type Monitor,
   type PeerId,
   type PeerSet,
+  type Pin,
   type RepoGc,
 } from '@cluster/interface'
 import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
@@ -23,7 +24,7 @@ import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
-import { hasAllBlocks, hasRoot } from '../tracker/root-checks.ts'
+import { hasAllBlocks, hasRoot, isRootPinned } from '../tracker/root-checks.ts'
 import { type UploadsDeps, untilPinned } from './uploads.ts'
 
 export interface GcDeps extends UploadsDeps {
@@ -34,7 +35,9 @@ export interface GcDeps extends UploadsDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly pins: Pick<PinService, 'pinClusterDags'>
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
-  readonly replicas: Pick<ReplicaObserver, 'survey'>
+  readonly replicas: Pick<ReplicaObserver, 'survey' | 'guard'>
+  /** Whether a recursive pin also stands for a direct one. */
+  readonly needsRoot: (pin: Pin) => boolean
   readonly ipfs: IpfsConnector
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'version'>
   readonly monitor: Pick<Monitor, 'latestOf'>
@@ -147,11 +150,19 @@ async function assertNotOnlySource(deps: GcDeps, isFull: boolean, options: Abort
       const { pin } = observed
       if (confirmedOf(observed) > 0 || pinnedHere(pin, deps.self)) continue
       const needsAll = isFull || !isAwaited(observed, deps.self)
-      if (!(await (needsAll ? hasAllBlocks(deps.ipfs, pin, options) : hasRoot(deps.ipfs, pin.cid, options)))) continue
+      const isSource = await (needsAll ? hasAllBlocks(deps.ipfs, pin, options) : hasRoot(deps.ipfs, pin.cid, options))
+      if (!isSource && !(await hasOnlyRoot(deps, pin, options))) continue
       const why = `this peer may have the only copy of ${pin.cid}, which its allocated peers have not fetched yet`
       throw new ClusterError('GC_MUST_WAIT', { why })
     }
   }
+}
+
+/** Whether this peer stores the root that a direct request needs, and neither it nor an allocated peer has pinned it. */
+async function hasOnlyRoot({ needsRoot, ipfs, replicas }: GcDeps, pin: Pin, options: AbortOptions): Promise<boolean> {
+  if (!needsRoot(pin) || !(await hasRoot(ipfs, pin.cid, options))) return false
+  if (await isRootPinned(ipfs, pin.cid, options)) return false
+  return (await replicas.guard.confirm(pin, { ...options, isRootOnly: true })).held === 0
 }
 
 /** Catches up with the log, which may contain pins written while this peer was offline. */
