@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { isPinMark, type PinLedger } from '../tracker/ledger.ts'
+import { isPinMark, isUnnamedMark, type PinLedger } from '../tracker/ledger.ts'
 import { OwnPins } from '../tracker/own-pins.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
@@ -70,8 +70,9 @@ export async function* adopt(
     else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
+    const confirmed = status === IpfsPinStatus.direct ? (`${mark}-direct` as const) : mark
     if (disposition !== 'orphan')
-      await ledger.set(cid, disposition === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : mark)
+      await ledger.set(cid, disposition === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : confirmed)
     yield { cid, disposition }
   }
 }
@@ -128,7 +129,7 @@ async function* formerCandidates(
       if (!(await own.has(cid, { signal }))) continue
       const status = await ipfs.pinLsCid({ cid, maxDepth: pin?.maxDepth === 0 ? 0 : -1 }, { signal })
       if (status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct)
-        yield { cid, status, mark: mark === 'claimed' || mark === 'adopted' ? 'adopted' : 'held' }
+        yield { cid, status, mark: isUnnamedMark(mark) ? 'adopted' : 'held' }
     }
   }
 }

@@ -1,10 +1,14 @@
 import type { AbortOptions, IpfsConnector, PeerId, StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { PinLedger } from '../tracker/ledger.ts'
+import type { LedgerMark, PinLedger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 
-const WITH_NAME = { claimed: 'started', adopted: 'held' } as const
-const WITHOUT_NAME = { started: 'claimed', held: 'adopted' } as const
+const WITH_NAME = new Map<LedgerMark, LedgerMark>([
+  ['claimed', 'started'],
+  ['adopted', 'held'],
+  ['adopted-direct', 'held-direct'],
+])
+const WITHOUT_NAME = new Map([...WITH_NAME].map(([unnamed, named]) => [named, unnamed]))
 
 /**
  * Without a leader, the tracker can start before the pinset has arrived, and then has nothing to claim. This function
@@ -18,8 +22,8 @@ export async function claimLate(
     const wanted = pins.filter((pin) => pinnedHere(pin, self))
     await Promise.all(
       wanted.map(async ({ cid }) => {
-        const mark = (await ledger.get(cid)) ?? 'started'
-        if (mark === 'started' || mark === 'held') await ledger.set(cid, WITHOUT_NAME[mark])
+        const claimed = WITHOUT_NAME.get((await ledger.get(cid)) ?? 'started')
+        if (claimed !== undefined) await ledger.set(cid, claimed)
       }),
     )
   }
@@ -40,7 +44,7 @@ export async function withdrawClaims(
   let isListed = false
   try {
     for await (const entries of ledger.list(options)) {
-      const claims = entries.filter(([, mark]) => mark === 'claimed' || mark === 'adopted')
+      const claims = entries.filter(([, mark]) => WITH_NAME.has(mark))
       if (claims.length > 0 && !isListed) {
         // First list all pins, and then the named pins. The tracker may create a named pin between the two listings. In
         // the reverse order, that pin would be mistaken for an unnamed one.
@@ -52,7 +56,8 @@ export async function withdrawClaims(
       await Promise.all(
         withdrawn.map(async ([cid]) => {
           const mark = await ledger.get(cid)
-          if (mark === 'claimed' || mark === 'adopted') await ledger.set(cid, WITH_NAME[mark])
+          const unclaimed = mark && WITH_NAME.get(mark)
+          if (unclaimed !== undefined) await ledger.set(cid, unclaimed)
         }),
       )
     }

@@ -7,10 +7,11 @@ import {
   type PinProgress,
   PinType,
   pinOf,
+  requestersOf,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
-import { isDamagedMark, isHeldMark } from './ledger.ts'
+import { confirms, isDamagedMark, isDirectMark, type LedgerMark } from './ledger.ts'
 import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -159,7 +160,7 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   if (deps.needsRoot?.(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
   await ipfs.pin(pin, options)
-  await own.held(cid)
+  await own.held(pin)
 }
 
 /**
@@ -193,8 +194,7 @@ async function removePin(
   if (mark === undefined || ipfs.keepsPins || (pin === undefined && deps.isHeld?.(cid))) return
   // Unpin only if IPFS has a cluster-created pin: a user may be pinning the same CID right now.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
-  const isKnown = isHeldMark(mark) || isDamagedMark(mark)
-  if (pin !== undefined && pin.type !== PinType.meta) await assertHandedOver(deps, pin, { isKnown, signal })
+  if (pin !== undefined && pin.type !== PinType.meta) await assertHandedOver(deps, pin, mark, signal)
   await own.started(cid)
   signal.throwIfAborted()
   // Meanwhile the CID may have been pinned again and then removed by a bulk command. Its content then has to stay in
@@ -206,16 +206,16 @@ async function removePin(
 }
 
 /** Throws COPIES_PENDING unless enough other peers hold what this one does: the pin, or only its root. */
-async function assertHandedOver(
-  deps: AttemptDeps,
-  pin: Pin,
-  { isKnown, signal }: { isKnown: boolean; signal: AbortSignal },
-): Promise<void> {
+async function assertHandedOver(deps: AttemptDeps, pin: Pin, mark: LedgerMark, signal: AbortSignal): Promise<void> {
   const { cid } = pin
+  const isKnown = confirms(mark, pin) || isDamagedMark(mark)
   const isWhole = isKnown || (await isHeld(deps, pin, signal))
-  if (!isWhole && !deps.needsRoot?.(pin)) return
-  if (isWhole && !isKnown) await deps.own.held(cid)
-  const { held, needed } = await deps.handover(pin, { signal, isRootOnly: !isWhole })
+  const mayHaveRoot = isDirectMark(mark) || deps.needsRoot?.(pin)
+  if (!isWhole && !(mayHaveRoot && (await isRootPinned(deps.ipfs, cid, { signal })))) return
+  if (isWhole && !isKnown) await deps.own.held(pin)
+  // Without requests, the other peers may be Go peers or earlier releases, which cannot confirm a root.
+  const isRootOnly = !isWhole && requestersOf(pin).length > 0
+  const { held, needed } = await deps.handover(pin, { signal, isRootOnly })
   if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
 }
 

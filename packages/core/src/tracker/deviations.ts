@@ -1,7 +1,7 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
-import { isDamagedMark, isHeldMark, type PinLedger } from './ledger.ts'
+import { confirms, isDamagedMark } from './ledger.ts'
 import { MOVED_SHAPE, type Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -48,7 +48,7 @@ export async function* listDeviations(
   for (const operation of operations.values()) {
     const isLost = lost.delete(operation.cid)
     const isAllocatedElsewhere = operation.kind === 'remote' || operation.shape === MOVED_SHAPE
-    const deviation = isAllocatedElsewhere ? await ofRemote(operation, ledger, isLost) : ofOther(operation)
+    const deviation = isAllocatedElsewhere ? await ofRemote(operation, { ledger, state }, isLost) : ofOther(operation)
     if (deviation !== undefined) chunk.push([operation.cid, deviation])
     if (++seen % CHUNK !== 0) continue
     if (chunk.length > 0) yield chunk
@@ -69,13 +69,17 @@ export async function* listDeviations(
   if (chunk.length > 0) yield chunk
 }
 
-async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boolean): Promise<Deviation | undefined> {
+async function ofRemote(
+  { cid, kind }: Operation,
+  { ledger, state }: Pick<TrackerDeps, 'ledger' | 'state'>,
+  isLost: boolean,
+): Promise<Deviation | undefined> {
   const mark = await ledger.get(cid)
   if (mark === 'unpinned-damaged') return undefined
   if (isDamagedMark(mark)) return 'damaged'
   if (kind === 'pin') return 'unchecked'
   if (mark === undefined) return undefined
-  return isHeldMark(mark) && !isLost ? 'retained' : 'unchecked'
+  return !isLost && confirms(mark, await state.get(cid)) ? 'retained' : 'unchecked'
 }
 
 function ofOther(operation: Operation): Deviation | undefined {

@@ -1,4 +1,4 @@
-import type { AbortOptions, CidText } from '@cluster/interface'
+import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 
 /**
  * The state of a CID in the ledger of cluster-made pins. The cluster never unpins a CID that has no entry.
@@ -6,6 +6,7 @@ import type { AbortOptions, CidText } from '@cluster/interface'
  * - `held`: IPFS has confirmed the pin.
  * - `claimed`, `adopted`: like `started` and `held`, for pins that lack the cluster's pin name because they were
  * created by an earlier release, or by the Go peer that this peer replaced.
+ * - `held-direct`, `adopted-direct`: like `held` and `adopted`, but only the root block is known to be pinned.
  * - `adding`: not in the pinset, but a temporary pin that protects the blocks of an add (`adder/add-holds.ts`).
  * - `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin.
  * - `unpinned-damaged`: no longer pinned, but IPFS may still store corrupt blocks and would reuse them for a new pin.
@@ -15,6 +16,8 @@ export type LedgerMark =
   | 'held'
   | 'claimed'
   | 'adopted'
+  | 'held-direct'
+  | 'adopted-direct'
   | 'adding'
   | 'damaged'
   | 'adopted-damaged'
@@ -25,7 +28,16 @@ export type LedgerMark =
  */
 export const isPinMark = (mark: LedgerMark | undefined): boolean =>
   mark !== undefined && mark !== 'adding' && mark !== 'unpinned-damaged'
-export const isHeldMark = (mark: LedgerMark | undefined): boolean => mark === 'held' || mark === 'adopted'
+export const isDirectMark = (mark: LedgerMark | undefined): boolean =>
+  mark === 'held-direct' || mark === 'adopted-direct'
+export const isHeldMark = (mark: LedgerMark | undefined): boolean =>
+  mark === 'held' || mark === 'adopted' || isDirectMark(mark)
+/** Whether an entry stands for a complete replica of `pin`, which may have become recursive since. */
+export const confirms = (mark: LedgerMark | undefined, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
+  isDirectMark(mark) ? pin?.maxDepth === 0 : isHeldMark(mark)
+/** Whether the IPFS pin belongs to the cluster even without the cluster's pin name. */
+export const isUnnamedMark = (mark: LedgerMark | undefined): boolean =>
+  mark === 'claimed' || mark === 'adopted' || mark === 'adopted-direct' || mark === 'adopted-damaged'
 export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
   mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
 
@@ -44,7 +56,7 @@ export interface PinLedger {
   /** False only if the CID certainly has no entry. Never throws. Without it, any CID may have one. */
   mayHave?(cid: CidText): boolean
   /**
-   * Records the state of a CID, and resolves once it is on disk. The states `held` and `adopted` are an exception: they
+   * Records the state of a CID, and resolves once it is on disk. The `held` and `adopted` states are an exception: they
    * are readable immediately, but written to disk later.
    */
   set(cid: CidText, mark: LedgerMark): Promise<void>

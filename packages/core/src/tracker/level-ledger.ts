@@ -30,6 +30,8 @@ const MARKS: readonly LedgerMark[] = [
   'damaged',
   'adopted-damaged',
   'unpinned-damaged',
+  'held-direct',
+  'adopted-direct',
 ]
 /** A key that sorts before all CIDs. */
 const NO_CID = Uint8Array.of(0)

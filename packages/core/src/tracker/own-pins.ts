@@ -1,6 +1,6 @@
-import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
+import type { AbortOptions, CidText, IpfsConnector, Pin } from '@cluster/interface'
 import type { TrackerConfig } from './config.ts'
-import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
+import { isDamagedMark, isHeldMark, isUnnamedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
  * Tracks which IPFS pins were created by the cluster. The cluster may remove only those
@@ -30,8 +30,14 @@ export class OwnPins {
   }
 
   /** Records that IPFS has confirmed the pin. `adoption/claims.ts` may have changed the entry during the request. */
-  async held(cid: CidText): Promise<void> {
-    await this.#record(cid, await this.#ledger.get(cid), heldMark)
+  async held({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>): Promise<void> {
+    await this.#record(cid, await this.#ledger.get(cid), maxDepth === 0 ? directMark : heldMark)
+  }
+
+  /** Records that a confirmed pin is direct. Earlier releases did not record the mode. */
+  async markDirect(cid: CidText): Promise<void> {
+    const mark = await this.#ledger.get(cid)
+    if (isHeldMark(mark)) await this.#record(cid, mark, directMark)
   }
 
   /** Records that IPFS has lost blocks of the pin. Only `repaired` clears this. */
@@ -89,7 +95,7 @@ export class OwnPins {
     const mark = await this.#ledger.get(cid)
     if (mark === undefined || mark === 'unpinned-damaged') return false
     const owner = this.#ipfs.ownerOf === undefined ? 'cluster' : await this.#ipfs.ownerOf(cid, options)
-    return owner === 'cluster' || (owner === 'unnamed' && isUnnamed(mark))
+    return owner === 'cluster' || (owner === 'unnamed' && isUnnamedMark(mark))
   }
 
   #record(cid: CidText, before: LedgerMark | undefined, markOf: typeof heldMark): Promise<void> {
@@ -97,8 +103,9 @@ export class OwnPins {
   }
 }
 
-const isUnnamed = (mark: LedgerMark | undefined): boolean =>
-  mark === 'claimed' || mark === 'adopted' || mark === 'adopted-damaged'
-const damagedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'adopted-damaged' : 'damaged')
-const startedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'claimed' : 'started')
-const heldMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'adopted' : 'held')
+const damagedMark = (before: LedgerMark | undefined): LedgerMark =>
+  isUnnamedMark(before) ? 'adopted-damaged' : 'damaged'
+const startedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamedMark(before) ? 'claimed' : 'started')
+const heldMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamedMark(before) ? 'adopted' : 'held')
+const directMark = (before: LedgerMark | undefined): LedgerMark =>
+  isUnnamedMark(before) ? 'adopted-direct' : 'held-direct'

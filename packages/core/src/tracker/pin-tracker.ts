@@ -20,7 +20,7 @@ import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import type { Holding } from './holders.ts'
-import { isHeldMark } from './ledger.ts'
+import { confirms } from './ledger.ts'
 import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
 import { Operations } from './operations.ts'
@@ -161,10 +161,10 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** Reports to another member how much of a DAG this peer has, without searching the network. */
   async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
-    const { ipfs, ledger, clock } = this.#deps
+    const { ipfs, ledger, state, clock } = this.#deps
     const operation = this.#operations.get(cid)
     if (operation?.isMissing && clock.now() - operation.changedAt < MISSING_FOR_MS) return 'none'
-    if (isHeldMark(await ledger.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
+    if (confirms(await ledger.get(cid), await state.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
     if (!(await hasRoot(ipfs, cid, options))) return 'none'
     if ((await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive) return 'pin'
     return operation?.isMissing ? 'none' : 'root'

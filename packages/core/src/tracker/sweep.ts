@@ -1,7 +1,15 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { TrackerConfig } from './config.ts'
-import { isDamagedMark, isHeldMark, isPinMark, type LedgerMark, type PinLedger } from './ledger.ts'
+import {
+  confirms,
+  isDamagedMark,
+  isDirectMark,
+  isHeldMark,
+  isPinMark,
+  type LedgerMark,
+  type PinLedger,
+} from './ledger.ts'
 import { type Held, heldByIpfs, type ListingDeps } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -68,6 +76,7 @@ async function* differences(
       while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(pin.cid))
         yield* leftOver(deps, marks.take())
       const mark = marks.takeMarkOf(pin.cid)
+      if (pin.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)) await deps.own.markDirect(pin.cid)
       // Most pins are in order. Skip them without an `await`, since there may be millions.
       if (!isSettled(deps, pin, mark, held)) yield* differenceOf(deps, pin, mark, held)
     }
@@ -84,7 +93,7 @@ function isSettled({ self, operations }: CompareDeps, pin: Pin, mark: LedgerMark
     else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
     return mark === undefined
   }
-  if (isDamagedMark(mark) || !isHeldMark(mark) || held?.has(pin) === false) return false
+  if (isDamagedMark(mark) || !confirms(mark, pin) || held?.has(pin) === false) return false
   if (held !== undefined && !operations.has(pin.cid)) operations.lost.delete(pin.cid)
   return true
 }
@@ -99,10 +108,10 @@ async function* differenceOf(
   const { cid } = pin
   if (!pinnedHere(pin, self)) yield* leftOver(deps, cid)
   else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
-  else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
+  else if (held === undefined ? !confirms(mark, pin) : !held.has(pin)) yield { cid, pin }
   else if (!operations.has(cid)) {
     if (held !== undefined) operations.lost.delete(cid)
-    if (!isHeldMark(mark)) await own.held(cid)
+    if (!confirms(mark, pin)) await own.held(pin)
   }
 }
 

@@ -72,6 +72,41 @@ describe("a direct request for the CID of another account's recursive request", 
     expect(peers.filter(({ ipfs }) => ipfs.pinned.has(cid))).toHaveLength(1)
     await eventually(async () => expect(await atRisk()).toBe(0))
   })
+
+  /** Both requests have failed, since the allocated peer cannot fetch even the root. */
+  async function withoutRoot() {
+    const peers = await LibraryPeer.three()
+    const { cluster, internals } = peers[0].running
+    for (const { ipfs } of peers) loseChildren(ipfs)
+    for (const mode of ['direct', 'recursive'] as const) {
+      const owner = await account(cluster, mode)
+      const { id } = await owner.requests.create({ cid, mode, replicationFactorMin: 1, replicationFactorMax: 1 })
+      await reaches(owner, id, 'failed')
+    }
+    const pin = await internals.components.consensus.pinset.get(cid)
+    const allocated = peers.find(({ id }) => pin?.allocations.includes(id))
+    const other = peers.find((peer) => peer !== allocated)
+    if (allocated === undefined || other === undefined) throw new Error('the pin is not allocated')
+    return { allocated, other }
+  }
+
+  it('does not block the drain of a peer that lacks the root', async () => {
+    const { allocated, other } = await withoutRoot()
+    await other.running.internals.components.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
+    const { ungatedTracker: tracker } = allocated.running.internals.components
+    await eventually(async () => expect((await tracker.explain(cid)).operation).toBeUndefined())
+    expect((await other.running.cluster.peerCheck(allocated.id)).wipe.pins.count).toBe(0)
+  })
+
+  it('keeps its only copy from garbage collection, until the allocated peer has pinned the root', async () => {
+    const { allocated, other } = await withoutRoot()
+    const collect = async () => (await other.running.cluster.repoGc({ local: true }))[0]?.error
+    other.ipfs.blocks.set(cid, Uint8Array.of(1))
+    expect(await collect()).toContain(`may have the only copy of ${cid}`)
+    allocated.ipfs.blocks.set(cid, Uint8Array.of(1))
+    await allocated.running.cluster.recover(cid, { local: true })
+    await eventually(async () => expect(await collect()).toBe(''))
+  })
 })
 
 it('assumes that a root is needed if the requests cannot be read', async () => {

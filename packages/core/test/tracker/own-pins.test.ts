@@ -42,7 +42,7 @@ it('remembers that a pin is unnamed across another pin and an unpin', async () =
   const { ledger, own } = withPin('adopted', 'unnamed')
   await own.started(a)
   expect(ledger.marks.get(a)).toBe('claimed')
-  await own.held(a)
+  await own.held({ cid: a, maxDepth: -1 })
   expect(ledger.marks.get(a)).toBe('adopted')
 })
 

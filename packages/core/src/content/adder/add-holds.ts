@@ -13,7 +13,7 @@ import {
 import { Deadline, pause, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import { isHeldMark, type PinLedger } from '../../tracker/ledger.ts'
+import { confirms, type PinLedger } from '../../tracker/ledger.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
 
 /**
@@ -153,7 +153,7 @@ export class AddHolds implements Startable {
   async #isPinned(cid: CidText): Promise<boolean> {
     const { self, state, ledger } = this.#deps
     const pin = await state.get(cid)
-    return pin !== undefined && pinnedHere(pin, self) && isHeldMark(await ledger.get(cid))
+    return pin !== undefined && pinnedHere(pin, self) && confirms(await ledger.get(cid), pin)
   }
 
   /** The promise resolves when the tracker is done with the CID, or when the signal fires. */
