@@ -36,7 +36,8 @@ export interface AdoptOptions {
 /**
  * What happens to a pin that the cluster created in IPFS earlier, and that is no longer allocated to this peer.
  * - `retained`: it is allocated to other peers. The tracker unpins it once those peers confirm their replicas.
- * - `unpinned`: this cluster has removed it from the pinset, so the tracker unpins it in IPFS.
+ * - `unpinned`: this cluster has removed it from the pinset, so the tracker unpins it in IPFS. If the CID is now
+ * pinned in the other mode, the tracker first waits for the allocated peers.
  * - `orphan`: it is not in the pinset, but may have been lost rather than unpinned. It is not recorded, and stays
  * pinned.
  */
@@ -71,8 +72,7 @@ export async function* adopt(
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
     const confirmed = status === IpfsPinStatus.direct ? (`${mark}-direct` as const) : mark
-    if (disposition !== 'orphan')
-      await ledger.set(cid, disposition === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : confirmed)
+    if (disposition !== 'orphan') await ledger.set(cid, confirmed)
     yield { cid, disposition }
   }
 }
@@ -83,13 +83,6 @@ export async function* adopt(
  */
 const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
   pin !== undefined && pin.type !== PinType.meta && (pin.maxDepth === 0) === (status === IpfsPinStatus.direct)
-
-/**
- * Maps each ledger state that means "IPFS has the pin" to the matching state that means "not confirmed yet". The latter
- * is recorded when a pin has changed from direct to recursive or back. IPFS then still has the old type of pin, which
- * must not count as a replica.
- */
-const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
 
 /**
  * Yields each IPFS pin that the cluster created, without duplicates. Such a pin is recognized by its name in IPFS, or

@@ -3,6 +3,7 @@ import {
   ClusterError,
   IpfsPinStatus,
   isClusterError,
+  ownPinOf,
   type Pin,
   type PinProgress,
   PinType,
@@ -210,8 +211,9 @@ async function assertHandedOver(deps: AttemptDeps, pin: Pin, mark: LedgerMark, s
   const { cid } = pin
   const isKnown = confirms(mark, pin) || isDamagedMark(mark)
   const isWhole = isKnown || (await isHeld(deps, pin, signal))
-  const mayHaveRoot = isDirectMark(mark) || deps.needsRoot?.(pin)
-  if (!isWhole && !(mayHaveRoot && (await isRootPinned(deps.ipfs, cid, { signal })))) return
+  // No other peer would take over the root of a removed direct request, so an account could block a drain with it.
+  const isLeftOver = pin.maxDepth < 0 && ownPinOf(pin) === undefined && !isDirectMark(mark) && !deps.needsRoot?.(pin)
+  if (!isWhole && (isLeftOver || !(await isRootPinned(deps.ipfs, cid, { signal })))) return
   if (isWhole && !isKnown) await deps.own.held(pin)
   // Without requests, the other peers may be Go peers or earlier releases, which cannot confirm a root.
   const isRootOnly = !isWhole && requestersOf(pin).length > 0

@@ -78,16 +78,16 @@ describe("a direct request for the CID of another account's recursive request", 
     const peers = await LibraryPeer.three()
     const { cluster, internals } = peers[0].running
     for (const { ipfs } of peers) loseChildren(ipfs)
-    for (const mode of ['direct', 'recursive'] as const) {
-      const owner = await account(cluster, mode)
-      const { id } = await owner.requests.create({ cid, mode, replicationFactorMin: 1, replicationFactorMax: 1 })
-      await reaches(owner, id, 'failed')
-    }
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const wanted = { cid, replicationFactorMin: 1, replicationFactorMax: 1 }
+    const direct = await bob.requests.create({ ...wanted, mode: 'direct' })
+    await reaches(bob, direct.id, 'failed')
+    await reaches(alice, (await alice.requests.create(wanted)).id, 'failed')
     const pin = await internals.components.consensus.pinset.get(cid)
     const allocated = peers.find(({ id }) => pin?.allocations.includes(id))
     const other = peers.find((peer) => peer !== allocated)
     if (allocated === undefined || other === undefined) throw new Error('the pin is not allocated')
-    return { allocated, other }
+    return { allocated, other, removeDirect: () => bob.requests.remove(direct.id) }
   }
 
   it('does not block the drain of a peer that lacks the root', async () => {
@@ -96,6 +96,16 @@ describe("a direct request for the CID of another account's recursive request", 
     const { ungatedTracker: tracker } = allocated.running.internals.components
     await eventually(async () => expect((await tracker.explain(cid)).operation).toBeUndefined())
     expect((await other.running.cluster.peerCheck(allocated.id)).wipe.pins.count).toBe(0)
+  })
+
+  it('does not block a drain after it is removed', async () => {
+    const { allocated, other, removeDirect } = await withoutRoot()
+    allocated.ipfs.blocks.set(cid, Uint8Array.of(1))
+    await allocated.running.cluster.recover(cid, { local: true })
+    await eventually(() => expect(allocated.ipfs.pinned.get(cid)).toBe(IpfsPinStatus.direct))
+    await removeDirect()
+    await other.running.internals.components.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
+    await eventually(() => expect(allocated.ipfs.pinned.size).toBe(0))
   })
 
   it('keeps its only copy from garbage collection, until the allocated peer has pinned the root', async () => {

@@ -56,3 +56,21 @@ describe.each([
     expect(site.ipfs.pinned.get(cid)).toBe(IpfsPinStatus.recursive)
   })
 })
+
+it.each([
+  ['direct', 'recursive'],
+  ['recursive', 'direct'],
+] as const)(
+  'a %s IPFS pin whose change to %s is unfinished stays until another peer has the pin',
+  async (was, mode) => {
+    site.ipfs.pinned.set(cid, IpfsPinStatus[was])
+    await site.ledger.set(cid, 'started')
+    site.confirmed = 0
+    site.state.pin({ ...pinOf(cid, { mode }), allocations: ['member'] })
+    await site.pass(60_000)
+    expect(site.ipfs.pinned.get(cid)).toBe(IpfsPinStatus[was])
+    site.confirmed = 1
+    await site.pass(30_000)
+    expect(site.ipfs.pinned.size).toBe(0)
+  },
+)
