@@ -22,7 +22,8 @@ it('peers with added latency reach each other only through the proxy, at their a
     expect(shortest, `round trip from ${peer.name} to the others`).toBeGreaterThanOrEqual(2 * DELAY_MS)
     told.push(await peer.readPeerstore())
   }
-  for (const { bytes } of cluster.links) expect(bytes).toBeGreaterThan(0)
+  // One peer may have dialed both others first, and then has no inbound connection.
+  expect(cluster.links.filter(({ bytes }) => bytes > 0).length).toBeGreaterThanOrEqual(2)
   for (const { setup } of peers) {
     expect(told.join()).toContain(`/tcp/${setup.ports.announced}/`)
     expect(told.join()).not.toContain(`/tcp/${setup.ports.cluster}/`)
