@@ -48,6 +48,10 @@ it('a restored peer becomes leader despite init_peerset and a stale peer, and fo
   await second.ready()
   for (const cid of [own, both]) await pinnedEverywhere(first, cid, peers)
   expect((await statusOf(first, own)).allocations).toEqual([second.id])
+  // Until the peer has recorded the pin again, an unpin would leave it as an orphan.
+  await within(20_000, peers, async () =>
+    expect(JSON.stringify(await getJson(second, `/pins/${own}/explain`))).toContain('"ledger":"held"'),
+  )
   await unpin(first, own)
   await within(20_000, peers, async () => expect(second.log).toMatch(new RegExp(`IPFS: unpinned.*${own}`)))
 })
