@@ -49,6 +49,11 @@ export class SlowLink implements AsyncDisposable {
     return link
   }
 
+  /** The number of open connections. */
+  get connections(): number {
+    return Math.floor(this.#sockets.size / 2)
+  }
+
   get port(): number {
     // `address()` never returns a string for a TCP server.
     return (this.#server.address() as AddressInfo).port

@@ -24,6 +24,8 @@ it('peers with added latency reach each other only through the proxy, at their a
   }
   // One peer may have dialed both others first, and then has no inbound connection.
   expect(cluster.links.filter(({ bytes }) => bytes > 0).length).toBeGreaterThanOrEqual(2)
+  const proxied = cluster.links.reduce((sum, { connections }) => sum + connections, 0)
+  expect(proxied, 'one connection for each pair of peers').toBeGreaterThanOrEqual(3)
   for (const { setup } of peers) {
     expect(told.join()).toContain(`/tcp/${setup.ports.announced}/`)
     expect(told.join()).not.toContain(`/tcp/${setup.ports.cluster}/`)
