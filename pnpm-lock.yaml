@@ -254,6 +254,12 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
       zod:
         specifier: ^4.6.7
         version: 4.6.7

@@ -6,6 +6,7 @@ import { type Command, parseCommand } from './commands.ts'
 import { KEYS, subjectOfKey } from './keys.ts'
 import { accountRecord, isHolding, recordOf, requestRecord, type StoredRequest, tokenRecord } from './records.ts'
 import { ownerNames, scanAccounts, scanRequests, scanTokens } from './scans.ts'
+import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
 const LINES = {
@@ -39,7 +40,7 @@ export async function* accountLines(
 
 const linesOfRequest = (request: StoredRequest, pin: (cid: string) => Pin | undefined): readonly BackupLine[] =>
   isHolding(request) && request.state !== 'retired'
-    ? [{ request: recordOf(request), allocations: pin(request.cid)?.allocations ?? [] }]
+    ? [{ request: recordOf(request), allocations: pin(targetOf(request).cid)?.allocations ?? [] }]
     : []
 
 /** The lines for what a transaction has added or changed. They supersede earlier lines for the same records. */

@@ -19,6 +19,7 @@ import {
 import { KEYS } from './keys.ts'
 import type { StoredRequest } from './records.ts'
 import type { Need } from './tables.ts'
+import { targetOf } from './target.ts'
 import type { PinUpdate, Transaction } from './transaction.ts'
 
 /** How many requesters and requested origins a pin lists. */
@@ -93,7 +94,7 @@ const holdersOf = (tx: Transaction, stored: Pin | undefined): readonly PeerId[] 
 function counted(needs: readonly Need[], request: StoredRequest | undefined, change: 1 | -1): readonly Need[] {
   if (request === undefined) return needs
   const key = [request.account, request.replicationFactorMin, request.replicationFactorMax] as const
-  const depth = depthOfMode(request.mode)
+  const depth = depthOfMode(targetOf(request).mode)
   const found = needs.find((need) => need[3] === depth && key.every((part, i) => need[i] === part))
   const need: Need = [...key, depth, (found?.[4] ?? 0) + change]
   const others = needs.filter((other) => other !== found)

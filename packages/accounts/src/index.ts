@@ -46,4 +46,5 @@ export {
   scanTokens,
 } from './scans.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
+export { needsWrapper, targetOf } from './target.ts'
 export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'

@@ -67,6 +67,8 @@ export const requestRecord = z.object({
   size: count.optional(),
   /** The size is settled, so the request can no longer fail for exceeding the quota. */
   isSizeFinal: z.literal(true).optional(),
+  /** The content is held through a wrapper; see `targetOf`. */
+  isWrapped: z.literal(true).optional(),
 })
 export type RequestRecord = z.infer<typeof requestRecord>
 

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
-import { ADMIN_ACCOUNT, ERRORS, PinType, type Quota } from '@cluster/interface'
+import { ADMIN_ACCOUNT, ERRORS, type Quota } from '@cluster/interface'
 import { higher } from './combine.ts'
 import type { CommandOf, Outcome, Refusal } from './commands.ts'
 import { KEYS } from './keys.ts'
 import { isHolding, isListed, KEEP_MAX, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
 import { recordRequest, writeRequest } from './request-store.ts'
 import type { Tables } from './tables.ts'
+import { needsWrapper } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
 /** Beyond this many versions of a name, the oldest that never got pinned are retired. */
@@ -124,14 +125,12 @@ function withProgress(
   replaces: string | undefined,
 ): StoredRequest {
   const request: StoredRequest = { ...asked, replaces, status: 'queued' }
-  const { type } = tx.pin(asked.cid) ?? {}
-  // Such a pin is not recursive, and cannot be combined with a request.
-  if (type === PinType.shard || type === PinType.clusterDag) return released(request, 'this CID cannot be pinned')
-  if (before === undefined || !isHolding(before)) return request
+  if (before === undefined || !isHolding(before))
+    return needsWrapper(asked.account, tx.pin(asked.cid)) ? { ...request, isWrapped: true } : request
   const { size, isSizeFinal } = asked.isSizeFinal && !before.isSizeFinal ? asked : before
   const min = before.replicationFactorMin
   const isPinned = before.status === 'pinned' && higher(min, asked.replicationFactorMin) === min
-  return { ...request, size, isSizeFinal, status: isPinned ? 'pinned' : 'queued' }
+  return { ...request, size, isSizeFinal, isWrapped: before.isWrapped, status: isPinned ? 'pinned' : 'queued' }
 }
 
 const released = (request: StoredRequest, error: string): StoredRequest => ({

@@ -1,6 +1,7 @@
 import { type Placing, updateHold } from './combine.ts'
 import { indexKeysOf, KEYS, requestKey } from './keys.ts'
 import { type Former, isHolding, isListed, recordOf, type StoredRequest } from './records.ts'
+import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
 type Maybe = StoredRequest | undefined
@@ -25,7 +26,7 @@ export function writeRequest(tx: Transaction, before: Maybe, after: Maybe, placi
   updateVersions(tx, subject, before, after)
   const [held, holds] = [before, after].map((request) => (request && isHolding(request) ? request : undefined))
   if ((held === undefined) !== (holds === undefined) || (placing && holds))
-    updateHold(tx, subject.cid, { before: held, after: holds }, placing)
+    updateHold(tx, targetOf(subject).cid, { before: held, after: holds }, placing)
 }
 
 function updateUsage(tx: Transaction, account: string, before: Maybe, after: Maybe): void {
@@ -58,7 +59,7 @@ export function recordRequest(tx: Transaction, change: Former['change'], request
   const { operation } = tx
   if (operation === undefined) return false
   const generation = tx.tables.account(request.account)?.createdAt ?? 0
-  const allocations = tx.pin(request.cid)?.allocations ?? []
+  const allocations = tx.pin(targetOf(request).cid)?.allocations ?? []
   writeFormer(tx, request.account, tx.index, { operation, change, generation, request: recordOf(request), allocations })
   return true
 }

@@ -1,7 +1,15 @@
 /** Turns what an account wants into a command. */
 
 import { hash } from 'node:crypto'
-import { type CommandOf, higher, KEEP_MAX, type RequestRecord, TIME_MAX } from '@cluster/accounts'
+import {
+  type CommandOf,
+  higher,
+  KEEP_MAX,
+  needsWrapper,
+  type RequestRecord,
+  TIME_MAX,
+  targetOf,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -106,6 +114,8 @@ export function recordOfPin({ clock }: AccountDeps, account: string, id: string,
 
 export interface PlaceOptions extends AbortOptions {
   readonly isDryRun?: boolean | undefined
+  /** Set for a request that already has a wrapper. */
+  readonly isWrapped?: true | undefined
   /** Peers that probably have the content, or most of it. */
   readonly preferred?: readonly PeerId[] | undefined
 }
@@ -122,10 +132,13 @@ export async function place(
 ): Promise<readonly PeerId[]> {
   const { state, placement, capacity } = deps
   assertIsContent(pin.cid)
-  const stored = await state.get(pin.cid)
   if (pin.replicationFactorMax < 0) return []
+  const plain = await state.get(pin.cid)
+  const isWrapped = options.isWrapped ?? needsWrapper(account, plain)
+  const { cid } = isWrapped ? targetOf({ ...pin, isWrapped }) : pin
+  const stored = isWrapped ? await state.get(cid) : plain
   const current = stored?.allocations ?? []
-  if (isCovered(deps, account, pin)) return current
+  if (isCovered(deps, account, { ...pin, cid })) return current
   const size = await capacity.sizes.peek(pin, options)
   const request = { ...pin, userAllocations: options.preferred ?? [] }
   const allocate = (holders: readonly PeerId[]) =>

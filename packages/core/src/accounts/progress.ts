@@ -1,7 +1,7 @@
+import { targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   type CidText,
-  depthOfMode,
   IpfsPinStatus,
   type Pin,
   pinOf,
@@ -53,8 +53,10 @@ export class ProgressReporter {
     return Promise.all(questions.map((question) => this.#answer(question, options)))
   }
 
-  async #answer({ cid, mode, size }: ProgressQuestion, options: AbortOptions): Promise<Progress> {
+  async #answer(question: ProgressQuestion, options: AbortOptions): Promise<Progress> {
     const { state, tracker, ipfs } = this.#deps
+    const { size } = question
+    const { cid, mode } = targetOf(question)
     const stored = await state.get(cid)
     // This peer has not applied the request yet.
     if (stored === undefined || (mode === 'recursive' && stored.maxDepth >= 0)) return { status: 'queued' }
@@ -63,13 +65,13 @@ export class ProgressReporter {
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     if (size === undefined || status === 'queued') return { status }
-    const declared = await this.#declared(pin, options)
+    const declared = await this.#declared(pinOf(question.cid, { mode: question.mode }), options)
     if (status !== 'pinned') {
       const fetched = mode === 'recursive' ? (await tracker.explain(cid)).operation?.bytes : undefined
       return { status, bytes: larger(declared, fetched) }
     }
     if (size === 'bound') return { status, bytes: declared }
-    const isDeclared = isSizedByRoot(cid, depthOfMode(mode)) && (size === 'declared' || mode === 'direct')
+    const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
     if (isDeclared || ipfs.readBack === undefined) return { status, bytes: declared, sizing: 'done' }
     const { bytes, sizing } = this.#measure(pin)
     return { status, bytes: larger(declared, bytes), sizing }

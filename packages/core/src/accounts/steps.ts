@@ -107,16 +107,12 @@ async function placeAgain(
   options: StepOptions,
 ): Promise<{ allocations: readonly PeerId[]; isUnderReplicated?: true }> {
   const pin = pinOfRequest(request)
+  const placing = { ...options, preferred, isWrapped: request.isWrapped }
   try {
-    return { allocations: await place(deps, request.account, pin, { ...options, preferred }) }
+    return { allocations: await place(deps, request.account, pin, placing) }
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || pin.replicationFactorMin <= 1) throw err
-    const allocations = await place(
-      deps,
-      request.account,
-      { ...pin, replicationFactorMin: 1 },
-      { ...options, preferred },
-    )
+    const allocations = await place(deps, request.account, { ...pin, replicationFactorMin: 1 }, placing)
     return { allocations, isUnderReplicated: true }
   }
 }

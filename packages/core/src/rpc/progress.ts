@@ -6,7 +6,12 @@ export const PROGRESS_MAX = 200
 /** `size` asks for a lower `bound`, or for the final size: as the root block declares it, or from reading all blocks. */
 export const progressRequest = z
   .array(
-    z.object({ cid: z.string(), mode: z.enum(PIN_MODES), size: z.enum(['bound', 'declared', 'measured']).optional() }),
+    z.object({
+      cid: z.string(),
+      mode: z.enum(PIN_MODES),
+      isWrapped: z.literal(true).optional(),
+      size: z.enum(['bound', 'declared', 'measured']).optional(),
+    }),
   )
   .max(PROGRESS_MAX)
   .readonly()

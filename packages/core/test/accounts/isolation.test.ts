@@ -1,13 +1,30 @@
-import { ClusterError, errorText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
+import { targetOf } from '@cluster/accounts'
+import {
+  type ClusterApi,
+  ClusterError,
+  errorText,
+  IpfsPinStatus,
+  PinType,
+  pinOf,
+  TrackerStatus,
+} from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { addOptions } from '../support/uploads.ts'
-import { account, once, onePeer, reaches } from './support.ts'
+import { account, cidsOf, flat, once, onePeer, reaches } from './support.ts'
 
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
+
+async function addSharded(cluster: ClusterApi): Promise<string> {
+  async function* file() {
+    yield { type: 'file', path: 'file', content: once(new Uint8Array(600_000)) } as const
+  }
+  const added = await Array.fromAsync(cluster.add(file(), addOptions({ shard: true })))
+  return added.findLast(({ name }) => name === 'file')?.cid ?? ''
+}
 
 describe('an account cannot tell that another has pinned a CID', () => {
   it('from whether a full cluster accepts it, but can still edit its own pin', async () => {
@@ -54,14 +71,30 @@ describe('an account cannot tell that another has pinned a CID', () => {
   it('from the size of a direct pin of sharded content', async () => {
     const { cluster, ipfs } = await onePeer()
     const bob = await account(cluster, 'bob')
-    async function* file() {
-      yield { type: 'file', path: 'file', content: once(new Uint8Array(600_000)) } as const
-    }
-    const added = await Array.fromAsync(cluster.add(file(), addOptions({ shard: true })))
-    const cid = added.findLast(({ name }) => name === 'file')?.cid ?? ''
+    const cid = await addSharded(cluster)
     const { id } = await bob.requests.create({ cid, mode: 'direct' })
     await reaches(bob, id, 'pinned')
     expect((await bob.requests.get(id)).size).toBe((await ipfs.blockGet(cid)).length)
+  })
+
+  it.each(['meta', 'clusterDag', 'shard'] as const)('from a request for the CID of a %s pin', async (type) => {
+    const { cluster, ipfs } = await onePeer()
+    const bob = await account(cluster, 'bob')
+    const root = await addSharded(cluster)
+    const sharded = await flat(cluster.pins(PinType.all))
+    const cid = sharded.find((pin) => pin.type === PinType[type])?.cid ?? ''
+    const [request, other] = [await bob.requests.create({ cid }), await bob.requests.create({ cid: fresh })]
+    expect(request).toEqual({ ...other, cid, id: request.id, createdAt: request.createdAt })
+    await bob.unpin(fresh)
+    await reaches(bob, request.id, 'pinned')
+    expect(await flat(cluster.pins(PinType.all & ~PinType.data))).toMatchObject(sharded)
+
+    await cluster.unpin(root)
+    const wrapper = targetOf({ ...request, isWrapped: true }).cid
+    await eventually(() => expect([...ipfs.pinned.keys()]).toEqual([wrapper]))
+    expect(await addSharded(cluster)).toBe(root)
+    await bob.unpin(cid)
+    expect(await cidsOf(cluster)).toEqual(sharded.map((pin) => pin.cid).sort())
   })
 
   it('from a holder that is away for maintenance', async () => {

@@ -1,4 +1,4 @@
-import type { CommandOf, StoredRequest } from '@cluster/accounts'
+import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
 import { type AbortOptions, isEverywhere, type PeerId, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
@@ -37,7 +37,7 @@ export async function observe(
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
   for (const request of requests) {
-    const pin = await state.get(request.cid)
+    const pin = await state.get(targetOf(request).cid)
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
     const hasByteQuota = store.find(request.account)?.quota.bytes !== undefined
@@ -84,6 +84,7 @@ async function ask(
     const questions = own.map(({ watched }) => ({
       cid: watched.request.cid,
       mode: watched.request.mode,
+      isWrapped: watched.request.isWrapped,
       size: sizeOf(watched),
     }))
     try {

@@ -1,4 +1,11 @@
-import { type Command, isListed, queryRequests, type RequestRecord, type StoredRequest } from '@cluster/accounts'
+import {
+  type Command,
+  isListed,
+  queryRequests,
+  type RequestRecord,
+  type StoredRequest,
+  targetOf,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   type Account,
@@ -191,10 +198,11 @@ export class AccountRequests implements RequestApi {
   ): Promise<Put> {
     const { deps, name } = this
     const pin: Pin = checkedPin(deps, name, wanted)
-    const preferred = former && (await deps.state.get(former.cid))?.allocations
-    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred }))
+    const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
+    const isWrapped = deps.store.tables.request(name, id)?.isWrapped
+    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
-    return { type: 'put', how, request: recordOfPin(deps, name, id, pin), allocations, operation }
+    return { type: 'put', how, request: { ...recordOfPin(deps, name, id, pin), isWrapped }, allocations, operation }
   }
 
   async #write(put: Put, options: ChangeOptions): Promise<PinRequest> {
