@@ -1,4 +1,12 @@
-import { ownPinOf, type Pin, pinOf, REQUEST_STATUSES, type RequestQuery, requestersOf } from '@cluster/interface'
+import {
+  ownPinOf,
+  type Pin,
+  PinType,
+  pinOf,
+  REQUEST_STATUSES,
+  type RequestQuery,
+  requestersOf,
+} from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
@@ -265,4 +273,23 @@ it('a command with any field replaced is either rejected when it is parsed, or a
       expect([...run([parsed]).stored.keys()].join('')).toMatch(/^[ -~]+$/)
     }),
   )
+})
+
+it('the wrapper of a request has a fixed encoding, and survives a restore without the sharded content', async () => {
+  const [cid] = CIDS
+  const state = run([{ type: 'own', cid, pin: { ...pinOf(cid), type: PinType.shard } }])
+  const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
+  const fields = { id: idOf(1), account: 'alice', name: '', metadata: {}, origins: [], createdAt: 1 }
+  const request = { ...fields, ...factors, cid, mode: 'recursive' } as const
+  state.apply({ type: 'put', how: 'create', request, allocations: [PEER] })
+  // The bytes 01 71 00 0a (dag-cbor, identity), 81 d8 2a 46 00 (a list of one link) and the CID.
+  const wrapper = 'bafyqacub3avemaabkuaacyi'
+  const restored = new State()
+  for await (const text of accountLines({ rows: state.rows, pin: (key) => state.getSync(key) }))
+    for (const line of text.split('\n').filter(Boolean))
+      restored.apply(restoreCommandOf(parseBackupLine(JSON.parse(line))))
+  restored.apply({ type: 'put', how: 'update', request: { ...request, name: 'renamed' }, allocations: [] })
+  expect([restored.getSync(wrapper)?.allocations, restored.getSync(cid)]).toEqual([[PEER], undefined])
+  restored.apply({ type: 'remove', account: 'alice', id: request.id, operation })
+  expect(restored.getSync(wrapper)).toBeUndefined()
 })
