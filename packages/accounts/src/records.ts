@@ -85,6 +85,8 @@ export interface StoredRequest extends RequestRecord {
   /** The ID of the request that this one replaces. */
   readonly replaces?: string | undefined
   readonly replacedBy?: string | undefined
+  /** Last written by an administrator's restore or undo, not by the account. */
+  readonly isRestored?: true | undefined
 }
 
 export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
@@ -95,7 +97,7 @@ export const isPending = ({ state, status }: StoredRequest): boolean =>
 
 /** Leaves out what the cluster has found out or decided about a request. */
 export function recordOf(request: StoredRequest): RequestRecord {
-  const { status: _s, error: _e, state: _t, replaces: _r, replacedBy: _b, ...record } = request
+  const { status: _s, error: _e, state: _t, replaces: _r, replacedBy: _b, isRestored: _i, ...record } = request
   return record
 }
 

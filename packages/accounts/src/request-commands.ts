@@ -34,7 +34,8 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
 
   const asked = { ...(before && how === 'extend' ? extended(before, wanted) : wanted) }
   asked.createdAt = createdAtOf(tables, command, before)
-  const after = withProgress(tx, asked, before, replaces ?? before?.replaces)
+  const updated = withProgress(tx, asked, before, replaces ?? before?.replaces)
+  const after: StoredRequest = command.ignoresQuota ? { ...updated, isRestored: true } : updated
   const refusal = command.ignoresQuota ? undefined : quotaRefusal(tables, account?.quota ?? {}, before, after)
   if (refusal !== undefined) return { refusal }
 

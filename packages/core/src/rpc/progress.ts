@@ -7,6 +7,8 @@ export const PROGRESS_MAX = 200
 export const progressRequest = z
   .array(
     z.object({
+      /** Accounts take turns at reading blocks. */
+      account: z.string().optional(),
       cid: z.string(),
       mode: z.enum(PIN_MODES),
       isWrapped: z.literal(true).optional(),
@@ -24,6 +26,8 @@ export const progressReply = z
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
       sizing: z.enum(['running', 'done', 'impossible']).optional(),
+      /** How long it took to read all blocks. */
+      readMs: z.number().nonnegative().optional(),
     }),
   )
   .max(PROGRESS_MAX)

@@ -1,9 +1,11 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
 import { type AbortOptions, isEverywhere, type PeerId, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
+import { type Confirmations, isPadded } from './confirmations.ts'
 
 const TIMEOUT_MS = 5_000
 /** Most pins are done sooner, which saves them the log entry for `pinning`. */
@@ -17,9 +19,14 @@ const NOT_MEASURABLE =
 type Report = CommandOf<'report'>
 type Finding = Pick<Report, 'status' | 'size' | 'error' | 'releases'>
 
-interface Watched {
+export interface Pending {
   readonly request: StoredRequest
-  readonly hasByteQuota: boolean
+  readonly confirmations: Confirmations
+}
+
+interface Watched extends Pending {
+  /** Whether the size has yet to be checked against a quota. */
+  readonly checksQuota: boolean
   readonly answers: Map<PeerId, Progress>
 }
 
@@ -27,7 +34,7 @@ interface Watched {
 export async function observe(
   deps: AccountDeps,
   reporter: ProgressReporter,
-  requests: readonly StoredRequest[],
+  pending: readonly Pending[],
   options: AbortOptions,
 ): Promise<readonly Report[]> {
   const { self, state, store, peerSet, monitor } = deps
@@ -36,29 +43,20 @@ export async function observe(
   const live = peerSet.storagePeers().filter(isUp)
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
-  for (const request of requests) {
+  for (const { request, confirmations } of pending) {
     const pin = await state.get(targetOf(request).cid)
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
-    const hasByteQuota = store.find(request.account)?.quota.bytes !== undefined
+    const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     asked.push([
-      { request, hasByteQuota, answers: new Map() },
+      { request, confirmations, checksQuota, answers: new Map() },
       live.filter((peer) => isEverywhere(pin) || pin.allocations.includes(peer)),
     ])
   }
-  const needsSize = ({ request }: Watched) => !request.isSizeFinal
-  await ask(
-    deps,
-    reporter,
-    asked,
-    (watched) => (watched.hasByteQuota && needsSize(watched) ? 'bound' : undefined),
-    options,
-  )
+  await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
   const all = asked.map(([watched]) => watched)
-  const toSize = all.filter((watched) => isReplicated(watched) && needsSize(watched))
-  const sizing = toSize.map((watched): [Watched, PeerId[]] => [watched, holdersOf(watched).slice(0, 1)])
-  await ask(deps, reporter, sizing, ({ hasByteQuota }) => (hasByteQuota ? 'measured' : 'declared'), options)
-  for (const watched of all) findings.set(watched.request, findingOf(watched, deps.clock.now()))
+  const confirmed = await confirm(deps, reporter, all, options)
+  for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
       finding.status !== known.status ||
@@ -66,6 +64,45 @@ export async function observe(
       (!known.isSizeFinal && (finding.size ?? 0) > (known.size ?? 0))
     return isNew ? [{ type: 'report', account, id, replicationFactorMin, ...finding }] : []
   })
+}
+
+/** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
+function needsRead({ request, checksQuota }: Watched): boolean {
+  const { cid, mode, isSizeFinal } = request
+  if (mode === 'direct') return false
+  return checksQuota || (isPadded(request) ? !isRaw(cid) : !isSizeFinal && !isSizedByRoot(cid, -1))
+}
+
+/** Whether a request is replicated and may be sized now. */
+function admit(watched: Watched): boolean {
+  const { request, confirmations, answers } = watched
+  const isRead = needsRead(watched)
+  const begun = [...answers.values()].filter(({ status }) => status !== 'queued')
+  if (isRead && begun.length >= neededOf(watched)) confirmations.start(request.id)
+  if (isRead && isReplicated(watched)) return confirmations.admit(request.id)
+  confirmations.reading.delete(request.id)
+  return isReplicated(watched) && confirmations.isDue(request, undefined)
+}
+
+/** Sizes the replicated requests, and returns the final answers for those that are due. Until then, nothing shows. */
+async function confirm(
+  deps: AccountDeps,
+  reporter: ProgressReporter,
+  all: readonly Watched[],
+  options: AbortOptions,
+): Promise<ReadonlyMap<Watched, Progress>> {
+  const confirmed = new Map<Watched, Progress>()
+  const sizing = new Map<Watched, readonly [Watched, readonly PeerId[]]>()
+  for (const watched of all.filter(admit))
+    if (watched.request.isSizeFinal && !needsRead(watched)) confirmed.set(watched, { status: 'pinned' })
+    else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
+  await ask(deps, reporter, [...sizing.values()], (watched) => (needsRead(watched) ? 'measured' : 'declared'), options)
+  for (const [watched, [{ request, confirmations, answers }]] of sizing) {
+    const [answer] = answers.values()
+    if (answer?.sizing && answer.sizing !== 'running' && confirmations.isDue(request, answer.readMs))
+      confirmed.set(watched, answer)
+  }
+  return confirmed
 }
 
 /** Makes one call per peer. A peer that does not answer counts as unreachable. */
@@ -82,6 +119,7 @@ async function ask(
   )
   const call = async ([peer, own]: [PeerId, { watched: Watched }[]]) => {
     const questions = own.map(({ watched }) => ({
+      account: watched.request.account,
       cid: watched.request.cid,
       mode: watched.request.mode,
       isWrapped: watched.request.isWrapped,
@@ -96,7 +134,7 @@ async function ask(
       options.signal?.throwIfAborted()
       logger.debug('cannot get the progress of pins from a peer', { peer, err })
       // A peer that is up but slow has not confirmed its replica, and must not be taken for absent.
-      for (const { watched } of own) if (!watched.answers.has(peer)) watched.answers.set(peer, { status: 'queued' })
+      for (const { watched } of own) watched.answers.set(peer, { status: 'queued' })
     }
   }
   await Promise.all([...byPeer].map(call))
@@ -112,15 +150,14 @@ const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched):
 
 const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
 
-function findingOf(watched: Watched, now: number): Finding {
-  const { request, hasByteQuota } = watched
+function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
+  const { request, checksQuota } = watched
   const answers = [...watched.answers.values()]
-  const sizes = answers.flatMap(({ bytes }) => bytes ?? [])
+  const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
-  const sizing = answers.find((answer) => answer.sizing !== undefined)?.sizing
-  if (sizing === 'impossible' && hasByteQuota) return { status: 'failed', error: NOT_MEASURABLE, releases: true }
-  if (isReplicated(watched) && (request.isSizeFinal || (sizing !== undefined && sizing !== 'running')))
-    return { status: 'pinned', size }
+  if (confirmed?.sizing === 'impossible' && checksQuota)
+    return { status: 'failed', error: NOT_MEASURABLE, releases: true }
+  if (confirmed !== undefined) return { status: 'pinned', size }
   const failed = answers.filter(({ status }) => status === 'failed').length
   // The status stays `failed` through the retries, instead of changing with each attempt.
   if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))

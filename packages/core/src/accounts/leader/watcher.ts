@@ -1,11 +1,19 @@
-import { type Command, ownerNames, pendingRequests, type StoredRequest, subjectOfKey } from '@cluster/accounts'
+import {
+  type Command,
+  isPending,
+  ownerNames,
+  pendingRequests,
+  type StoredRequest,
+  subjectOfKey,
+} from '@cluster/accounts'
 import type { AbortOptions, RowWrite, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import { PROGRESS_MAX } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
-import { observe } from './observe.ts'
+import { Confirmations } from './confirmations.ts'
+import { observe, type Pending } from './observe.ts'
 
 /** Requests per account and round, if many accounts are waiting. */
 const SHARE_MIN = 10
@@ -21,6 +29,7 @@ const IDLE_MS = 1_000
 const UNUSED_MS = 3_600_000
 
 interface Turn {
+  readonly confirmations: Confirmations
   dueAt: number
   delayMs: number
   /** Where the sweep through the account's older requests goes on. */
@@ -72,14 +81,24 @@ export class RequestWatcher implements Startable {
     if (writes === undefined) this.#turns = undefined
     const turns = this.#turns
     if (turns !== undefined)
-      for (const { key } of writes ?? [])
-        if (subjectOfKey(key) === 'request') this.#wake(turns, key.split(' ')[1] ?? '')
+      for (const write of writes ?? []) if (subjectOfKey(write.key) === 'request') this.#onRequest(turns, write)
     if (this.#isAsleep) this.#loop.trigger()
   }
 
+  #onRequest(turns: Map<string, Turn>, { key, before, value }: RowWrite): void {
+    const account = key.split(' ')[1] ?? ''
+    this.#wake(turns, account)
+    const confirmations = turns.get(account)?.confirmations
+    if (before === undefined || confirmations === undefined || confirmations.isEmpty) return
+    // A later request can have the same ID, and must get its own padding.
+    const request: StoredRequest = JSON.parse(value ?? before)
+    if (value === undefined || !isPending(request)) confirmations.forget(request.id)
+  }
+
   #wake(turns: Map<string, Turn>, account: string): void {
-    const dueAt = this.#deps.clock.monotonic() + DELAY_MIN_MS
-    const turn = turns.get(account) ?? { dueAt, before: undefined, writes: 0 }
+    const { clock } = this.#deps
+    const dueAt = clock.monotonic() + DELAY_MIN_MS
+    const turn = turns.get(account) ?? { dueAt, before: undefined, writes: 0, confirmations: new Confirmations(clock) }
     turns.set(
       account,
       Object.assign(turn, { dueAt: Math.min(turn.dueAt, dueAt), delayMs: DELAY_MIN_MS, writes: turn.writes + 1 }),
@@ -120,7 +139,7 @@ export class RequestWatcher implements Startable {
 
   async #round(turns: Map<string, Turn>, due: readonly [string, Turn][], options: AbortOptions): Promise<void> {
     const deps = this.#deps
-    const requests: StoredRequest[] = []
+    const pending: Pending[] = []
     for (const [account, turn] of due) {
       const { writes } = turn
       const { pins } = deps.store.tables.usage(account)
@@ -128,22 +147,37 @@ export class RequestWatcher implements Startable {
       turn.pins = pins
       const own = await this.#pick(account, turn, share, options)
       if (own.length === 0 && turn.writes === writes) turns.delete(account)
-      requests.push(...own)
+      pending.push(...own.map((request) => ({ request, confirmations: turn.confirmations })))
       turn.dueAt = deps.clock.monotonic() + turn.delayMs
       turn.delayMs = Math.min(2 * turn.delayMs, DELAY_MAX_MS)
     }
-    const { retired = [], others = [] } = Object.groupBy(requests, ({ state }) =>
+    const { retired = [], others = [] } = Object.groupBy(pending, ({ request: { state } }) =>
       state === 'retired' ? state : 'others',
     )
-    const removals = retired.map(({ account, id }): Command => {
+    const removals = retired.map(({ request: { account, id } }): Command => {
       const operation = formatOperation(newOperation(deps, 'replace'))
       return { type: 'remove', account, id, ifRetired: true, operation }
     })
     await deps.store.commitAll([...removals, ...(await observe(deps, this.#reporter, others, options))], options)
   }
 
-  /** Half are the newest requests, which someone is probably waiting for. The others continue a sweep through all. */
+  /** Up to half are the requests that are being read, so that their results are collected however long a sweep takes. */
   async #pick(account: string, turn: Turn, share: number, options: AbortOptions): Promise<readonly StoredRequest[]> {
+    const { confirmations } = turn
+    confirmations.readingMax = Math.floor(share / 2)
+    const picked = new Map<string, StoredRequest>()
+    for (const id of confirmations.reading.values().take(confirmations.readingMax)) {
+      const request = this.#deps.store.tables.request(account, id)
+      if (request !== undefined && isPending(request)) picked.set(id, request)
+      else confirmations.forget(id)
+    }
+    for (const request of await this.#sweep(account, turn, share - picked.size, options))
+      picked.set(request.id, request)
+    return [...picked.values()]
+  }
+
+  /** Half are the newest requests, which someone is probably waiting for. The others continue a sweep through all. */
+  async #sweep(account: string, turn: Turn, share: number, options: AbortOptions): Promise<readonly StoredRequest[]> {
     const { rows } = this.#deps.store
     const limit = Math.floor(share / 2)
     const newest = await pendingRequests(rows, account, { limit, ...options })

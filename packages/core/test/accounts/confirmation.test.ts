@@ -1,0 +1,94 @@
+import type { StoredRequest } from '@cluster/accounts'
+import { ADMIN_ACCOUNT, pinOf } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { unlessAborted } from '@cluster/runtime'
+import { eventually, VirtualClock } from '@cluster/testkit'
+import * as dagPb from '@ipld/dag-pb'
+import { CID } from 'multiformats/cid'
+import { expect, it, vi } from 'vitest'
+import { Confirmations } from '../../src/accounts/leader/confirmations.ts'
+import { cidOf } from '../support/cids.ts'
+import type { FakeIpfs } from '../support/fake-ipfs.ts'
+import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+
+const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
+const cid = dagOf('shared')
+
+/** Blocks the reads of some CIDs until the returned function is called. */
+function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const read = ipfs.readBack.bind(ipfs)
+  vi.spyOn(ipfs, 'readBack').mockImplementation(async (pin, options) => {
+    if (cids.includes(pin.cid)) await unlessAborted(promise, options?.signal)
+    return read(pin, options)
+  })
+  return resolve
+}
+
+it('the padding starts when a request leaves the queue, and grows with the time to read its content', async () => {
+  const clock = new VirtualClock()
+  const confirmations = new Confirmations(clock)
+  const request = { id: 'a', account: 'alice', createdAt: clock.now() } as StoredRequest
+  await clock.advance(60_000)
+  confirmations.start('a')
+  await clock.advance(3_249)
+  confirmations.start('a')
+  expect(confirmations.isDue(request, 1_000)).toBe(false)
+  await clock.advance(1)
+  expect(confirmations.isDue(request, 1_000)).toBe(true)
+})
+
+it.each([{}, { bytes: 100 }])(
+  'a CID that another has pinned shows nothing until it is read and padded (quota %j)',
+  async (quota) => {
+    const { cluster, ipfs, internals } = await onePeer()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob', quota)]
+    await reaches(alice, (await alice.requests.create({ cid })).id, 'pinned')
+    internals.components.capacity.sizes.known.record(pinOf(cid), 10)
+    const release = blockReads(ipfs, [cid])
+    const isDue = vi.spyOn(Confirmations.prototype, 'isDue').mockReturnValue(false)
+    try {
+      const { id } = await bob.requests.create({ cid })
+      await reaches(bob, id, 'pinning')
+      release()
+      await eventually(() =>
+        expect(isDue).toHaveBeenNthCalledWith(2, expect.objectContaining({ id }), expect.any(Number)),
+      )
+      const { status, size } = await bob.requests.get(id)
+      expect([status, size]).toEqual(['pinning', undefined])
+      isDue.mockReturnValue(true)
+      await eventually(async () => expect(await bob.requests.get(id)).toMatchObject({ status: 'pinned', size: 10 }))
+    } finally {
+      isDue.mockRestore()
+    }
+  },
+)
+
+it("one account's long reads do not delay another's confirmation", async () => {
+  const { cluster, ipfs } = await onePeer()
+  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+  const large = Array.from({ length: 40 }, (_, n) => dagOf(`large ${n}`))
+  blockReads(ipfs, large)
+  await Promise.all(large.map((cid) => alice.requests.create({ cid })))
+  await eventually(async () => expect((await alice.requests.account()).usage.pinning).toBe(40))
+  await reaches(bob, (await bob.requests.create({ cid })).id, 'pinned')
+})
+
+it('a backlog is confirmed behind newer requests that are stuck', async () => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  const cids = Array.from({ length: 400 }, (_, n) => dagOf(`${n}`))
+  for (const stuck of cids.slice(300)) ipfs.stuck.add(stuck)
+  await Promise.all(cids.map((cid) => alice.requests.create({ cid })))
+  await eventually(async () => expect((await alice.requests.account()).usage.pinned).toBe(300), { timeoutMs: 20_000 })
+})
+
+it("an administrator's named pins and restores do not wait for a read", async () => {
+  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
+  const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })
+  blockReads(ipfs, [cid])
+  await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
+  await reaches(cluster.viewOf('alice', ALL), id, 'pinned')
+  const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
+  await reaches(admin, (await admin.requests.set({ cid, name: 'site' })).id, 'pinned')
+})
