@@ -23,7 +23,7 @@ export interface WriteDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
   readonly state: StateReader
-  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly history: History

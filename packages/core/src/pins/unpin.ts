@@ -4,11 +4,13 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  isClusterError,
   ownPinOf,
   type Pin,
   PinType,
   requestersOf,
   type WriteOptions,
+  withRequesters,
 } from '@cluster/interface'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
@@ -21,6 +23,7 @@ import type { WriteDeps } from './deps.ts'
 import { storedPin } from './pin.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
 import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
+import { assertWrappersPinned, wrapperOwners } from './shards/wrappers.ts'
 
 /** Timeout for reading a cluster DAG, after which it is considered lost. */
 const DAG_TIMEOUT_MS = 60_000
@@ -31,11 +34,17 @@ export async function unpinCid(deps: WriteDeps, cid: CidText, options: ChangeOpt
   const pin = await removablePin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
   logUnpinned(deps, pin, options)
-  return pin
+  const accounts = wrapperOwners(deps, cid)
+  return accounts.length === 0
+    ? pin
+    : withRequesters(pin, [...new Set([...requestersOf(pin), ...accounts])], ownPinOf(pin))
 }
 
 async function removablePin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
-  const pin = await storedPin(deps, cid, options)
+  const pin = await storedPin(deps, cid, options).catch((err: unknown) => {
+    const accounts = isClusterError(err, 'PIN_NOT_FOUND') ? wrapperOwners(deps, cid) : []
+    throw accounts.length === 0 ? err : new ClusterError('PIN_REQUESTED', { cid, accounts })
+  })
   if (requestersOf(pin).length === 0) return pin
   // The administrator's own pin may have been added a moment ago through another peer.
   await catchUp(deps, options)
@@ -93,6 +102,9 @@ export async function unpinParts(deps: WriteDeps, meta: Pin, options: UnpinOptio
   // the remaining shards.
   if (dag !== undefined && mayBeTopOnly(dag)) await pinAllNodes(deps, [dag], options)
   const own = await ownParts(deps, meta, options)
+  // If the content was added again, its new shards hold the blocks.
+  const isReplaced = (await deps.state.get(meta.cid))?.reference !== meta.reference
+  if (!isReplaced) await assertWrappersPinned(deps, [meta.cid, ...(own.isLost ? [] : own.cids)], options)
   if (own.isLost) await settleParts(deps, [own.reference], { ...options, rootsNeed: async () => new Set() })
   else await settleParts(deps, own.cids, { ...options, rootsNeed: () => partsOfRoots(deps, options, meta) })
 }

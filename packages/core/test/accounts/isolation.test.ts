@@ -6,6 +6,7 @@ import {
   IpfsPinStatus,
   PinType,
   pinOf,
+  requestersOf,
   TrackerStatus,
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
@@ -83,14 +84,19 @@ describe('an account cannot tell that another has pinned a CID', () => {
     const root = await addSharded(cluster)
     const sharded = await flat(cluster.pins(PinType.all))
     const cid = sharded.find((pin) => pin.type === PinType[type])?.cid ?? ''
+    const wrapper = targetOf({ cid, mode: 'recursive', isWrapped: true }).cid
+    ipfs.stuck.add(wrapper)
     const [request, other] = [await bob.requests.create({ cid }), await bob.requests.create({ cid: fresh })]
     expect(request).toEqual({ ...other, cid, id: request.id, createdAt: request.createdAt })
     await bob.unpin(fresh)
+    const requested = { code: 'PIN_REQUESTED', data: { cid, accounts: ['bob'] } }
+    await expect(cluster.unpin(root), 'while the shards are the only source').rejects.toMatchObject(requested)
+    ipfs.release(wrapper)
     await reaches(bob, request.id, 'pinned')
     expect(await flat(cluster.pins(PinType.all & ~PinType.data))).toMatchObject(sharded)
 
-    await cluster.unpin(root)
-    const wrapper = targetOf({ ...request, isWrapped: true }).cid
+    expect(requestersOf(await cluster.unpin(root))).toEqual(cid === root ? ['bob'] : [])
+    await expect(cluster.unpin(cid)).rejects.toMatchObject(requested)
     await eventually(() => expect([...ipfs.pinned.keys()]).toEqual([wrapper]))
     expect(await addSharded(cluster)).toBe(root)
     await bob.unpin(cid)
