@@ -1,3 +1,4 @@
+import { targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   type CidText,
@@ -20,9 +21,10 @@ export interface UploadsDeps {
 export const untilPinned =
   ({ state, changes, consensus }: UploadsDeps, isAwaited: (pin: Pin) => boolean) =>
   async (cid: CidText, { signal }: { signal: AbortSignal }): Promise<void> => {
+    const wrapper = targetOf({ cid, mode: 'recursive', isWrapped: true }).cid
     const isPinned = async () => {
-      const pin = await state.get(cid)
-      return pin !== undefined && isAwaited(pin)
+      const pins = await Promise.all([state.get(cid), state.get(wrapper)])
+      return pins.some((pin) => pin !== undefined && isAwaited(pin))
     }
     const since = consensus.stateAge().appliedIndex
     if (await isPinned()) return
