@@ -19,7 +19,7 @@ import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { HOLDINGS } from '../tracker/holders.ts'
-import { hasAllBlocks } from '../tracker/root-checks.ts'
+import { hasContentToHandOver } from '../tracker/root-checks.ts'
 import type { Services } from './services.ts'
 
 export interface LocalPeerDeps {
@@ -83,7 +83,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     },
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
-      return pin !== undefined && hasAllBlocks(ipfs, pin, options)
+      return pin !== undefined && hasContentToHandOver(ipfs, pin, options)
     },
     async holdings(cids, options) {
       const holdings = await encodeHoldings((cid) => tracker.holding(cid, options), cids)

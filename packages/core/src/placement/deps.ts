@@ -49,7 +49,7 @@ export interface MoveDeps extends AllocationDeps {
   readonly replicas: ReplicaObserver
   /** Whether a recursive pin also stands for a direct one. */
   readonly needsRoot: (pin: Pin) => boolean
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'repoStat'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }
 

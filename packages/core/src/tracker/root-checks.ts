@@ -4,6 +4,7 @@ import {
   type IpfsConnector,
   IpfsPinStatus,
   isClusterError,
+  ownPinOf,
   type Pin,
 } from '@cluster/interface'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
@@ -43,6 +44,17 @@ export async function hasAllBlocks(
   if (!(await hasRoot(ipfs, pin.cid, options))) return false
   const read = await ipfs.readBack?.(pin, { ...options, isWhole: true })
   return read === undefined || read.bad === 0
+}
+
+/** Whether a departing peer has anything to hand over: all blocks, or the root of a direct pin that became recursive. */
+export async function hasContentToHandOver(
+  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid'>,
+  pin: Pin,
+  options: AbortOptions,
+): Promise<boolean> {
+  if (await hasAllBlocks(ipfs, pin, options)) return true
+  if (ownPinOf(pin)?.maxDepth !== -1) return false
+  return (await ipfs.pinLsCid({ cid: pin.cid, maxDepth: 0 }, options)) === IpfsPinStatus.direct
 }
 
 export interface RootChecksDeps {

@@ -1,4 +1,4 @@
-import { ClusterError, IpfsPinStatus } from '@cluster/interface'
+import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
@@ -130,4 +130,17 @@ it('assumes that a root is needed if the requests cannot be read', async () => {
     throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why: 'wrong checksum' })
   })
   expect(needsRoot(pin)).toBe(true)
+})
+
+it("the only root of an administrator's direct pin is still at risk after the pin became recursive", async () => {
+  const peers = await LibraryPeer.three()
+  const [{ id, ipfs, running }] = peers
+  for (const peer of peers) loseChildren(peer.ipfs)
+  ipfs.blocks.set(cid, Uint8Array.of(1))
+  const placed = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [id] }
+  await running.cluster.pin(pinOf(cid, { ...placed, mode: 'direct' }))
+  await eventually(() => ipfs.pinned.has(cid))
+  await running.cluster.pin(pinOf(cid, placed))
+  await eventually(async () => (await running.cluster.status(cid)).peerMap.get(id)?.status === TrackerStatus.pinError)
+  for (const peer of peers) expect((await peer.running.cluster.peerCheck(id)).wipe.pins.count).toBe(1)
 })

@@ -3,7 +3,7 @@ import { within } from '@cluster/runtime'
 import { isCovered } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
-import { hasAllBlocks, hasRoot } from '../../tracker/root-checks.ts'
+import { hasContentToHandOver, hasRoot } from '../../tracker/root-checks.ts'
 import type { MoveDeps } from '../deps.ts'
 
 const CONCURRENCY = 8
@@ -77,7 +77,8 @@ export class UnreportedContent {
     const isRootNeeded = deps.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
     const needsAll = kind === 'current' && !isAwaited(observed, peer) && !isRootNeeded
     const call = async (to: AbortOptions) => {
-      if (peer === deps.self) return needsAll ? hasAllBlocks(deps.ipfs, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+      if (peer === deps.self)
+        return needsAll ? hasContentToHandOver(deps.ipfs, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
       return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
     }
