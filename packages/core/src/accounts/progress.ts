@@ -49,9 +49,19 @@ export class ProgressReporter {
     }
     if (size === 'bound') return { status, bytes: declared }
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
+    if (isDeclared && declared === undefined) return { status, ...(await this.#checkRoot(question, options)) }
     if (isDeclared || ipfs.readBack === undefined) return { status, bytes: declared, sizing: 'done' }
     const measured = this.#measurements.poll(account, cid)
     return { ...measured, status, bytes: larger(declared, measured.bytes) }
+  }
+
+  /** A root that gave no size may be lost. It is then repaired before the request is confirmed. */
+  async #checkRoot(question: ProgressQuestion, options: AbortOptions): Promise<Pick<Progress, 'bytes' | 'sizing'>> {
+    const { ipfs, tracker } = this.#deps
+    const read = await ipfs.readBack?.({ cid: question.cid, maxDepth: 0 }, options)
+    if (!read?.bad) return { bytes: read?.bytes, sizing: 'done' }
+    await tracker.repair(targetOf(question).cid)
+    return { sizing: 'running' }
   }
 
   /** If IPFS cannot tell, the tracker's status already says so. */

@@ -92,3 +92,13 @@ it("an administrator's named pins and restores do not wait for a read", async ()
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   await reaches(admin, (await admin.requests.set({ cid, name: 'site' })).id, 'pinned')
 })
+
+it('a request is not confirmed by a pin whose only block is lost', async () => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  const block = cidOf('lost')
+  await cluster.pin(pinOf(block))
+  await eventually(() => ipfs.pinned.has(block))
+  ipfs.lost.add(block)
+  await reaches(alice, (await alice.requests.create({ cid: block })).id, 'failed')
+})

@@ -53,7 +53,8 @@ it('a pin that turns out too large fails with that reason and is released, whate
 })
 
 it('a direct pin survives when the whole DAG is too large', async () => {
-  const { cluster } = await onePeer()
+  const { cluster, ipfs } = await onePeer()
+  ipfs.blocks.set(a, Uint8Array.of(1))
   const alice = await account(cluster, 'alice', { bytes: 5 })
   await alice.pin(pinOf(a, { mode: 'direct' }))
   await cluster.viewOf('alice', ['pin']).pin(pinOf(a))
