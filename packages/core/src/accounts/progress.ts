@@ -5,6 +5,8 @@ import type { Progress, ProgressQuestion } from '../rpc/progress.ts'
 import type { AccountDeps } from './deps.ts'
 import { Measurements } from './measurements.ts'
 
+const SMALL_BYTES = 4 << 20
+
 const STATUSES: ReadonlyMap<TrackerStatus, Progress['status']> = new Map([
   [TrackerStatus.pinned, 'pinned'],
   [TrackerStatus.pinning, 'pinning'],
@@ -14,15 +16,18 @@ const STATUSES: ReadonlyMap<TrackerStatus, Progress['status']> = new Map([
 /** Answers the leader's questions about this peer's replicas. */
 export class ProgressReporter {
   readonly #deps: AccountDeps
-  readonly #measurements: Measurements
+  /** Separate, so that a small pin never waits for large ones to be read. */
+  readonly #small: Measurements
+  readonly #large: Measurements
 
   constructor(deps: AccountDeps) {
     this.#deps = deps
-    this.#measurements = new Measurements(deps)
+    this.#small = new Measurements(deps)
+    this.#large = new Measurements(deps)
   }
 
-  stop(): Promise<void> {
-    return this.#measurements.stop()
+  async stop(): Promise<void> {
+    await Promise.all([this.#small.stop(), this.#large.stop()])
   }
 
   report(questions: readonly ProgressQuestion[], options: AbortOptions): Promise<readonly Progress[]> {
@@ -51,7 +56,7 @@ export class ProgressReporter {
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
     if (isDeclared && declared === undefined) return { status, ...(await this.#checkRoot(question, options)) }
     if (isDeclared || ipfs.readBack === undefined) return { status, bytes: declared, sizing: 'done' }
-    const measured = this.#measurements.poll(account, cid)
+    const measured = (declared !== undefined && declared <= SMALL_BYTES ? this.#small : this.#large).poll(account, cid)
     return { ...measured, status, bytes: larger(declared, measured.bytes) }
   }
 

@@ -64,13 +64,16 @@ it.each([{}, { bytes: 100 }])(
   },
 )
 
-it("one account's long reads do not delay another's confirmation", async () => {
+it("one account's long reads delay neither another account nor its own small pins", async () => {
   const { cluster, ipfs } = await onePeer()
   const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
   const large = Array.from({ length: 40 }, (_, n) => dagOf(`large ${n}`))
   blockReads(ipfs, large)
   await Promise.all(large.map((cid) => alice.requests.create({ cid })))
   await eventually(async () => expect((await alice.requests.account()).usage.pinning).toBe(40))
+  const small = dagOf('small')
+  ipfs.blocks.set(small, dagPb.encode({ Links: [] }))
+  await reaches(alice, (await alice.requests.create({ cid: small })).id, 'pinned')
   await reaches(bob, (await bob.requests.create({ cid })).id, 'pinned')
 })
 
