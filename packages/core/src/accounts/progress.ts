@@ -1,5 +1,13 @@
 import { targetOf } from '@cluster/accounts'
-import { type AbortOptions, IpfsPinStatus, type Pin, pinOf, TrackerStatus } from '@cluster/interface'
+import {
+  type AbortOptions,
+  depthOfMode,
+  IpfsPinStatus,
+  isClusterError,
+  type Pin,
+  pinOf,
+  TrackerStatus,
+} from '@cluster/interface'
 import { isSizedByRoot, sizeFromRoot } from '../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../rpc/progress.ts'
 import type { AccountDeps } from './deps.ts'
@@ -46,6 +54,9 @@ export class ProgressReporter {
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     if (size === undefined || status === 'queued') return { status }
+    const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
+    if (status === 'pinned' && size !== 'bound' && (isDeclared || ipfs.readBack === undefined))
+      return { status, ...(await this.#sizeByRoot(question, options)) }
     const declared = await this.#declared(pinOf(question.cid, { mode: question.mode }), options)
     if (status !== 'pinned') {
       const { operation } = question.mode === 'recursive' ? await tracker.explain(cid) : {}
@@ -53,18 +64,23 @@ export class ProgressReporter {
       return { status, bytes: larger(declared, operation?.slot === 'local' ? undefined : operation?.bytes) }
     }
     if (size === 'bound') return { status, bytes: declared }
-    const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
-    if (isDeclared && declared === undefined) return { status, ...(await this.#checkRoot(question, options)) }
-    if (isDeclared || ipfs.readBack === undefined) return { status, bytes: declared, sizing: 'done' }
     const measured = (declared !== undefined && declared <= SMALL_BYTES ? this.#small : this.#large).poll(account, cid)
     return { ...measured, status, bytes: larger(declared, measured.bytes) }
   }
 
-  /** A root that gave no size may be lost. It is then repaired before the request is confirmed. */
-  async #checkRoot(question: ProgressQuestion, options: AbortOptions): Promise<Pick<Progress, 'bytes' | 'sizing'>> {
+  /** A lost root is repaired before the request is confirmed. */
+  async #sizeByRoot(question: ProgressQuestion, options: AbortOptions): Promise<Pick<Progress, 'bytes' | 'sizing'>> {
     const { ipfs, tracker } = this.#deps
-    const read = await ipfs.readBack?.({ cid: question.cid, maxDepth: 0 }, options)
-    if (!read?.bad) return { bytes: read?.bytes, sizing: 'done' }
+    const { cid, mode, size } = question
+    try {
+      const root = await ipfs.blockGet(cid, { ...options, isOffline: true })
+      return { bytes: sizeFromRoot(cid, depthOfMode(mode), root), sizing: 'done' }
+    } catch (err) {
+      // A failed call says nothing about the pin, so only a quota has to wait for the size.
+      if (!isClusterError(err, 'CONTENT_NOT_HERE')) return { sizing: size === 'declared' ? 'done' : 'running' }
+    }
+    const read = await ipfs.readBack?.({ cid, maxDepth: 0 }, options).catch(() => undefined)
+    if (read?.bad === 0) return { bytes: read.bytes, sizing: 'done' }
     await tracker.repair(targetOf(question).cid)
     return { sizing: 'running' }
   }

@@ -89,6 +89,7 @@ it('a backlog is confirmed behind newer requests that are stuck', async () => {
 it("an administrator's named pins and restores do not wait for a read", async () => {
   const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
   const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })
+  ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
   blockReads(ipfs, [cid])
   await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
   await reaches(cluster.viewOf('alice', ALL), id, 'pinned')

@@ -96,7 +96,13 @@ async function confirm(
   for (const watched of all.filter(admit))
     if (watched.request.isSizeFinal && !needsRead(watched)) confirmed.set(watched, { status: 'pinned' })
     else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
-  await ask(deps, reporter, [...sizing.values()], (watched) => (needsRead(watched) ? 'measured' : 'declared'), options)
+  await ask(
+    deps,
+    reporter,
+    [...sizing.values()],
+    (watched) => (watched.checksQuota || needsRead(watched) ? 'measured' : 'declared'),
+    options,
+  )
   for (const [watched, [{ request, confirmations, answers }]] of sizing) {
     const [answer] = answers.values()
     if (answer?.sizing && answer.sizing !== 'running' && confirmations.isDue(request, answer.readMs))
