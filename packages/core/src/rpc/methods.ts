@@ -243,6 +243,7 @@ export const peerMethods = defineMethods({
   }),
   /**
    * Returns whether the peer's IPFS node stores all blocks of a pin from the pinset, even if IPFS has not pinned them.
+   * The pinned root of a direct pin that became recursive counts too.
    */
   'PinTracker.StoresWhole': unary({
     ...small,
