@@ -25,7 +25,7 @@ export {
 export { type BlockKey, cidOfKey, keyOf } from './block-key.ts'
 export { configValue } from './config-value.ts'
 export { hasKnownHash, isDataOf, multihashOf } from './hashes.ts'
-export { linksOf, splitForDecoding } from './links.ts'
+export { isUndecodable, linksOf, splitForDecoding } from './links.ts'
 export { plainPath, rootOf } from './path.ts'
 export { readBack } from './read-back.ts'
 export { type Walk, walkDag } from './walk.ts'

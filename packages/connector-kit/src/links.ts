@@ -40,6 +40,10 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   }
 }
 
+/** Whether an error message is from `linksOf`. Retrying cannot help then. */
+export const isUndecodable = (message: string): boolean =>
+  /block \w+ (cannot be decoded|has the unknown codec)/.test(message)
+
 /**
  * Large directory blocks are decoded in slices of this size. Decoding one slice occupies the event loop for about 3 ms.
  */

@@ -1,4 +1,5 @@
 import { targetOf } from '@cluster/accounts'
+import { isUndecodable } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   depthOfMode,
@@ -50,7 +51,10 @@ export class ProgressReporter {
     // This peer has not applied the request yet.
     if (stored === undefined || (mode === 'recursive' && stored.maxDepth >= 0)) return { status: 'queued' }
     const pin = pinOf(cid, { mode })
-    const tracked = STATUSES.get((await tracker.status(cid, options)).status) ?? 'queued'
+    const info = await tracker.status(cid, options)
+    const tracked = STATUSES.get(info.status) ?? 'queued'
+    if (tracked === 'failed' && mode === 'recursive' && isUndecodable(info.error))
+      return { status: tracked, isUndecodable: true }
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     if (size === undefined || status === 'queued') return { status }

@@ -23,6 +23,8 @@ export const progressReply = z
   .array(
     z.object({
       status: z.enum(['queued', 'pinning', 'pinned', 'failed']),
+      /** The pin has failed for good: this IPFS node cannot follow the links of a block. */
+      isUndecodable: z.boolean().optional(),
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
       sizing: z.enum(['running', 'done', 'impossible']).optional(),

@@ -1,4 +1,5 @@
 import type { StoredRequest } from '@cluster/accounts'
+import { linksOf } from '@cluster/connector-kit'
 import { ADMIN_ACCOUNT, pinOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
@@ -9,7 +10,7 @@ import { expect, it, vi } from 'vitest'
 import { Confirmations } from '../../src/accounts/leader/confirmations.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
-import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
 const cid = dagOf('shared')
@@ -106,3 +107,16 @@ it('a request is not confirmed by a pin whose only block is lost', async () => {
   ipfs.lost.add(block)
   await reaches(alice, (await alice.requests.create({ cid: block })).id, 'failed')
 })
+
+it.each([dagPb.code, 0x78])(
+  'undecodable content with codec %i is released, so that it cannot block garbage collection',
+  async (code) => {
+    const { cluster, ipfs } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    const invalid = CID.createV1(code, parseCid(cid).multihash)
+    vi.spyOn(ipfs, 'pin').mockImplementation(async () => void linksOf(invalid, Buffer.from('invalid')))
+    const { id } = await alice.requests.create({ cid: invalid.toString() })
+    await eventually(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
+    expect([await cidsOf(cluster), (await cluster.repoGc())[0]?.error]).toEqual([[], ''])
+  },
+)

@@ -15,6 +15,7 @@ const PINNING_AFTER_MS = 1_000
 const NOT_FETCHED = 'the content could not be fetched or stored; the cluster keeps retrying'
 const NOT_MEASURABLE =
   'the size of the content cannot be checked against the quota: its codec or hash function is not supported'
+const NOT_DECODABLE = 'the content cannot be pinned recursively: a block is invalid, or its codec is not supported'
 
 type Report = CommandOf<'report'>
 type Finding = Pick<Report, 'status' | 'size' | 'error' | 'releases'>
@@ -27,6 +28,8 @@ export interface Pending {
 interface Watched extends Pending {
   /** Whether the size has yet to be checked against a quota. */
   readonly checksQuota: boolean
+  /** Including those that are down. */
+  readonly allocated: readonly PeerId[]
   readonly answers: Map<PeerId, Progress>
 }
 
@@ -48,9 +51,10 @@ export async function observe(
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
+    const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, confirmations, checksQuota, answers: new Map() },
-      live.filter((peer) => isEverywhere(pin) || pin.allocations.includes(peer)),
+      { request, confirmations, checksQuota, allocated, answers: new Map() },
+      live.filter((peer) => allocated.includes(peer)),
     ])
   }
   await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
@@ -156,6 +160,10 @@ const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched):
 
 const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
 
+/** Such a pin would block garbage collection forever. A restored request is left for the administrator to decide. */
+const isUndecodable = ({ request, allocated, answers }: Watched): boolean =>
+  !request.isRestored && allocated.length > 0 && allocated.every((peer) => answers.get(peer)?.isUndecodable)
+
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
   const { request, checksQuota } = watched
   const answers = [...watched.answers.values()]
@@ -164,6 +172,7 @@ function findingOf(watched: Watched, confirmed: Progress | undefined, now: numbe
   if (confirmed?.sizing === 'impossible' && checksQuota)
     return { status: 'failed', error: NOT_MEASURABLE, releases: true }
   if (confirmed !== undefined) return { status: 'pinned', size }
+  if (isUndecodable(watched)) return { status: 'failed', error: NOT_DECODABLE, releases: true }
   const failed = answers.filter(({ status }) => status === 'failed').length
   // The status stays `failed` through the retries, instead of changing with each attempt.
   if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))
