@@ -120,3 +120,14 @@ it.each([dagPb.code, 0x78])(
     expect([await cidsOf(cluster), (await cluster.repoGc())[0]?.error]).toEqual([[], ''])
   },
 )
+
+it('undecodable content that another IPFS node has pinned before is not released', async () => {
+  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
+  const alice = await account(old.cluster, 'alice')
+  const { id } = await alice.requests.create({ cid })
+  await reaches(alice, id, 'pinned')
+  vi.spyOn(ipfs, 'pin').mockImplementation(async () => void linksOf(parseCid(cid), Buffer.from('invalid')))
+  await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
+  await reaches(cluster.viewOf('alice', ALL), id, 'failed')
+  expect(await cidsOf(cluster)).toEqual([cid])
+})

@@ -160,9 +160,9 @@ const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched):
 
 const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
 
-/** Such a pin would block garbage collection forever. A restored request is left for the administrator to decide. */
+/** Such a pin would block garbage collection forever. But if it was pinned once, another node may still hold it. */
 const isUndecodable = ({ request, allocated, answers }: Watched): boolean =>
-  !request.isRestored && allocated.length > 0 && allocated.every((peer) => answers.get(peer)?.isUndecodable)
+  !request.isSizeFinal && allocated.length > 0 && allocated.every((peer) => answers.get(peer)?.isUndecodable)
 
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
   const { request, checksQuota } = watched
