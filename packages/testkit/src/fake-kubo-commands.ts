@@ -252,8 +252,9 @@ export class FakeKuboCommands {
 
   *#blockGetOffline(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
-    if (repo.everythingExists && !contents.has(arg)) throw new Error('this fake only pretends to have blocks')
     const data = repo.local(parse(arg))
+    if (data === undefined && repo.everythingExists && !contents.has(arg))
+      throw new Error('this fake only pretends to have blocks')
     if (data === undefined) throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
     yield data
   }
