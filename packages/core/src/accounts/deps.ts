@@ -17,7 +17,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly placement: Pick<Placement, 'bestCandidates'>
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>
   readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly credentials: CredentialPolicy

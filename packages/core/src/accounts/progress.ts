@@ -58,6 +58,8 @@ export class ProgressReporter {
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     if (size === undefined || status === 'queued') return { status }
+    // Reading a corrupt root would keep it in Kubo's cache, and Kubo does not overwrite a cached block.
+    if (status !== 'pinned' && tracker.isRepairing(cid)) return { status }
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
     if (status === 'pinned' && size !== 'bound' && (isDeclared || ipfs.readBack === undefined))
       return { status, ...(await this.#sizeByRoot(question, options)) }

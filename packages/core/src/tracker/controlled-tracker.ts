@@ -8,6 +8,7 @@ export interface ControlledTracker extends PinTracker {
   work(): Promise<PeerWork>
   explain(cid: string): Promise<TrackerExplanation>
   repair(cid: string): Promise<void>
+  isRepairing(cid: string): boolean
   holding(cid: string, options: AbortOptions): Promise<Holding>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
   pinLocalContent(options: AbortOptions): Promise<void>

@@ -229,6 +229,10 @@ export class StatePinTracker implements PinTracker, Startable {
     return explain(operation, { queued, outage, paused: this.#workers.paused, ledger, clock, cid })
   }
 
+  isRepairing(cid: CidText): boolean {
+    return this.#operations.get(cid)?.isDamaged === true
+  }
+
   /**
    * Pauses pinning for garbage collection, until the returned function is called. With `untilIdle`, it resolves only
    * when no pin is running.

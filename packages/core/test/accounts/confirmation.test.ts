@@ -131,3 +131,13 @@ it('undecodable content that another IPFS node has pinned before is not released
   await reaches(cluster.viewOf('alice', ALL), id, 'failed')
   expect(await cidsOf(cluster)).toEqual([cid])
 })
+
+it('the root is not read for a quota while it is being repaired', async () => {
+  const { cluster, ipfs, internals } = await onePeer()
+  const alice = await account(cluster, 'alice', { bytes: 100 })
+  ipfs.blocks.set(cid, dagPb.encode({ Data: Uint8Array.of(1), Links: [] }))
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'corrupt' })
+  await reaches(alice, (await alice.requests.create({ cid })).id, 'failed')
+  const answers = await internals.services.accounts.progress.report([{ cid, mode: 'recursive', size: 'bound' }], {})
+  expect(answers).toEqual([{ status: expect.any(String) }])
+})
