@@ -23,7 +23,7 @@ import type { WriteDeps } from './deps.ts'
 import { storedPin } from './pin.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
 import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
-import { assertWrappersPinned, wrapperOwners } from './shards/wrappers.ts'
+import { assertWrappersPinned, hasRequests, wrapperOwners } from './shards/wrappers.ts'
 
 /** Timeout for reading a cluster DAG, after which it is considered lost. */
 const DAG_TIMEOUT_MS = 60_000
@@ -102,11 +102,23 @@ export async function unpinParts(deps: WriteDeps, meta: Pin, options: UnpinOptio
   // the remaining shards.
   if (dag !== undefined && mayBeTopOnly(dag)) await pinAllNodes(deps, [dag], options)
   const own = await ownParts(deps, meta, options)
-  // If the content was added again, its new shards hold the blocks.
+  // An add that replaces these parts has already called `assertReplaceable`.
   const isReplaced = (await deps.state.get(meta.cid))?.reference !== meta.reference
   if (!isReplaced) await assertWrappersPinned(deps, [meta.cid, ...(own.isLost ? [] : own.cids)], options)
   if (own.isLost) await settleParts(deps, [own.reference], { ...options, rootsNeed: async () => new Set() })
   else await settleParts(deps, own.cids, { ...options, rootsNeed: () => partsOfRoots(deps, options, meta) })
+}
+
+/** Throws PIN_REQUESTED if a pending request needs a part of `meta` that is not among the `kept` ones of a new add. */
+export async function assertReplaceable(
+  deps: WriteDeps,
+  meta: Pin,
+  kept: ReadonlySet<CidText>,
+  options: AbortOptions,
+): Promise<void> {
+  if (!hasRequests(deps)) return
+  const own = await ownParts(deps, meta, options)
+  await assertWrappersPinned(deps, own.isLost ? [] : own.cids.filter((cid) => !kept.has(cid)), options)
 }
 
 /**

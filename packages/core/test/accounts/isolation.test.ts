@@ -19,11 +19,11 @@ import { account, cidsOf, flat, once, onePeer, reaches } from './support.ts'
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 
-async function addSharded(cluster: ClusterApi): Promise<string> {
+async function addSharded(cluster: ClusterApi, shardSize = 1_000_000n): Promise<string> {
   async function* file() {
     yield { type: 'file', path: 'file', content: once(new Uint8Array(600_000)) } as const
   }
-  const added = await Array.fromAsync(cluster.add(file(), addOptions({ shard: true })))
+  const added = await Array.fromAsync(cluster.add(file(), addOptions({ shard: true, shardSize })))
   return added.findLast(({ name }) => name === 'file')?.cid ?? ''
 }
 
@@ -91,6 +91,7 @@ describe('an account cannot tell that another has pinned a CID', () => {
     await bob.unpin(fresh)
     const requested = { code: 'PIN_REQUESTED', data: { cid, accounts: ['bob'] } }
     await expect(cluster.unpin(root), 'while the shards are the only source').rejects.toMatchObject(requested)
+    if (cid !== root) await expect(addSharded(cluster, 300_000n), 'in other shards').rejects.toMatchObject(requested)
     ipfs.release(wrapper)
     await reaches(bob, request.id, 'pinned')
     expect(await flat(cluster.pins(PinType.all & ~PinType.data))).toMatchObject(sharded)

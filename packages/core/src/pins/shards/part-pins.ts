@@ -4,7 +4,7 @@ import { needsOf, withNeeds } from '@cluster/pinset'
 import { catchUp, readModifyWrite } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
-import { unpinParts } from '../unpin.ts'
+import { assertReplaceable, unpinParts } from '../unpin.ts'
 import { assertCanShard, beginAdd, changePart, type PartChange } from './part-changes.ts'
 
 /**
@@ -41,6 +41,8 @@ export class PartPins {
   /** Pins the root and ends the add. If the same content was added before, its old shards are unpinned. */
   async finish(root: Pin, options: AbortOptions): Promise<void> {
     const deps = this.#deps
+    const stored = await deps.state.get(root.cid)
+    if (stored?.type === PinType.meta) await assertReplaceable(deps, stored, new Set(this.cids), options)
     const former = await this.#pinRoot(root, options)
     await this.release(root, options)
     this.end()

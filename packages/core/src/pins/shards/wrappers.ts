@@ -3,6 +3,9 @@ import { type AbortOptions, type CidText, ClusterError, PIN_MODES } from '@clust
 import { catchUp } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 
+export const hasRequests = ({ consensus: { accountLog } }: WriteDeps): boolean =>
+  accountLog !== undefined && new Tables(accountLog.rows).isInUse
+
 /** The accounts that hold a CID through a wrapper, sorted. */
 export function wrapperOwners({ consensus: { accountLog } }: WriteDeps, cid: CidText): string[] {
   const tables = accountLog && new Tables(accountLog.rows)
