@@ -111,7 +111,8 @@ function createdAtOf(tables: Tables, { request, how }: CommandOf<'put'>, before:
   // Setting a name to an older version makes that version the newest.
   const isRollback =
     keep !== undefined && how !== 'restore' && tables.named(account, name).versions[0] !== before?.createdAt
-  if (before !== undefined && !isRollback) return before.createdAt
+  // Repeating a released request starts over.
+  if (before !== undefined && !isRollback && (how === 'restore' || isHolding(before))) return before.createdAt
   const { latest } = tables.usage(account)
   let free = Math.min(Math.max(createdAt, latest + 1), TIME_MAX)
   while (free <= latest && tables.requestAt(account, free) !== undefined) free--

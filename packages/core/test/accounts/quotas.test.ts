@@ -1,4 +1,4 @@
-import { type AccountView, type AddOptions, pinOf } from '@cluster/interface'
+import { type AccountView, type AddOptions, pinOf, TrackerStatus } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
@@ -60,6 +60,28 @@ it('a direct pin survives when the whole DAG is too large', async () => {
   await cluster.viewOf('alice', ['pin']).pin(pinOf(a))
   await eventually(async () => expect((await alice.requests.account()).usage).toMatchObject({ pinned: 1, failed: 1 }))
   expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
+})
+
+it('the status of a CID follows the mode that was asked for after a release, and is pinned only if both modes are', async () => {
+  const { cluster, ipfs } = await onePeer()
+  ipfs.blocks.set(a, Uint8Array.of(1))
+  const alice = await account(cluster, 'alice', { bytes: 5 })
+  const pins = async (mode: 'direct' | 'recursive', status: TrackerStatus, min = -1) => {
+    const statuses = async () =>
+      [await alice.status(a), ...(await flat(alice.statusAll(0)))].map(
+        ({ peerMap }) => [...peerMap.values()][0]?.status,
+      )
+    await alice.pin(pinOf(a, { mode, replicationFactorMin: min, replicationFactorMax: min }))
+    await eventually(async () => expect(await statuses()).toEqual([status, status]))
+  }
+  await pins('recursive', TrackerStatus.pinError)
+  await pins('direct', TrackerStatus.pinned, 1)
+  await pins('recursive', TrackerStatus.pinError)
+  await cluster.accounts.setQuota('alice', { bytes: 100 })
+  await pins('recursive', TrackerStatus.pinned)
+  ipfs.hung = true
+  await pins('direct', TrackerStatus.pinQueued)
+  ipfs.heal()
 })
 
 it('uploading the same content again needs no further pin', async () => {

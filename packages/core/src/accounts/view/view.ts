@@ -123,11 +123,13 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
     },
     async status(cid, options = {}) {
       await requests.begin(['read'], options)
-      return statusOfRequest(deps.self, cid, await requests.shownFor(cid, options))
+      return statusOfRequest(deps.self, cid, requests.unconfirmed(cid) ?? (await requests.shownFor(cid, options)))
     },
     async *statusAll(filter, options = {}) {
       for await (const chunk of listed(options)) {
-        const matching = chunk.filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
+        const matching = chunk
+          .map((shown) => requests.unconfirmed(shown.cid) ?? shown)
+          .filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
         if (matching.length > 0) yield matching.map((request) => statusOfRequest(deps.self, request.cid, request))
       }
     },
