@@ -44,8 +44,7 @@ export class ProgressReporter {
   }
 
   async #answer(question: ProgressQuestion, options: AbortOptions): Promise<Progress> {
-    const { state, tracker, ipfs } = this.#deps
-    const { account = '', size } = question
+    const { state, tracker } = this.#deps
     const { cid, mode } = targetOf(question)
     const stored = await state.get(cid)
     // This peer has not applied the request yet.
@@ -57,7 +56,13 @@ export class ProgressReporter {
       return { status: tracked, isUndecodable: true }
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
-    if (size === undefined || status === 'queued') return { status }
+    return question.size === undefined || status === 'queued' ? { status } : this.#withSize(question, status, options)
+  }
+
+  async #withSize(question: ProgressQuestion, status: Progress['status'], options: AbortOptions): Promise<Progress> {
+    const { tracker, ipfs } = this.#deps
+    const { account = '', size } = question
+    const { cid } = targetOf(question)
     // Reading a corrupt root would keep it in Kubo's cache, and Kubo does not overwrite a cached block.
     if (status !== 'pinned' && tracker.isRepairing(cid)) return { status }
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
