@@ -318,6 +318,7 @@ describe('the same request works', () => {
 })
 
 it('an admin token cannot plant another token by restoring a backup', async () => {
+  await settled()
   const { token } = await adminOf(peer).createToken({ account: 'intruder', scopes: ['admin'] })
   const lines = String(await buffer(adminOf(peer).backup()))
     .trimEnd()
