@@ -81,7 +81,7 @@ export class ProgressReporter {
 
   /** A lost root is repaired before the request is confirmed. */
   async #sizeByRoot(question: ProgressQuestion, options: AbortOptions): Promise<Pick<Progress, 'bytes' | 'sizing'>> {
-    const { ipfs, tracker } = this.#deps
+    const { ipfs, tracker, logger } = this.#deps
     const { cid, mode, size } = question
     try {
       const root = await ipfs.blockGet(cid, { ...options, isOffline: true })
@@ -90,7 +90,9 @@ export class ProgressReporter {
       // A failed call says nothing about the pin, so only a quota has to wait for the size.
       if (!isClusterError(err, 'CONTENT_NOT_HERE')) return { sizing: size === 'declared' ? 'done' : 'running' }
     }
-    const read = await ipfs.readBack?.({ cid, maxDepth: 0 }, options).catch(() => undefined)
+    const read = await ipfs
+      .readBack?.({ cid, maxDepth: 0 }, options)
+      .catch((err: unknown) => void logger.debug('cannot recheck a missing root; repairing it', { cid, err }))
     if (read?.bad === 0) return { bytes: read.bytes, sizing: 'done' }
     await tracker.repair(targetOf(question).cid)
     return { sizing: 'running' }
