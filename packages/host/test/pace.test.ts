@@ -36,6 +36,37 @@ it('a steady flow of small batches does not trigger a ping for each', async () =
   expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(200_000)
 })
 
+it('the next transfer starts small after a time with only heartbeats', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const pace = paceOf(async () => 1)
+  for (let round = 0; round < 4; round++) await fillLimit(pace)
+  expect(pace.roomFor(STREAM, 1e9)).toBe(65_536)
+  for (let heartbeat = 0; heartbeat < 150; heartbeat++) {
+    pace.sent(STREAM, 150)
+    await vi.advanceTimersByTimeAsync(100)
+  }
+  expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(4_096)
+})
+
+it.each([
+  ['keeps its limit after a slightly late response', 200, 65_536],
+  ['backs off after the first response that takes half a second', 510, 13_107],
+])('a transfer %s', async (_, late, limit) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const answers = [1, 1, 1, 1]
+  const pace = paceOf(async () => answers.shift() ?? late)
+  for (let round = 0; round < 5; round++) await fillLimit(pace)
+  expect(pace.roomFor(STREAM, 1e9)).toBe(limit)
+})
+
+/** Sends all that is allowed, and waits for the response. */
+async function fillLimit(pace: Pace): Promise<void> {
+  pace.sent(STREAM, pace.roomFor(STREAM, 1e9))
+  await vi.advanceTimersByTimeAsync(1)
+}
+
 /**
  * Simulates a transfer of `size` bytes and returns its throughput in bytes per millisecond. `first` lists the durations
  * of the first round trips in milliseconds, and all further round trips take `later`.

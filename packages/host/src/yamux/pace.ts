@@ -30,10 +30,10 @@ const LIMIT_MAX = 64 * 2 ** 20
  */
 const RATE_MIN = 16
 /**
- * How many recent round trips are used to detect congestion. Only the fastest of them counts, because congestion makes
- * all of them slow. If only some are slow, the remote machine was just busy.
+ * Slow responses mean congestion once they have lasted for this many times the target round-trip time. Before that, the
+ * remote machine may just be busy. A number of responses would not do, since congestion makes each of them take longer.
  */
-const RTT_SAMPLES = 4
+const CONGESTION_TARGETS = 2
 /**
  * How many bytes of short messages, such as heartbeats, each stream may send per round trip. This allowance applies
  * even when the connection has reached its limit on bytes in flight.
@@ -44,6 +44,8 @@ const SHORT_BYTES = 4_096
  * entries would trigger a ping.
  */
 const MEASURE_MS = QUEUE_MS / 2
+/** A connection that needs no ping for this long only carries a trickle, such as heartbeats. */
+const IDLE_MS = 250
 
 /**
  * Limits the bytes in flight on one connection. TCP buffers megabytes, which take many seconds to drain on a slow link,
@@ -59,7 +61,9 @@ export class Pace {
   #arrived = 0
   #isMeasuring = false
   #measuredAt = Number.NEGATIVE_INFINITY
-  readonly #latest: number[] = []
+  #answeredAt = performance.now()
+  /** For how long all responses have been slow. */
+  #slowMs = 0
   /** The shortest round-trip time measured so far, in milliseconds. It serves as the estimate for an idle link. */
   shortest = Number.POSITIVE_INFINITY
 
@@ -97,6 +101,7 @@ export class Pace {
 
   async #round(): Promise<void> {
     const [sent, inFlight] = [this.#sent, this.#sent - this.#arrived]
+    const wasIdle = performance.now() - this.#answeredAt >= IDLE_MS
     // Include yamux's latest keep-alive ping in the shortest round-trip time, because keep-alives usually measure an
     // idle link.
     const before = this.#deps.latestRoundTrip()
@@ -105,19 +110,26 @@ export class Pace {
     this.shortest = Math.min(this.shortest, rtt)
     this.#arrived = sent
     this.#sentBy.clear()
-    this.#latest.push(rtt)
-    if (this.#latest.length > RTT_SAMPLES) this.#latest.shift()
+    this.#answeredAt = performance.now()
+    // An unused limit decays, like TCP's congestion window (RFC 2861). Otherwise transfers to several peers would start
+    // with bursts that overflow a shared link.
+    if (wasIdle) this.#limit = Math.max(LIMIT_MIN, Math.floor(this.#limit / 2))
+    else this.#adjust(rtt, inFlight)
+    this.#isMeasuring = false
+    this.#deps.onRoom()
+  }
+
+  #adjust(rtt: number, inFlight: number): void {
     // Set the target to twice the round-trip time of an idle link, plus the allowed queueing delay. The factor of two
     // lets a lost packet be retransmitted without that counting as congestion.
     const target = 2 * this.shortest + QUEUE_MS
     const growth = Math.min(2, target / Math.max(1, rtt))
-    const change = growth >= 1 ? growth : Math.min(1, target / Math.min(...this.#latest))
+    this.#slowMs = rtt > target ? this.#slowMs + rtt : 0
+    const change = this.#slowMs > CONGESTION_TARGETS * target ? growth : Math.max(1, growth)
     const floor = Math.max(LIMIT_MIN, RATE_MIN * rtt)
     // Raise the limit on bytes in flight only if at least half of the limit was in use. With less traffic, a fast ping
     // response does not show that the link can carry more.
     if (change < 1 || inFlight >= this.#limit / 2)
       this.#limit = Math.min(LIMIT_MAX, Math.floor(Math.max(floor, this.#limit * change)))
-    this.#isMeasuring = false
-    this.#deps.onRoom()
   }
 }
