@@ -6,6 +6,7 @@ import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
+import { GIT_RAW, gitLinks } from './git-links.ts'
 
 const CBOR = 0x51
 const DAG_JOSE = 0x85
@@ -20,6 +21,7 @@ const READERS = new Map<number, (data: Uint8Array) => CID[]>([
   [dagCbor.code, (data) => linksIn(dagCbor.decode(data), cborLink)],
   [DAG_JSON, (data) => linksIn(json.decode(data), jsonLink)],
   [DAG_JOSE, joseLinks],
+  [GIT_RAW, gitLinks],
 ])
 /** Whether `linksOf` can read blocks of this codec. */
 export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || READERS.has(cid.code)

@@ -12,7 +12,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { blockOf, CODECS, copiesFrom, joseOver } from './dag-content.ts'
+import { blockOf, CODECS, copiesFrom, gitHashOf, gitObject, joseOver } from './dag-content.ts'
 import { startNode, tempFolder } from './nodes.ts'
 
 const hashed = (code: number, digest: Uint8Array, data: Uint8Array, codec = CODECS.raw): Block => ({
@@ -36,11 +36,11 @@ const kuboError = (Message: string) => ({ type: 'answer', status: 500, body: JSO
 
 describe('unverifiable content is reported as neither intact nor corrupt', () => {
   it.each([
-    ['an unknown codec', blockOf(CODECS.gitRaw, DATA), 'codec 0x78 is not supported'],
+    ['an unknown codec', blockOf(CODECS.ethBlock, DATA), 'codec 0x90 is not supported'],
     ['an unknown hash function', hashed(0x1012, new Uint8Array(32), DATA), 'function 0x1012 with 32 bytes'],
     ['a digest that is too short', hashed(0x1e, blake3(DATA, { dkLen: 8 }), DATA), 'function 0x1e with 8 bytes'],
     ['dag-cbor that is not canonical', blockOf(dagCbor.code, Uint8Array.of(0x18, 1)), 'cannot be decoded'],
-    ['an identity CID of an unknown codec', hashed(0, DATA, DATA, CODECS.gitRaw), 'codec 0x78'],
+    ['an identity CID of an unknown codec', hashed(0, DATA, DATA, CODECS.ethBlock), 'codec 0x90'],
   ])('%s', async (_, block, why) => {
     const root = node({ block })
     const { kubo } = await kuboWith(block, root)
@@ -51,7 +51,7 @@ describe('unverifiable content is reported as neither intact nor corrupt', () =>
   })
 
   it('still verifies the bytes of an unknown codec, which is enough for a direct pin', async () => {
-    const block = blockOf(CODECS.gitRaw, DATA)
+    const block = blockOf(CODECS.ethBlock, DATA)
     const { fake, kubo } = await kuboWith(block)
     const direct = { cid: block.cid, maxDepth: 0 }
     expect(await kubo.readBack(direct, whole)).toEqual({
@@ -234,8 +234,20 @@ describe('links', () => {
     )
   })
 
+  it('in a Git tree are its entries, and a truncated entry is rejected', () => {
+    const names = fc.array(fc.string({ unit: 'grapheme', minLength: 1 }), { minLength: 1 })
+    fc.assert(
+      fc.property(names, fc.integer({ min: 1, max: 28 }), (files, cut) => {
+        const entries = files.flatMap((name) => [`100644 ${name}\0`, gitHashOf(gitObject('blob', name))])
+        const { data } = gitObject('tree', ...entries)
+        expect(found(CODECS.gitRaw, data).sort()).toEqual(files.map((name) => gitObject('blob', name).cid).sort())
+        expect(() => found(CODECS.gitRaw, data.subarray(0, -cut))).toThrow('cannot be decoded')
+      }),
+    )
+  })
+
   it('in arbitrary bytes are either decoded or rejected with IPFS_FAILED', () => {
-    const codecs = fc.constantFrom(0x70, dagCbor.code, CODECS.dagJson, CODECS.dagJose)
+    const codecs = fc.constantFrom(0x70, dagCbor.code, CODECS.dagJson, CODECS.dagJose, CODECS.gitRaw)
     fc.assert(
       fc.property(codecs, fc.uint8Array(), (codec, data) => {
         try {

@@ -7,7 +7,7 @@ import { eventually, Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { blockOf, CODECS, copiesFrom, joseOver } from './dag-content.ts'
+import { blockOf, CODECS, copiesFrom, gitHashOf, gitObject, joseOver } from './dag-content.ts'
 
 const missing = await kuboMissing()
 /** Fails the test if a call gets stuck waiting for one of Kubo's locks. */
@@ -178,6 +178,26 @@ describe('repair in a real Kubo', skipFor(missing), () => {
     await rm(daemon.fileOf(leaf.cid))
     expect(await check(root)).toMatchObject({ bad: 1, why: `block ${leaf.cid} is missing` })
     expect(await repair(root, copiesFrom([leaf]))).toMatchObject({ repaired: 1, bad: 0 })
+  })
+
+  it('follows the same links as Kubo in a Git history', async () => {
+    const { daemon, pinned, check, repair, call } = shared
+    const hex = (block: Block) => gitHashOf(block).toString('hex')
+    const who = 'A <a@example.com> 1 +0000'
+    const blob = gitObject('blob', 'text')
+    const tree = gitObject('tree', '100644 a file\0', gitHashOf(blob))
+    const commit = (parents: string, rest: string) =>
+      gitObject('commit', `tree ${hex(tree)}\n${parents}author ${who}\ncommitter ${who}\n${rest}`)
+    const first = commit('', `\nparent ${'0'.repeat(40)}\n`)
+    const side = commit('', '\nside\n')
+    const tagOf = (block: Block) => `object ${hex(block)}\ntype commit\ntag v1\ntagger ${who}\n\nrelease`
+    const merge = commit(`parent ${hex(first)}\n`, `mergetag ${tagOf(side).replaceAll('\n', '\n ')}\n\nmerge\n`)
+    const root = await pinned(blob, tree, first, side, merge, gitObject('tag', tagOf(merge)))
+    expect((await call(`refs?arg=${root}&recursive=true&unique=true`)).trim().split('\n')).toHaveLength(5)
+    const read = await check(root)
+    expect([read.blocks, read.bad, read.notChecked]).toEqual([6, 0, undefined])
+    await rm(daemon.fileOf(blob.cid))
+    expect(await repair(root, copiesFrom([blob]))).toMatchObject({ repaired: 1, bad: 0 })
   })
 
   it('keeps a corrupt block that has no intact replica, and can still unpin it immediately', async () => {

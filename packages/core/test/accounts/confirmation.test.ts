@@ -108,7 +108,7 @@ it('a request is not confirmed by a pin whose only block is lost', async () => {
   await reaches(alice, (await alice.requests.create({ cid: block })).id, 'failed')
 })
 
-it.each([dagPb.code, 0x78])(
+it.each([dagPb.code, 0x90])(
   'undecodable content with codec %i is released, so that it cannot block garbage collection',
   async (code) => {
     const { cluster, ipfs } = await onePeer()
