@@ -1,6 +1,6 @@
 import type { StoredRequest } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
-import { ADMIN_ACCOUNT, pinOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, pinOf, requestersOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, VirtualClock } from '@cluster/testkit'
@@ -120,6 +120,17 @@ it.each([dagPb.code, 0x90])(
     expect([await cidsOf(cluster), (await cluster.repoGc())[0]?.error]).toEqual([[], ''])
   },
 )
+
+it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released with the quota %j', async (quota) => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice', quota)
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 0, why: '', notChecked: 'codec' })
+  const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
+  await reaches(admin, (await admin.requests.set({ cid, name: 'kept' })).id, 'pinned')
+  const { id } = await alice.requests.create({ cid })
+  await eventually(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
+  expect(requestersOf(await cluster.pinGet(cid))).toEqual([ADMIN_ACCOUNT])
+})
 
 it('undecodable content that another IPFS node has pinned before is not released', async () => {
   const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]

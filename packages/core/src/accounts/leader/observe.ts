@@ -10,12 +10,13 @@ import { type Confirmations, isPadded } from './confirmations.ts'
 const TIMEOUT_MS = 5_000
 /** Most pins are done sooner, which saves them the log entry for `pinning`. */
 const PINNING_AFTER_MS = 1_000
+/** Hides whether IPFS or the later read has found the undecodable block. */
+const RELEASE_AFTER_MS = 2_000
 
 /** The peers' own errors can name other peers, addresses and other accounts' content. */
 const NOT_FETCHED = 'the content could not be fetched or stored; the cluster keeps retrying'
-const NOT_MEASURABLE =
-  'the size of the content cannot be checked against the quota: its codec or hash function is not supported'
-const NOT_DECODABLE = 'the content cannot be pinned recursively: a block is invalid, or its codec is not supported'
+const NOT_DECODABLE =
+  'the content cannot be pinned recursively: a block is invalid, or its codec or hash function is not supported'
 
 type Report = CommandOf<'report'>
 type Finding = Pick<Report, 'status' | 'size' | 'error' | 'releases'>
@@ -160,19 +161,28 @@ const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched):
 
 const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
 
-/** Such a pin would block garbage collection forever. But if it was pinned once, another node may still hold it. */
-const isUndecodable = ({ request, allocated, answers }: Watched): boolean =>
-  !request.isSizeFinal && allocated.length > 0 && allocated.every((peer) => answers.get(peer)?.isUndecodable)
+/**
+ * Content that the cluster cannot decode has no known size, and would block garbage collection on embedded nodes. All
+ * peers have the same decoders, so one answer decides, whatever the allocation. Content that was pinned once is kept,
+ * and so is an administrator's if Kubo may hold it.
+ */
+function isUndecodable({ request, allocated, answers, checksQuota }: Watched, confirmed?: Progress): boolean {
+  if (request.isSizeFinal) return false
+  if (confirmed !== undefined) return confirmed.sizing === 'impossible' && (checksQuota || isPadded(request))
+  const count = allocated.filter((peer) => answers.get(peer)?.isUndecodable).length
+  return count > 0 && (isPadded(request) || count === allocated.length)
+}
 
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
-  const { request, checksQuota } = watched
+  const { request } = watched
+  if (isUndecodable(watched, confirmed))
+    return Math.abs(now - request.createdAt) < RELEASE_AFTER_MS
+      ? { status: request.status }
+      : { status: 'failed', error: NOT_DECODABLE, releases: true }
   const answers = [...watched.answers.values()]
   const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
-  if (confirmed?.sizing === 'impossible' && checksQuota)
-    return { status: 'failed', error: NOT_MEASURABLE, releases: true }
   if (confirmed !== undefined) return { status: 'pinned', size }
-  if (isUndecodable(watched)) return { status: 'failed', error: NOT_DECODABLE, releases: true }
   const failed = answers.filter(({ status }) => status === 'failed').length
   // The status stays `failed` through the retries, instead of changing with each attempt.
   if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))
