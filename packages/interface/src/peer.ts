@@ -139,6 +139,8 @@ export interface PingValue {
   isInSync?: boolean
   /** Whether the sending peer gets all metrics from the hub, and so needs no gossip. Go peers omit this field. */
   isRelayed?: boolean
+  /** Whether the sending peer uses the embedded IPFS node. */
+  isEmbedded?: boolean
   /** How many pins the sending peer has completed since it started. Go peers omit this field. */
   pinsCompleted?: number
 }

@@ -256,6 +256,8 @@ export interface IpfsConnector extends Startable {
   repoGc(options?: AbortOptions): AsyncIterable<GcKey>
   /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
+  /** True if the node runs in this process, and so pins all content that the cluster can decode. */
+  readonly isEmbedded?: boolean
   /** True if `pinLs` is fast enough to run at every startup. If not, the tracker uses its own record of pins. */
   readonly listsAtOnce?: boolean
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */

@@ -14,11 +14,11 @@ export type AccountServiceDeps = PinsDeps & {
   readonly peers: Pick<PeerService, 'version'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly pins: PinService
-  readonly placement: Pick<Placement, 'bestCandidates'>
+  readonly placement: Pick<Placement, 'bestCandidates' | 'failOver'>
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>
-  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean

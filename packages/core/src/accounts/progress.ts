@@ -2,6 +2,7 @@ import { targetOf } from '@cluster/accounts'
 import { isUndecodable } from '@cluster/connector-kit'
 import {
   type AbortOptions,
+  type CidText,
   depthOfMode,
   IpfsPinStatus,
   isClusterError,
@@ -56,7 +57,14 @@ export class ProgressReporter {
       return { status: tracked, isUndecodable: true }
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
-    return question.size === undefined || status === 'queued' ? { status } : this.#withSize(question, status, options)
+    const isSized = question.size !== undefined && status !== 'queued'
+    const progress = isSized ? await this.#withSize(question, status, options) : { status }
+    return status === 'failed' && (await this.#isRejected(cid)) ? { ...progress, isRejected: true } : progress
+  }
+
+  async #isRejected(cid: CidText): Promise<boolean> {
+    const { ipfs, tracker } = this.#deps
+    return !ipfs.isEmbedded && (await tracker.explain(cid)).operation?.lastErrorCode === 'IPFS_FAILED'
   }
 
   async #withSize(question: ProgressQuestion, status: Progress['status'], options: AbortOptions): Promise<Progress> {

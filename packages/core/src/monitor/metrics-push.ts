@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Informer,
+  type IpfsConnector,
   type Logger,
   type Metric,
   type Monitor,
@@ -17,6 +18,7 @@ import type { MetricRelay } from './relay.ts'
 export interface MetricsPushDeps {
   self: PeerId
   identity: OwnIdentity
+  ipfs: Pick<IpfsConnector, 'isEmbedded'>
   informers: readonly Informer[]
   monitor: Pick<Monitor, 'receive'>
   relay: Pick<MetricRelay, 'publish' | 'isRelayed'>
@@ -115,6 +117,7 @@ export class MetricsPush implements Startable {
 const pingMetric = ({
   self,
   identity,
+  ipfs,
   leavesToOthers,
   isInSync,
   tracker,
@@ -131,6 +134,7 @@ const pingMetric = ({
     upkeep: adminStates.records,
     isInSync: isInSync(),
     isRelayed: relay.isRelayed,
+    isEmbedded: ipfs.isEmbedded === true,
     pinsCompleted: tracker.pinsCompleted,
     space: capacity.own.report(),
   }),

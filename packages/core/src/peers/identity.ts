@@ -105,9 +105,10 @@ export const encodePing = (
     upkeep,
     isInSync,
     isRelayed,
+    isEmbedded,
     pinsCompleted,
     space,
-  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed' | 'pinsCompleted'> & {
+  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed' | 'isEmbedded' | 'pinsCompleted'> & {
     space?: SpaceReport | undefined
   },
 ): string =>
@@ -119,6 +120,7 @@ export const encodePing = (
     ...(upkeep.length > 0 && { upkeep }),
     ...(isInSync && { in_sync: true }),
     ...(isRelayed && { relayed: true }),
+    ...(isEmbedded && { embedded: true }),
     pins_completed: pinsCompleted,
     space,
   })
@@ -140,6 +142,7 @@ export const decodePing = (value: string | undefined): PingValue => {
     upkeep: Array.isArray(upkeep) ? upkeep : [],
     ...(fields.in_sync === true && { isInSync: true }),
     ...(fields.relayed === true && { isRelayed: true }),
+    ...(fields.embedded === true && { isEmbedded: true }),
     ...(typeof fields.pins_completed === 'number' && { pinsCompleted: fields.pins_completed }),
   }
 }

@@ -16,6 +16,7 @@ import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
+import { failOver } from './failover.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
@@ -50,6 +51,11 @@ export class Placement {
   /** Counts a pin against these peers until their metrics reflect it. */
   reserve(peers: readonly PeerId[], size?: number): void {
     this.#deps.inFlight.add(peers, size)
+  }
+
+  /** Replaces the peers whose Kubo rejects a pin. Returns false if no other peer could do better. */
+  failOver(pin: Pin, rejecting: readonly PeerId[], options: AbortOptions): Promise<boolean> {
+    return failOver(this.#deps, pin, rejecting, options)
   }
 
   /** Replaces the unreachable peers of one pin, without a grace period. */

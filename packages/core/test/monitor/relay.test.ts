@@ -79,6 +79,7 @@ class Group {
     const adminStates = new AdminStates({ ...common, store: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
     const service = new MonitorService({
+      ipfs: {},
       ...common,
       monitor,
       adminStates,

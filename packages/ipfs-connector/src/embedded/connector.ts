@@ -65,6 +65,7 @@ interface Running {
 /** An in-process IPFS node. It stores blocks and pins in a directory and exchanges blocks with the other peers. */
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
+  readonly isEmbedded = true
   readonly listsAtOnce = true
   readonly keepsPins: boolean
   readonly pinTimeoutMs: number

@@ -1,5 +1,5 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type AbortOptions, isEverywhere, type PeerId, PinType } from '@cluster/interface'
+import { type AbortOptions, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
@@ -27,6 +27,7 @@ export interface Pending {
 }
 
 interface Watched extends Pending {
+  readonly pin: Pin
   /** Whether the size has yet to be checked against a quota. */
   readonly checksQuota: boolean
   /** Including those that are down. */
@@ -54,12 +55,13 @@ export async function observe(
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, confirmations, checksQuota, allocated, answers: new Map() },
+      { request, confirmations, pin, checksQuota, allocated, answers: new Map() },
       live.filter((peer) => allocated.includes(peer)),
     ])
   }
   await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
-  const all = asked.map(([watched]) => watched)
+  const moved = await Promise.all(asked.map(([watched]) => failOver(deps, watched, options)))
+  const all = asked.flatMap(([watched], i) => (moved[i] ? [] : watched))
   const confirmed = await confirm(deps, reporter, all, options)
   for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
@@ -69,6 +71,14 @@ export async function observe(
       (!known.isSizeFinal && (finding.size ?? 0) > (known.size ?? 0))
     return isNew ? [{ type: 'report', account, id, replicationFactorMin, ...finding }] : []
   })
+}
+
+/** A request inherits the peers of others' pins, so it must not fail just because it got different ones. */
+async function failOver({ placement }: AccountDeps, watched: Watched, options: AbortOptions): Promise<boolean> {
+  const { request, pin, answers } = watched
+  const rejecting = pin.allocations.filter((peer) => answers.get(peer)?.isRejected)
+  const isShort = rejecting.length > 0 && pin.allocations.length - rejecting.length < request.replicationFactorMin
+  return isShort && isPadded(request) && placement.failOver(pin, rejecting, options)
 }
 
 /** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
