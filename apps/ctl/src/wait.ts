@@ -33,6 +33,8 @@ export const realStopwatch: Stopwatch = {
 
 export interface WaitOptions {
   cid: CidText
+  /** An account has a separate status for each mode. */
+  mode?: Pin['mode']
   target: 'pinned' | 'unpinned'
   /** How many peers must have the status. 0 or less means all. */
   limit: number
@@ -57,7 +59,7 @@ const FAILED: ReadonlySet<TrackerStatus> = new Set([
  */
 export const waitForStatus = (client: Status, options: WaitOptions, watch = realStopwatch): Promise<GlobalPinInfo> =>
   poll(options.timeoutMs, watch, async (signal) => {
-    const info = await client.status(options.cid, { signal })
+    const info = await client.status(options.cid, { signal, mode: options.mode })
     const { reached, wanted } = progressOf(info, options)
     if (reached >= wanted) return info
     options.onProgress?.(reached, wanted)
@@ -130,12 +132,12 @@ const SETTLED: Readonly<Record<WaitOptions['target'], ReadonlySet<TrackerStatus>
  */
 export async function settledStatus(
   client: Status,
-  { cid, target }: Pick<WaitOptions, 'cid' | 'target'>,
+  { cid, mode, target }: Pick<WaitOptions, 'cid' | 'mode' | 'target'>,
   watch = realStopwatch,
 ): Promise<GlobalPinInfo> {
   const end = watch.elapsed() + SETTLE_MS
   for (;;) {
-    const info = await client.status(cid)
+    const info = await client.status(cid, { mode })
     const isSettled = [...info.peerMap.values()].every(({ status }) => SETTLED[target].has(status))
     if (isSettled || watch.elapsed() >= end) return info
     await watch.pause(SETTLE_POLL_MS)

@@ -418,7 +418,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]>
   pinGet(cid: CidText, options?: AbortOptions): Promise<SizedPin>
 
-  status(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
+  /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
+  status(cid: CidText, options?: { local?: boolean; mode?: Pin['mode'] } & AbortOptions): Promise<GlobalPinInfo>
   statusAll(filter: StatusFilter, options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>
   /** Explains the status of a pin on each peer and suggests a fix. */
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation>

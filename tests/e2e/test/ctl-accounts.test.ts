@@ -127,3 +127,10 @@ it("an administrator's commands leave requests alone, and restore a removed acco
   expect(await admin(`requests rm ${id}`)).toContain(cid)
   expect(await admin('accounts ls')).toContain('bob | Pins: 0 of unlimited')
 })
+
+it('pin add --wait reports the outcome of its own mode', async () => {
+  const cid = await upload(admin, 'x'.repeat(600_000))
+  await admin('accounts create modes --max-bytes 1000')
+  const pin = async (mode: string) => (await admin.run(`--account modes pin add --wait --mode ${mode} ${cid}`)).code
+  expect([await pin('direct'), await pin('recursive'), await pin('direct')]).toEqual([0, 1, 0])
+})

@@ -1,4 +1,4 @@
-import { type AccountView, type AddOptions, pinOf, TrackerStatus } from '@cluster/interface'
+import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
@@ -62,21 +62,21 @@ it('a direct pin survives when the whole DAG is too large', async () => {
   expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
 })
 
-it('the status of a CID follows the mode that was asked for after a release, and is pinned only if both modes are', async () => {
+it('each mode of a CID has its own status, and a direct pin does not hide a failed recursive one', async () => {
   const { cluster, ipfs } = await onePeer()
   ipfs.blocks.set(a, Uint8Array.of(1))
   const alice = await account(cluster, 'alice', { bytes: 5 })
+  const statusOf = ({ peerMap }: GlobalPinInfo) => [...peerMap.values()][0]?.status
   const pins = async (mode: 'direct' | 'recursive', status: TrackerStatus, min = -1) => {
-    const statuses = async () =>
-      [await alice.status(a), ...(await flat(alice.statusAll(0)))].map(
-        ({ peerMap }) => [...peerMap.values()][0]?.status,
-      )
     await alice.pin(pinOf(a, { mode, replicationFactorMin: min, replicationFactorMax: min }))
-    await eventually(async () => expect(await statuses()).toEqual([status, status]))
+    await eventually(async () => expect(statusOf(await alice.status(a, { mode }))).toBe(status))
   }
   await pins('recursive', TrackerStatus.pinError)
   await pins('direct', TrackerStatus.pinned, 1)
+  const shown = [await alice.status(a), ...(await flat(alice.statusAll(0)))]
+  expect(shown.map(statusOf)).toEqual([TrackerStatus.pinError, TrackerStatus.pinError])
   await pins('recursive', TrackerStatus.pinError)
+  await pins('direct', TrackerStatus.pinned, 1)
   await cluster.accounts.setQuota('alice', { bytes: 100 })
   await pins('recursive', TrackerStatus.pinned)
   ipfs.hung = true

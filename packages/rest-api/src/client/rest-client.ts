@@ -165,7 +165,8 @@ export interface RestClient
   allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
   statusAll(filter: StatusFilter, options?: StatusSelection): AsyncIterable<GlobalPinInfo>
   statusCids(cids: readonly CidText[], options?: StatusOptions): AsyncIterable<GlobalPinInfo>
-  status(cid: CidText, options?: StatusOptions): Promise<GlobalPinInfo>
+  /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
+  status(cid: CidText, options?: StatusOptions & { readonly mode?: Pin['mode'] | undefined }): Promise<GlobalPinInfo>
   recover(cid: CidText, options?: LocalOptions): Promise<GlobalPinInfo>
   recoverAll(options?: LocalOptions): AsyncIterable<GlobalPinInfo>
   pin(cid: CidText, pin?: Partial<PinOptions>, options?: CallOptions): Promise<Pin>
@@ -337,7 +338,11 @@ export const createRestClient = (options: ClientOptions): RestClient => {
         query: queryText([...statusEntries(o), ['cids', cids.join()]]),
       }),
     status: (hash, o = {}) =>
-      exchange.one('status', { ...callOf(o), params: { hash }, query: queryText(statusEntries(o)) }),
+      exchange.one('status', {
+        ...callOf(o),
+        params: { hash },
+        query: queryText([...statusEntries(o), ['mode', o.mode === 'direct' ? o.mode : undefined]]),
+      }),
     recover: (hash, o = {}) => exchange.one('recover', { ...signalOf(o), params: { hash }, query: localQuery(o) }),
     recoverAll: (o = {}) => exchange.stream('recoverAll', globalPinInfo, { ...signalOf(o), query: localQuery(o) }),
     pin: async (hash, pin = {}, o) =>

@@ -213,7 +213,8 @@ export const createHandlers = (
     recoverAll: (request) => api.recoverAll({ ...isLocal(request), signal: request.signal }),
     status: (request) => {
       const cid = checkedCid(request)
-      return reads.one(request, () => api.status(cid, { ...isLocal(request), signal: request.signal }))
+      const mode = request.query.get('mode') === 'direct' && ({ mode: 'direct' } as const)
+      return reads.one(request, () => api.status(cid, { ...isLocal(request), ...mode, signal: request.signal }))
     },
     pin: async (request) => {
       const cid = cidOf(request)

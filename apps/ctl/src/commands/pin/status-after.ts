@@ -23,7 +23,7 @@ export async function printAfter(
   { codec, target, defaultLimit, flags }: StatusAfter,
 ) {
   const limit = flags['wait-limit'] || defaultLimit
-  const options = { cid: pin.cid, target, limit, timeoutMs: flags['wait-timeout'] }
+  const options = { cid: pin.cid, mode: pin.mode, target, limit, timeoutMs: flags['wait-timeout'] }
   const waited = flags.wait ? await waitWithProgress(client, options) : undefined
   const status = flags['no-status']
     ? undefined

@@ -1,6 +1,5 @@
 import {
   type Command,
-  isHolding,
   isListed,
   queryRequests,
   type RequestRecord,
@@ -16,6 +15,7 @@ import {
   type MultiaddrText,
   type PeerId,
   type Pin,
+  type PinMode,
   type PinRequest,
   type RequestApi,
   type RequestPage,
@@ -162,20 +162,11 @@ export class AccountRequests implements RequestApi {
   }
 
   plain(cid: CidText): StoredRequest | undefined {
-    return this.#plainOnes(cid)[0]
+    return this.inMode(cid, 'recursive') ?? this.inMode(cid, 'direct')
   }
 
-  /** A status does not name the mode, so a CID is only `pinned` once its requests in both modes are. */
-  unconfirmed(cid: CidText): StoredRequest | undefined {
-    return this.#plainOnes(cid).find(({ status }) => status !== 'pinned')
-  }
-
-  /** The recursive request comes first. A released one gives way to a later one in the other mode. */
-  #plainOnes(cid: CidText): readonly StoredRequest[] {
-    const both = (['recursive', 'direct'] as const).flatMap(
-      (mode) => this.#listed(plainId(this.name, { cid, mode })) ?? [],
-    )
-    return both.filter((request) => isHolding(request) || both.every(({ createdAt }) => createdAt <= request.createdAt))
+  inMode(cid: CidText, mode: PinMode): StoredRequest | undefined {
+    return this.#listed(plainId(this.name, { cid, mode }))
   }
 
   async allFor(cid: CidText, options: AbortOptions): Promise<readonly StoredRequest[]> {

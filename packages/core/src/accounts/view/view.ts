@@ -123,13 +123,12 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
     },
     async status(cid, options = {}) {
       await requests.begin(['read'], options)
-      return statusOfRequest(deps.self, cid, requests.unconfirmed(cid) ?? (await requests.shownFor(cid, options)))
+      const selected = options.mode && requests.inMode(cid, options.mode)
+      return statusOfRequest(deps.self, cid, selected ?? (await requests.shownFor(cid, options)))
     },
     async *statusAll(filter, options = {}) {
       for await (const chunk of listed(options)) {
-        const matching = chunk
-          .map((shown) => requests.unconfirmed(shown.cid) ?? shown)
-          .filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
+        const matching = chunk.filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
         if (matching.length > 0) yield matching.map((request) => statusOfRequest(deps.self, request.cid, request))
       }
     },
