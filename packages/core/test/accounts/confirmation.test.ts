@@ -4,12 +4,15 @@ import { ADMIN_ACCOUNT, pinOf, requestersOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, VirtualClock } from '@cluster/testkit'
+import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
+import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it, vi } from 'vitest'
 import { Confirmations } from '../../src/accounts/leader/confirmations.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
+import { addOptions, collect } from '../support/uploads.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
@@ -130,6 +133,19 @@ it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released wit
   const { id } = await alice.requests.create({ cid })
   await eventually(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
   expect(requestersOf(await cluster.pinGet(cid))).toEqual([ADMIN_ACCOUNT])
+})
+
+it('a CAR file with an undecodable block is refused instead of being released later', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  const bytes = Buffer.from('invalid')
+  const root = CID.createV1(dagPb.code, await sha256.digest(bytes))
+  const car = CarBufferWriter.createWriter(new ArrayBuffer(200), { roots: [root] })
+    .write({ cid: root, bytes })
+    .close()
+  const adding = collect(alice.addCar(once(car), addOptions({ format: 'car' })))
+  await expect(adding).rejects.toThrow(`block ${root} cannot be decoded`)
+  expect(await cidsOf(alice)).toEqual([])
 })
 
 it('undecodable content that another IPFS node has pinned before is not released', async () => {

@@ -1,3 +1,4 @@
+import { linksOf } from '@cluster/connector-kit'
 import {
   type AddedOutput,
   type AddOptions,
@@ -5,6 +6,7 @@ import {
   type ChangeOptions,
   type Clock,
   ClusterError,
+  errorText,
 } from '@cluster/interface'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
@@ -45,6 +47,19 @@ export async function* promptSources(sources: AsyncIterable<AddSource>, clock: C
   for await (const source of prompt(sources, clock))
     yield source.type === 'file' ? { ...source, content: prompt(source.content, clock) } : source
 }
+
+/** Refuses a CAR file whose request would be released after the upload has reported success. */
+export const decodableOnly = (owner: UploadOwner): UploadOwner => ({
+  ...owner,
+  onBlock(block, cid) {
+    owner.onBlock(block, cid)
+    try {
+      linksOf(cid, block)
+    } catch (cause) {
+      throw new ClusterError('BAD_REQUEST', { why: `the CAR file is invalid: ${errorText(cause)}` }, { cause })
+    }
+  },
+})
 
 /** Runs an upload for an account. It stops as soon as its blocks exceed the quota. */
 export async function* upload(

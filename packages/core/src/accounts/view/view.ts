@@ -21,7 +21,7 @@ import { bulkSteps } from './bulk.ts'
 import type { RequestFeed } from './events.ts'
 import { accountHistory, accountOperations } from './history.ts'
 import type { AccountRequests } from './requests.ts'
-import { prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
+import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
 
 const adminOnly = (): never => {
   throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
@@ -83,7 +83,7 @@ export function accountView(
       ),
     addCar: (car, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.addCar(prompt(car, deps.clock), own, { ...options, owner }),
+        content.addCar(prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner) }),
       ),
     history: (options) => accountHistory(requests, options),
     operations: (options) => accountOperations(requests, options),

@@ -42,7 +42,7 @@ type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
 /** The account that an upload belongs to. */
 export interface UploadOwner {
   /** Called before each block is stored. Throws to stop the upload. */
-  onBlock(block: Uint8Array): void
+  onBlock(block: Uint8Array, cid: CID): void
   /** Takes the place of the administrator's pin. `size` is undefined for a CAR file. */
   pin(pin: Pin, size: number | undefined): Promise<void>
 }
@@ -157,7 +157,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
-      owner?.onBlock(data)
+      owner?.onBlock(data, cid)
       await spread.put({ cid: cidFromBytes(cid.bytes), data })
     }
     const roots = await importAll(put, (output) =>
