@@ -4,6 +4,7 @@ import {
   type IpfsConnector,
   type IpfsId,
   type Logger,
+  type Monitor,
   type MultiaddrText,
   type PeerId,
   type PingValue,
@@ -146,6 +147,9 @@ export const decodePing = (value: string | undefined): PingValue => {
     ...(typeof fields.pins_completed === 'number' && { pinsCompleted: fields.pins_completed }),
   }
 }
+
+export const hasEmbeddedNode = (monitor: Pick<Monitor, 'latestOf'>, peer: PeerId): boolean =>
+  decodePing(monitor.latestOf('ping', peer)?.value).isEmbedded === true
 
 const stringsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []

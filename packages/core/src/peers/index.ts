@@ -2,7 +2,7 @@
 
 export { AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
 export type { HostInfo } from './deps.ts'
-export { decodePing, encodePing, OwnIdentity } from './identity.ts'
+export { decodePing, encodePing, hasEmbeddedNode, OwnIdentity } from './identity.ts'
 export { InvitationService } from './invitations.ts'
 export { livePeers, participantsOf, pingLifetimeMs } from './liveness.ts'
 export { peerStateOf } from './peer-state.ts'

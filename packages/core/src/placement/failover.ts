@@ -1,5 +1,5 @@
 import { type AbortOptions, isClusterError, type PeerId, type Pin } from '@cluster/interface'
-import { decodePing } from '../peers/index.ts'
+import { hasEmbeddedNode } from '../peers/index.ts'
 import { candidatesFor } from './allocation.ts'
 import type { MoveDeps } from './deps.ts'
 import { writeAllocations } from './reconciler/runner.ts'
@@ -16,9 +16,7 @@ export async function failOver(
 ): Promise<boolean> {
   const { peerSet, monitor, capacity, inFlight } = deps
   const members = peerSet.storagePeers()
-  const unsuitable = members.filter(
-    (peer) => pin.allocations.includes(peer) || !decodePing(monitor.latestOf('ping', peer)?.value).isEmbedded,
-  )
+  const unsuitable = members.filter((peer) => pin.allocations.includes(peer) || !hasEmbeddedNode(monitor, peer))
   const staying = pin.allocations.filter((peer) => !rejecting.includes(peer))
   const count = pin.replicationFactorMax - staying.length
   if (count <= 0 || unsuitable.length === members.length) return false

@@ -18,6 +18,8 @@ export interface Desired {
    * Whether a peer can safely drop its replica of the pin, because enough of the allocated peers have confirmed theirs.
    */
   readonly isCovered: (observed: ObservedPin) => boolean
+  /** Peers whose kind of IPFS node cannot pin this content. They are not chosen, and are replaced once they fail. */
+  readonly unsuitable?: readonly PeerId[]
 }
 
 /** New allocations for one pin. */
@@ -66,7 +68,7 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
     if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
     // Keep a full peer in the allocations until its replacement has the content. Otherwise the full peer could be
     // chosen again, and the pin would bounce between full peers.
-    if (reason === 'no-space' && !hasArrived) return false
+    if ((reason === 'no-space' || reason === 'unsuitable') && !hasArrived) return false
     // A peer that has failed, is full or has a corrupt replica keeps its allocation until another peer replaces it.
     if (reason !== undefined) return isCovered && staying.length >= max
     return !wanted.includes(peer) && hasArrived
@@ -92,11 +94,12 @@ export function factorsOf({ replicationFactorMin, replicationFactorMax, allocati
   return { min, max: Math.max(min, replicationFactorMax > 0 ? replicationFactorMax : allocations.length) }
 }
 
-function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionOf }: Desired) {
+function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionOf, unsuitable }: Desired) {
   const disposition = dispositionOf(peer)
   if (disposition === 'removed' || disposition === 'failed') return disposition
   if (disposition === 'draining' || disposition === 'leaving') return 'departing'
   const state = replicas.get(peer)
+  if (state === 'failed' && unsuitable?.includes(peer)) return 'unsuitable'
   return state === 'no-space' || state === 'damaged' ? state : undefined
 }
 
@@ -104,7 +107,7 @@ function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionO
  * Picks new peers for a pin. Peers that still have its content from an earlier allocation come first, since they need
  * no extra space and no download.
  */
-function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionOf, choose }: Desired) {
+function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionOf, choose, unsuitable = [] }: Desired) {
   if (count <= 0) return { added: [], why: '' }
   const isStaying = (peer: PeerId) => ['active', 'full', 'maintenance'].includes(dispositionOf(peer))
   const holders = [...replicas]
@@ -113,6 +116,6 @@ function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionO
     )
     .slice(0, count)
   if (holders.length === count) return { added: holders, why: '' }
-  const chosen = choose(pin, count - holders.length, [...pin.allocations, ...holders])
+  const chosen = choose(pin, count - holders.length, [...pin.allocations, ...holders, ...unsuitable])
   return 'why' in chosen ? { added: holders, why: chosen.why } : { added: [...holders, ...chosen], why: '' }
 }

@@ -1,8 +1,8 @@
-import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, errorText, isClusterError, type PeerId, requestersOf } from '@cluster/interface'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
-import { peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
+import { hasEmbeddedNode, peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
-import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -97,8 +97,19 @@ export class Planner {
       dispositionOf: (peer) => this.#dispositionOf(peer),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
+      unsuitable: this.#unsuitableFor(observed),
     }
     return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
+  }
+
+  /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold (see `failOver`). */
+  #unsuitableFor({ pin, replicas }: ObservedPin): readonly PeerId[] {
+    const isKubo = (peer: PeerId) => !hasEmbeddedNode(this.#deps.monitor, peer)
+    const failed = pin.allocations.filter((peer) => replicas.get(peer) === 'failed')
+    if (failed.length === 0 || requestersOf(pin).length === 0) return []
+    const members = [...replicas.keys()]
+    const holders = members.filter((peer) => isConfirmed(replicas.get(peer)))
+    return holders.length > 0 && !holders.some(isKubo) && failed.some(isKubo) ? members.filter(isKubo) : []
   }
 
   /** Plans so that no trusted peer gives up its replica for one on an untrusted peer. */
@@ -127,14 +138,11 @@ export class Planner {
 
   #choose(size: number | undefined): Desired['choose'] {
     return (pin, count, taken) => {
-      const excluded = new Map(
-        taken.map((peer) => [
-          peer,
-          isUntrusted(this.#deps, peer) && !pin.allocations.includes(peer)
-            ? 'it is not trusted'
-            : 'the pin is allocated to it already',
-        ]),
-      )
+      const reasonOf = (peer: PeerId) => {
+        if (pin.allocations.includes(peer)) return 'the pin is allocated to it already'
+        return isUntrusted(this.#deps, peer) ? 'it is not trusted' : 'it has the content already, or cannot pin it'
+      }
+      const excluded = new Map(taken.map((peer) => [peer, reasonOf(peer)]))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
         return candidatesFor(this.#deps, pin, { count, excluded, size })

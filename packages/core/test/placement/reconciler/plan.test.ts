@@ -14,9 +14,10 @@ interface Case {
   readonly allocations: readonly PeerId[]
   readonly states?: Readonly<Record<PeerId, ReplicaState>>
   readonly dispositions?: Readonly<Record<PeerId, Disposition>>
+  readonly unsuitable?: readonly PeerId[]
 }
 
-function planOf({ min, max, allocations, states = {}, dispositions = {} }: Case) {
+function planOf({ min, max, allocations, states = {}, dispositions = {}, unsuitable = [] }: Case) {
   const dispositionOf = (peer: PeerId) => dispositions[peer] ?? 'active'
   const stateOf = (peer: PeerId): ReplicaState =>
     dispositionOf(peer) === 'failed' ? 'unknown' : (states[peer] ?? (allocations.includes(peer) ? 'pinned' : 'absent'))
@@ -27,6 +28,7 @@ function planOf({ min, max, allocations, states = {}, dispositions = {} }: Case)
   }
   const desired: Desired = {
     dispositionOf,
+    unsuitable,
     choose: (_, count, excluded) => {
       const free = members.filter((peer) => dispositionOf(peer) === 'active' && !excluded.includes(peer))
       return free.length === 0 ? { why: 'no room' } : free.slice(0, count)
@@ -53,6 +55,13 @@ describe('a move', () => {
     expect(next({ ...one, allocations: ['A'], states: { A: state } })).toBe('BA')
     expect(next({ ...one, allocations: ['B', 'A'], states: { A: state, B: state } })).toBe('CBA')
     expect(next({ ...one, allocations: ['C', 'B', 'A'], states: { A: state, B: state } })).toBe('C')
+  })
+
+  it('replaces a target whose IPFS node cannot pin the content, and skips the others of its kind', () => {
+    const drain: Omit<Case, 'allocations'> = { ...one, dispositions: { A: 'draining' }, unsuitable: ['B', 'C'] }
+    expect(next({ ...drain, allocations: ['B', 'A'], states: { B: 'failed' } })).toBe('DBA')
+    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'failed', D: 'fetching' } })).toBeUndefined()
+    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'failed' } })).toBe('D')
   })
 
   it('prefers a peer that still retains the pin, even if it is full', () => {
