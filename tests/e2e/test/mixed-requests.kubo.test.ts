@@ -53,6 +53,7 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
         expect(first).toMatch(/^(pinned|failed)/)
       })
       expect(first, `decoded by ${decodedBy}, peer ${n}`).toMatch(outcome)
+      if (first.startsWith('failed')) expect((await adminOf(embedded).allocation(cid)).allocations).toEqual([id])
       await call(BASIC, 'DELETE', `/pins/${cid}`)
     }
   expect((await adminOf(embedded).account('bob')).usage).toMatchObject({ pinned: 4, failed: 4 })

@@ -25,7 +25,7 @@ export const progressReply = z
       status: z.enum(['queued', 'pinning', 'pinned', 'failed']),
       /** The pin has failed for good: this IPFS node cannot follow the links of a block. */
       isUndecodable: z.boolean().optional(),
-      /** An external IPFS node has returned an error, rather than timed out or run out of space. */
+      /** An external IPFS node has failed the call. It is not just missing blocks or short of space. */
       isRejected: z.boolean().optional(),
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
