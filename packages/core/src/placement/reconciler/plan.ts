@@ -18,7 +18,7 @@ export interface Desired {
    * Whether a peer can safely drop its replica of the pin, because enough of the allocated peers have confirmed theirs.
    */
   readonly isCovered: (observed: ObservedPin) => boolean
-  /** Peers whose kind of IPFS node cannot pin this content. They are not chosen, and are replaced once they fail. */
+  /** Peers whose kind of IPFS node may reject this content. Others are preferred, and replace those that fail. */
   readonly unsuitable?: readonly PeerId[]
 }
 
@@ -48,6 +48,12 @@ const NOTHING: Plan = { move: undefined, shortage: undefined }
  * any peer can resume the move.
  */
 export function plan(observed: ObservedPin, desired: Desired): Plan {
+  const preferred = step(observed, desired)
+  // A failure can have other causes, so avoiding the unsuitable peers must never stall a move.
+  return preferred.move || !desired.unsuitable?.length ? preferred : step(observed, { ...desired, unsuitable: [] })
+}
+
+function step(observed: ObservedPin, desired: Desired): Plan {
   const { pin } = observed
   if (isEverywhere(pin)) return NOTHING
   const { min, max } = factorsOf(pin)

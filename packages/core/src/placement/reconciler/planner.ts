@@ -97,9 +97,9 @@ export class Planner {
       dispositionOf: (peer) => this.#dispositionOf(peer),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
-      unsuitable: this.#unsuitableFor(observed),
     }
-    return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
+    if (isLeaderless(this.#deps)) return this.#planWithUntrusted(observed, desired)
+    return plan(observed, { ...desired, unsuitable: this.#unsuitableFor(observed) })
   }
 
   /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold (see `failOver`). */

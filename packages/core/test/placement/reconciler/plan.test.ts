@@ -64,6 +64,11 @@ describe('a move', () => {
     expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'failed' } })).toBe('D')
   })
 
+  it('uses a peer of the kind that has failed if there is no other', () => {
+    const drain: Case = { min: 1, max: 2, allocations: ['A', 'B'], dispositions: { A: 'draining' } }
+    expect(next({ ...drain, states: { B: 'failed' }, unsuitable: PEERS.slice(1) })).toBe('BCA')
+  })
+
   it('prefers a peer that still retains the pin, even if it is full', () => {
     const states = { A: 'no-space', D: 'retained' } as const
     expect(next({ ...one, allocations: ['A'], states, dispositions: { D: 'full' } })).toBe('DA')
