@@ -53,7 +53,13 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
         expect(first).toMatch(/^(pinned|failed)/)
       })
       expect(first, `decoded by ${decodedBy}, peer ${n}`).toMatch(outcome)
-      if (first.startsWith('failed')) expect((await adminOf(embedded).allocation(cid)).allocations).toEqual([id])
+      if (decodedBy === 'Kubo' && id === embedded.id) {
+        // The embedded node keeps what it cannot pin until another peer has a replica.
+        const collect = async () => (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[id].error ?? ''
+        expect(await collect()).toContain('unknown codec')
+        await call(BASIC, 'POST', `/pins/${cid}`)
+        await within(20_000, peers, async () => expect(await collect()).toBe(''))
+      }
       await call(BASIC, 'DELETE', `/pins/${cid}`)
     }
   expect((await adminOf(embedded).account('bob')).usage).toMatchObject({ pinned: 4, failed: 4 })

@@ -33,18 +33,3 @@ export async function failOver(
     throw err
   }
 }
-
-/**
- * Undoes a failover to peers that cannot decode the content. The pin may outlive the request, and would block their
- * garbage collection.
- */
-export async function failBack(
-  deps: MoveDeps,
-  pin: Pin,
-  peers: readonly PeerId[],
-  options: AbortOptions,
-): Promise<void> {
-  const allocations = pin.allocations.filter((peer) => !peers.includes(peer))
-  if (peers.length > 0 && allocations.length >= pin.replicationFactorMin)
-    await writeAllocations(deps, pin, { allocations }, options)
-}

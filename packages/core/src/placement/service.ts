@@ -16,7 +16,7 @@ import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
-import { failBack, failOver } from './failover.ts'
+import { failOver } from './failover.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
@@ -56,11 +56,6 @@ export class Placement {
   /** Replaces the peers whose Kubo rejects a pin. Returns false if no other peer could do better. */
   failOver(pin: Pin, rejecting: readonly PeerId[], options: AbortOptions): Promise<boolean> {
     return failOver(this.#deps, pin, rejecting, options)
-  }
-
-  /** Removes peers that cannot decode a pin from its allocations, if enough others remain. */
-  failBack(pin: Pin, peers: readonly PeerId[], options: AbortOptions): Promise<void> {
-    return failBack(this.#deps, pin, peers, options)
   }
 
   /** Replaces the unreachable peers of one pin, without a grace period. */

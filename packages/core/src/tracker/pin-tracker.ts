@@ -1,3 +1,4 @@
+import { isUndecodable } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type CidText,
@@ -268,15 +269,24 @@ export class StatePinTracker implements PinTracker, Startable {
           if (refusal !== undefined || options.signal?.aborted) return
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
-          if (isClusterError(failure, 'CONTENT_NOT_HERE') || isClusterError(failure, 'PINNED_BY_USER')) break
-          if (failure !== undefined)
-            refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
+          if (failure === undefined) continue
+          if (await this.#mayCollectDespite(failure, operation.cid, options)) break
+          refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
         }
       }
     }
     await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
+  }
+
+  async #mayCollectDespite(failure: unknown, cid: CidText, options: AbortOptions): Promise<boolean> {
+    if (isClusterError(failure, 'CONTENT_NOT_HERE') || isClusterError(failure, 'PINNED_BY_USER')) return true
+    // This node can never pin such content, so its blocks only matter while other peers still need them.
+    const pin = isUndecodable(errorText(failure)) ? await this.#deps.state.get(cid) : undefined
+    if (pin === undefined) return false
+    const { held, needed } = await this.#deps.handover(pin, options)
+    return held >= Math.max(1, needed)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type AbortOptions, isEverywhere, ownPinOf, type PeerId, type Pin, PinType } from '@cluster/interface'
+import { type AbortOptions, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
@@ -64,7 +64,6 @@ export async function observe(
   const all = asked.flatMap(([watched], i) => (moved[i] ? [] : watched))
   const confirmed = await confirm(deps, reporter, all, options)
   for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
-  await Promise.all(all.map((watched) => findings.get(watched.request)?.releases && failBack(deps, watched, options)))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
       finding.status !== known.status ||
@@ -80,12 +79,6 @@ async function failOver({ placement }: AccountDeps, watched: Watched, options: A
   const rejecting = pin.allocations.filter((peer) => answers.get(peer)?.isRejected)
   const isShort = rejecting.length > 0 && pin.allocations.length - rejecting.length < request.replicationFactorMin
   return isShort && isPadded(request) && placement.failOver(pin, rejecting, options)
-}
-
-/** Only an administrator's recursive pin outlives the release of undecodable requests. */
-async function failBack({ placement }: AccountDeps, { pin, answers }: Watched, options: AbortOptions): Promise<void> {
-  const peers = pin.allocations.filter((peer) => answers.get(peer)?.isUndecodable)
-  if (ownPinOf(pin)?.mode === 'recursive') await placement.failBack(pin, peers, options)
 }
 
 /** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
