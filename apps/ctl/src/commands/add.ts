@@ -134,7 +134,13 @@ content.`
 
   async #wait(client: RestClient, cid: CidText, flags: { 'replication-min': number; 'wait-timeout': number }) {
     const limit = await client.allocation(cid).then(pinnedLimit, () => flags['replication-min'])
-    await waitWithProgress(client, { cid, target: 'pinned', limit, timeoutMs: flags['wait-timeout'] })
+    await waitWithProgress(client, {
+      cid,
+      mode: 'recursive',
+      target: 'pinned',
+      limit,
+      timeoutMs: flags['wait-timeout'],
+    })
   }
 }
 

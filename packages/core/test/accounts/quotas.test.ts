@@ -62,6 +62,13 @@ it('a direct pin survives when the whole DAG is too large', async () => {
   expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
 })
 
+it('a direct pin does not stand in for a recursive request that is gone', async () => {
+  const alice = await account((await onePeer()).cluster, 'alice')
+  await alice.pin(pinOf(a, { mode: 'direct' }))
+  const { peerMap } = await alice.status(a, { mode: 'recursive' })
+  expect([...peerMap.values()]).toMatchObject([{ status: TrackerStatus.unpinned }])
+})
+
 it('each mode of a CID has its own status, and a direct pin does not hide a failed recursive one', async () => {
   const { cluster, ipfs } = await onePeer()
   ipfs.blocks.set(a, Uint8Array.of(1))

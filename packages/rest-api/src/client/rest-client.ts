@@ -341,7 +341,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
       exchange.one('status', {
         ...callOf(o),
         params: { hash },
-        query: queryText([...statusEntries(o), ['mode', o.mode === 'direct' ? o.mode : undefined]]),
+        query: queryText([...statusEntries(o), ['mode', o.mode]]),
       }),
     recover: (hash, o = {}) => exchange.one('recover', { ...signalOf(o), params: { hash }, query: localQuery(o) }),
     recoverAll: (o = {}) => exchange.stream('recoverAll', globalPinInfo, { ...signalOf(o), query: localQuery(o) }),

@@ -9,6 +9,7 @@ import {
   isClusterError,
   type PeerId,
   type PeerRemoval,
+  PIN_MODES,
   PIN_TYPE_NAMES,
   PinType,
   pinOf,
@@ -213,8 +214,10 @@ export const createHandlers = (
     recoverAll: (request) => api.recoverAll({ ...isLocal(request), signal: request.signal }),
     status: (request) => {
       const cid = checkedCid(request)
-      const mode = request.query.get('mode') === 'direct' && ({ mode: 'direct' } as const)
-      return reads.one(request, () => api.status(cid, { ...isLocal(request), ...mode, signal: request.signal }))
+      const mode = PIN_MODES.find((each) => each === request.query.get('mode'))
+      return reads.one(request, () =>
+        api.status(cid, { ...isLocal(request), ...(mode && { mode }), signal: request.signal }),
+      )
     },
     pin: async (request) => {
       const cid = cidOf(request)

@@ -123,8 +123,12 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
     },
     async status(cid, options = {}) {
       await requests.begin(['read'], options)
-      const selected = options.mode && requests.inMode(cid, options.mode)
-      return statusOfRequest(deps.self, cid, selected ?? (await requests.shownFor(cid, options)))
+      const { mode } = options
+      const request =
+        mode === undefined
+          ? await requests.shownFor(cid, options)
+          : (requests.inMode(cid, mode) ?? (await requests.allFor(cid, options)).find((each) => each.mode === mode))
+      return statusOfRequest(deps.self, cid, request)
     },
     async *statusAll(filter, options = {}) {
       for await (const chunk of listed(options)) {
