@@ -53,13 +53,13 @@ export class ProgressReporter {
     const pin = pinOf(cid, { mode })
     const info = await tracker.status(cid, options)
     const tracked = STATUSES.get(info.status) ?? 'queued'
-    if (tracked === 'failed' && mode === 'recursive' && isUndecodable(info.error))
-      return { status: tracked, isUndecodable: true }
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     const isSized = question.size !== undefined && status !== 'queued'
     const progress = isSized ? await this.#withSize(question, status, options) : { status }
-    return status === 'failed' && (await this.#isRejected(cid)) ? { ...progress, isRejected: true } : progress
+    if (status !== 'failed') return progress
+    if (mode === 'recursive' && isUndecodable(info.error)) return { ...progress, isUndecodable: true }
+    return (await this.#isRejected(cid)) ? { ...progress, isRejected: true } : progress
   }
 
   async #isRejected(cid: CidText): Promise<boolean> {

@@ -148,6 +148,15 @@ it('a CAR file with an undecodable block is refused instead of being released la
   expect(await cidsOf(alice)).toEqual([])
 })
 
+it('undecodable content is checked against the quota by its root, as it would be on Kubo', async () => {
+  const { cluster, ipfs } = await onePeer()
+  const alice = await account(cluster, 'alice', { bytes: 100 })
+  ipfs.blocks.set(cid, dagPb.encode({ Data: new Uint8Array(200), Links: [] }))
+  vi.spyOn(ipfs, 'pin').mockImplementation(async () => void linksOf(parseCid(cid), Buffer.from('invalid')))
+  const { id } = await alice.requests.create({ cid })
+  await eventually(async () => expect((await alice.requests.get(id)).error).toContain('quota exceeded'))
+})
+
 it('undecodable content that another IPFS node has pinned before is not released', async () => {
   const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
   const alice = await account(old.cluster, 'alice')

@@ -185,13 +185,13 @@ function isUndecodable({ request, allocated, answers, checksQuota }: Watched, co
 
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
   const { request } = watched
-  if (isUndecodable(watched, confirmed))
-    return Math.abs(now - request.createdAt) < RELEASE_AFTER_MS
-      ? { status: request.status }
-      : { status: 'failed', error: NOT_DECODABLE, releases: true }
+  const isInvalid = isUndecodable(watched, confirmed)
   const answers = [...watched.answers.values()]
-  const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
+  // Only a Kubo peer gets as far as measuring undecodable content, so that size would reveal the allocation.
+  const sizes = (isInvalid ? answers : [...answers, confirmed]).flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
+  if (isInvalid && Math.abs(now - request.createdAt) < RELEASE_AFTER_MS) return { status: request.status, size }
+  if (isInvalid) return { status: 'failed', error: NOT_DECODABLE, releases: true, size }
   if (confirmed !== undefined) return { status: 'pinned', size }
   const failed = answers.filter(({ status }) => status === 'failed').length
   // The status stays `failed` through the retries, instead of changing with each attempt.
