@@ -7,6 +7,7 @@ import { eventually, VirtualClock } from '@cluster/testkit'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it, vi } from 'vitest'
 import { Confirmations } from '../../src/accounts/leader/confirmations.ts'
@@ -135,16 +136,17 @@ it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released wit
   expect(requestersOf(await cluster.pinGet(cid))).toEqual([ADMIN_ACCOUNT])
 })
 
-it('a CAR file with an undecodable block is refused instead of being released later', async () => {
+it.each(['stored', 'inline'])('a CAR file with an undecodable %s block is refused at once', async (kind) => {
   const { cluster } = await onePeer()
   const alice = await account(cluster, 'alice')
-  const bytes = Buffer.from('invalid')
+  const inline = CID.createV1(dagPb.code, identity.digest(Buffer.from('invalid')))
+  const bytes = kind === 'inline' ? dagPb.encode({ Links: [{ Hash: inline }] }) : inline.multihash.digest
   const root = CID.createV1(dagPb.code, await sha256.digest(bytes))
   const car = CarBufferWriter.createWriter(new ArrayBuffer(200), { roots: [root] })
     .write({ cid: root, bytes })
     .close()
   const adding = collect(alice.addCar(once(car), addOptions({ format: 'car' })))
-  await expect(adding).rejects.toThrow(`block ${root} cannot be decoded`)
+  await expect(adding).rejects.toThrow(`block ${kind === 'inline' ? inline : root} cannot be decoded`)
   expect(await cidsOf(alice)).toEqual([])
 })
 

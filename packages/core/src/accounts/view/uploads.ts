@@ -8,7 +8,9 @@ import {
   ClusterError,
   errorText,
 } from '@cluster/interface'
+import { isIdentity } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
 import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, withoutPeers } from '../plan.ts'
@@ -48,13 +50,21 @@ export async function* promptSources(sources: AsyncIterable<AddSource>, clock: C
     yield source.type === 'file' ? { ...source, content: prompt(source.content, clock) } : source
 }
 
+/** Kubo's limit for identity CIDs. It bounds the recursion. */
+const INLINE_BYTES_MAX = 128
+
+function decode(cid: CID, block: Uint8Array): void {
+  for (const link of linksOf(cid, block))
+    if (isIdentity(link) && link.multihash.size <= INLINE_BYTES_MAX) decode(link, link.multihash.digest)
+}
+
 /** Refuses a CAR file whose request would be released after the upload has reported success. */
 export const decodableOnly = (owner: UploadOwner): UploadOwner => ({
   ...owner,
   onBlock(block, cid) {
     owner.onBlock(block, cid)
     try {
-      linksOf(cid, block)
+      decode(cid, block)
     } catch (cause) {
       throw new ClusterError('BAD_REQUEST', { why: `the CAR file is invalid: ${errorText(cause)}` }, { cause })
     }
