@@ -36,6 +36,18 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
     expect(await call(BASIC, 'GET', '/monitor/metrics/freespace')).toHaveLength(2),
   )
 
+  async function expectOnlySurplusToBeCollected(cid: string): Promise<void> {
+    const collect = async () => (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[embedded.id].error ?? ''
+    // A request for all peers spreads the administrator's single replica to the embedded node.
+    await call(bob, 'POST', `/pins/${cid}`)
+    await within(20_000, peers, async () => {
+      expect((await call(bob, 'GET', '/requests')).requests[0].status).toBe('failed')
+      expect(await collect()).toBe('')
+    })
+    await call(BASIC, 'POST', `/pins/${cid}`)
+    await within(30_000, peers, async () => expect(await collect()).toContain('unknown codec'))
+  }
+
   for (const { decodedBy, codec, data, outcome } of CONTENT)
     for (const [n, { id }] of peers.entries()) {
       const body = new FormData()
@@ -53,13 +65,7 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
         expect(first).toMatch(/^(pinned|failed)/)
       })
       expect(first, `decoded by ${decodedBy}, peer ${n}`).toMatch(outcome)
-      if (decodedBy === 'Kubo' && id === embedded.id) {
-        // The embedded node keeps what it cannot pin until another peer has a replica.
-        const collect = async () => (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[id].error ?? ''
-        expect(await collect()).toContain('unknown codec')
-        await call(BASIC, 'POST', `/pins/${cid}`)
-        await within(20_000, peers, async () => expect(await collect()).toBe(''))
-      }
+      if (decodedBy === 'Kubo' && id !== embedded.id) await expectOnlySurplusToBeCollected(cid)
       await call(BASIC, 'DELETE', `/pins/${cid}`)
     }
   expect((await adminOf(embedded).account('bob')).usage).toMatchObject({ pinned: 4, failed: 4 })

@@ -282,11 +282,11 @@ export class StatePinTracker implements PinTracker, Startable {
 
   async #mayCollectDespite(failure: unknown, cid: CidText, options: AbortOptions): Promise<boolean> {
     if (isClusterError(failure, 'CONTENT_NOT_HERE') || isClusterError(failure, 'PINNED_BY_USER')) return true
-    // This node can never pin such content, so its blocks only matter while other peers still need them.
+    // This node can never pin such content, and no peer can verify it. So only a surplus copy is given up.
     const pin = isUndecodable(errorText(failure)) ? await this.#deps.state.get(cid) : undefined
-    if (pin === undefined) return false
-    const { held, needed } = await this.#deps.handover(pin, options)
-    return held >= Math.max(1, needed)
+    if (pin === undefined || pin.replicationFactorMax <= 0) return false
+    const { held } = await this.#deps.handover({ ...pin, replicationFactorMin: pin.replicationFactorMax }, options)
+    return held >= pin.replicationFactorMax
   }
 
   /**
