@@ -49,8 +49,11 @@ const NOTHING: Plan = { move: undefined, shortage: undefined }
  */
 export function plan(observed: ObservedPin, desired: Desired): Plan {
   const preferred = step(observed, desired)
-  // A failure can have other causes, so avoiding the unsuitable peers must never stall a move.
-  return preferred.move || !desired.unsuitable?.length ? preferred : step(observed, { ...desired, unsuitable: [] })
+  if (preferred.move || !desired.unsuitable?.length) return preferred
+  // A failure can have other causes, so avoiding the unsuitable peers must never stall a move. But a move that only
+  // removes peers could undo the preferred one.
+  const fallback = step(observed, { ...desired, unsuitable: [] })
+  return fallback.move?.added.length ? fallback : { ...fallback, move: undefined }
 }
 
 function step(observed: ObservedPin, desired: Desired): Plan {

@@ -69,6 +69,18 @@ describe('a move', () => {
     expect(next({ ...drain, states: { B: 'failed' }, unsuitable: PEERS.slice(1) })).toBe('BCA')
   })
 
+  it('does not alternate between a damaged peer and one that rejects the content', () => {
+    const pin: Case = {
+      min: 1,
+      max: 2,
+      allocations: ['A', 'C'],
+      states: { B: 'damaged', C: 'failed' },
+      unsuitable: PEERS.slice(2),
+    }
+    expect(next(pin)).toBe('ABC')
+    expect(next({ ...pin, allocations: ['A', 'B', 'C'] })).toBeUndefined()
+  })
+
   it('prefers a peer that still retains the pin, even if it is full', () => {
     const states = { A: 'no-space', D: 'retained' } as const
     expect(next({ ...one, allocations: ['A'], states, dispositions: { D: 'full' } })).toBe('DA')
