@@ -139,10 +139,10 @@ it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released wit
 it.each(['stored', 'inline'])('a CAR file with an undecodable %s block is refused at once', async (kind) => {
   const { cluster } = await onePeer()
   const alice = await account(cluster, 'alice')
-  const inline = CID.createV1(dagPb.code, identity.digest(Buffer.from('invalid')))
+  const inline = CID.createV1(dagPb.code, identity.digest(Buffer.from('invalid'.repeat(20))))
   const bytes = kind === 'inline' ? dagPb.encode({ Links: [{ Hash: inline }] }) : inline.multihash.digest
   const root = CID.createV1(dagPb.code, await sha256.digest(bytes))
-  const car = CarBufferWriter.createWriter(new ArrayBuffer(200), { roots: [root] })
+  const car = CarBufferWriter.createWriter(new ArrayBuffer(400), { roots: [root] })
     .write({ cid: root, bytes })
     .close()
   const adding = collect(alice.addCar(once(car), addOptions({ format: 'car' })))

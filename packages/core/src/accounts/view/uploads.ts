@@ -50,12 +50,13 @@ export async function* promptSources(sources: AsyncIterable<AddSource>, clock: C
     yield source.type === 'file' ? { ...source, content: prompt(source.content, clock) } : source
 }
 
-/** Kubo's limit for identity CIDs. It bounds the recursion. */
-const INLINE_BYTES_MAX = 128
+/** Each level of nested identity CIDs decodes the same bytes again. */
+const INLINE_DEPTH_MAX = 32
 
-function decode(cid: CID, block: Uint8Array): void {
-  for (const link of linksOf(cid, block))
-    if (isIdentity(link) && link.multihash.size <= INLINE_BYTES_MAX) decode(link, link.multihash.digest)
+function decode(cid: CID, block: Uint8Array, depth = 0): void {
+  if (depth > INLINE_DEPTH_MAX)
+    throw new RangeError(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
+  for (const link of linksOf(cid, block)) if (isIdentity(link)) decode(link, link.multihash.digest, depth + 1)
 }
 
 /** Refuses a CAR file whose request would be released after the upload has reported success. */
