@@ -130,8 +130,9 @@ function withProgress(
   if (before === undefined || !isHolding(before))
     return needsWrapper(asked.account, tx.pin(asked.cid)) ? { ...request, isWrapped: true } : request
   const { size, isSizeFinal } = asked.isSizeFinal && !before.isSizeFinal ? asked : before
-  const min = before.replicationFactorMin
-  const isPinned = before.status === 'pinned' && higher(min, asked.replicationFactorMin) === min
+  const [had, min] = [before.replicationFactorMin, asked.replicationFactorMin]
+  // A request for all peers was confirmed by those that were up, which may have been only one.
+  const isPinned = before.status === 'pinned' && (min === had || (min > 0 && min <= Math.max(had, 1)))
   return { ...request, size, isSizeFinal, isWrapped: before.isWrapped, status: isPinned ? 'pinned' : 'queued' }
 }
 

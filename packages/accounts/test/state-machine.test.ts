@@ -293,3 +293,26 @@ it('the wrapper of a request has a fixed encoding, and survives a restore withou
   restored.apply({ type: 'remove', account: 'alice', id: request.id, operation })
   expect(restored.getSync(wrapper)).toBeUndefined()
 })
+
+it.each([
+  [-1, -1, 'pinned'],
+  [-1, 1, 'pinned'],
+  [-1, 2, 'queued'],
+  [2, 1, 'pinned'],
+  [2, 3, 'queued'],
+  [2, -1, 'queued'],
+])('a pinned request whose minimum changes from %i to %i is %s', (from, to, status) => {
+  const state = new State()
+  const target = { account: 'admin', id: idOf(1) }
+  const request = { ...target, cid: CIDS[0], name: '', metadata: {}, origins: [], createdAt: 1 }
+  const put = (min: number) =>
+    state.apply({
+      type: 'put',
+      how: 'update',
+      allocations: [],
+      request: { ...request, mode: 'recursive', replicationFactorMin: min, replicationFactorMax: min },
+    })
+  put(from)
+  state.apply({ type: 'report', ...target, replicationFactorMin: from, status: 'pinned' })
+  expect(put(to).request?.status).toBe(status)
+})
