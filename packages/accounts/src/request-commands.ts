@@ -206,10 +206,11 @@ function configureName(tx: Transaction, { account, name }: StoredRequest, { isFr
   if (keep !== undefined) tx.set(KEYS.versions(account, name), { versions, keep, isFrozen })
 }
 
-/** Only pinned versions count, so that failed deployments never displace a good one. */
+/** Only pinned versions count or lower `keep`, so that failed deployments never displace a good one. */
 function retireVersions(tx: Transaction, { account, name }: StoredRequest): void {
-  const { keep, isFrozen, versions: times } = tx.tables.named(account, name)
-  const versions = isFrozen ? [] : times.flatMap((at) => tx.tables.requestAt(account, at) ?? [])
+  const named = tx.tables.named(account, name)
+  const versions = named.isFrozen ? [] : named.versions.flatMap((at) => tx.tables.requestAt(account, at) ?? [])
+  const keep = Math.max(named.keep, versions.find(({ status }) => status === 'pinned')?.keep ?? 0)
   let newerPinned = 0
   let newerOthers = 0
   for (const version of versions) {

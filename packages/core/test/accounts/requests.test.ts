@@ -141,4 +141,16 @@ describe('a new version', () => {
     await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, d].sort()))
     expect([await versions(), cluster.accounts.isEnabled]).toEqual([[b, d], false])
   })
+
+  it('of a named pin lowers `keep` only once it is pinned', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    const set = (cid: string, keep: number) => alice.requests.set({ cid, name: 'site' }, { keep })
+    for (const cid of [a, b]) await reaches(alice, (await set(cid, 2)).id, 'pinned')
+    ipfs.stuck.add(c)
+    await reaches(alice, (await set(c, 1)).id, 'pinning')
+    expect(await cidsOf(alice)).toEqual([a, b, c].sort())
+    ipfs.release(c)
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([c]))
+  })
 })

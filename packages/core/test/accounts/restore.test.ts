@@ -117,6 +117,7 @@ it('a restore brings back the versions of a named pin, in their order, and relea
   await flat(cluster.restore(once(backup), { ...ROOT, removesOthers: true }))
   expect(await versions()).toEqual([b, a])
   await set(c)
+  expect(await versions()).toEqual([c, b])
   await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
 })
 

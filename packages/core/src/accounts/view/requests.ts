@@ -111,7 +111,8 @@ export class AccountRequests implements RequestApi {
     const named = tables.named(this.name, name)
     const [newest] = named.versions
     const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
-    const keep = checkKeep(options.keep ?? named.keep)
+    // The version that lowered `keep` may have been removed since, for example by a restore.
+    const keep = checkKeep(options.keep ?? Math.max(named.keep, current?.keep ?? 0))
     const put = await this.#plan(versionId(this.name, wanted), wanted, 'update', options, current)
     return this.#write({ ...put, request: { ...put.request, keep } }, options)
   }
