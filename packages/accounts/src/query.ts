@@ -106,12 +106,12 @@ class Search {
   /** Returns the newest `wanted` matches. `count` is the number of all matches if the query asks for it. */
   async run(wanted: number): Promise<{ requests: readonly StoredRequest[]; count: number }> {
     const { withCount, before, after } = this.#query
-    const { prefixes, total } = this.#plan()
+    const { prefixes, total, isCovered = false } = this.#plan()
     const isCounted = total !== undefined && before === undefined && after === undefined
     const requests: StoredRequest[] = []
     let count = 0
     for (const prefix of prefixes) {
-      const needs = { wanted, counts: withCount === true && !isCounted, isCovered: total !== undefined }
+      const needs = { wanted, counts: withCount === true && !isCounted, isCovered }
       if (wanted > 0 || needs.counts) count += await this.#read(prefix, needs, requests)
     }
     // A request whose status changes meanwhile can be found under two prefixes.
@@ -120,8 +120,8 @@ class Search {
     return { requests: newest, count: isCounted ? total : count }
   }
 
-  /** `total` is set if every indexed request matches, apart from its time. */
-  #plan(): { prefixes: readonly string[]; total?: number | undefined } {
+  /** Apart from their time, `total` requests match, and with `isCovered` so does every key under the prefixes. */
+  #plan(): { prefixes: readonly string[]; total?: number | undefined; isCovered?: boolean } {
     const account = this.#account
     const { cids = [], name, match = 'exact', statuses, metadata = {} } = this.#query
     const usage = this.#tables.usage(account)
@@ -130,11 +130,14 @@ class Search {
     if (name && (match === 'exact' || match === 'iexact')) return { prefixes: [KEYS.name(account, name)] }
     const [entry] = Object.entries(metadata)
     if (entry !== undefined) return { prefixes: [KEYS.metadata(account, ...entry)] }
-    const present = REQUEST_STATUSES.filter(
-      (status) => usage[status] > 0 && (!statuses?.length || statuses.includes(status)),
-    )
-    const total = name ? undefined : present.reduce((sum, status) => sum + usage[status], 0)
-    return { prefixes: present.map((status) => KEYS.status(account, status)), total }
+    const selected = REQUEST_STATUSES.filter((status) => !statuses?.length || statuses.includes(status))
+    const count = selected.reduce((sum, status) => sum + usage[status], 0)
+    if (count === 0) return { prefixes: [] }
+    const total = name ? undefined : count
+    // Reading one status after the other would miss a request that moves to a status that has been read.
+    if (selected.length === REQUEST_STATUSES.length)
+      return { prefixes: [KEYS.requests(account)], total, isCovered: total === usage.pins }
+    return { prefixes: selected.map((status) => KEYS.status(account, status)), total, isCovered: !name }
   }
 
   async #read(

@@ -5,6 +5,7 @@ import {
   pinOf,
   REQUEST_STATUSES,
   type RequestQuery,
+  type Rows,
   requestersOf,
 } from '@cluster/interface'
 import fc from 'fast-check'
@@ -316,3 +317,23 @@ it.each([
   state.apply({ type: 'report', ...target, replicationFactorMin: from, status: 'pinned' })
   expect(put(to).request?.status).toBe(status)
 })
+
+it.each<RequestQuery>([{}, { statuses: ['queued', 'pinned'] }])(
+  'the query %j finds a request that becomes pinned while it runs',
+  async (wanted) => {
+    const state = new State()
+    const target = { account: 'admin', id: idOf(1), replicationFactorMin: -1 }
+    const request = { ...target, cid: CIDS[0], name: '', metadata: {}, origins: [], createdAt: 1 }
+    state.apply({
+      type: 'put',
+      how: 'create',
+      allocations: [],
+      request: { ...request, mode: 'recursive', replicationFactorMax: -1 },
+    })
+    const scan: Rows['scan'] = (range) => {
+      state.apply({ type: 'report', ...target, status: 'pinned' })
+      return state.rows.scan(range)
+    }
+    expect((await queryRequests({ ...state.rows, scan }, ['admin'], wanted)).requests).toMatchObject([target])
+  },
+)
