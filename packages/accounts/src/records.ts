@@ -85,6 +85,8 @@ export interface StoredRequest extends RequestRecord {
   /** The ID of the request that this one replaces. */
   readonly replaces?: string | undefined
   readonly replacedBy?: string | undefined
+  /** The operation that removed its replacement. Its own removal joins that one, so that `undo` restores both. */
+  readonly retiredIn?: string | undefined
   /** Last written by an administrator's restore or undo, not by the account. */
   readonly isRestored?: true | undefined
 }
@@ -97,7 +99,7 @@ export const isPending = ({ state, status }: StoredRequest): boolean =>
 
 /** Leaves out what the cluster has found out or decided about a request. */
 export function recordOf(request: StoredRequest): RequestRecord {
-  const { status: _s, error: _e, state: _t, replaces: _r, replacedBy: _b, isRestored: _i, ...record } = request
+  const { status, error, state, replaces, replacedBy, retiredIn, isRestored, ...record } = request
   return record
 }
 

@@ -11,6 +11,7 @@ import type { Transaction } from './transaction.ts'
 
 /** Beyond this many versions of a name, the oldest that never got pinned are retired. */
 const VERSIONS_MAX = 2 * KEEP_MAX
+const RELISTED = { state: undefined }
 
 export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome {
   const { tables } = tx
@@ -57,10 +58,11 @@ export function removeRequest(tx: Transaction, command: CommandOf<'remove'>): Ou
   const request = tx.tables.request(account, id)
   if (request === undefined || (ifRetired && request.state !== 'retired')) return {}
   if (ifExpiresAt !== undefined && request.expiresAt !== ifExpiresAt) return {}
+  tx.operation = request.retiredIn ?? tx.operation
   const isRecorded = recordRequest(tx, 'unpin', request)
   writeRequest(tx, request, undefined)
   // An expiry is no decision about the replaced request, so that one is listed again.
-  setReplaced(tx, request, ifExpiresAt === undefined ? 'retired' : undefined)
+  setReplaced(tx, request, ifExpiresAt === undefined ? { state: 'retired', retiredIn: tx.operation } : RELISTED)
   return { request, isRecorded }
 }
 
@@ -188,15 +190,20 @@ function bytesRefusal(
 
 /** Decides about the requests that `request` replaces, after its status may have changed. */
 function settleOlder(tx: Transaction, request: StoredRequest): void {
-  if (request.status === 'pinned') setReplaced(tx, request, 'retired')
-  if (request.state === 'released') setReplaced(tx, request, undefined)
+  if (request.status === 'pinned') setReplaced(tx, request, { state: 'retired' })
+  if (request.state === 'released') setReplaced(tx, request, RELISTED)
   if (request.keep !== undefined) retireVersions(tx, request)
 }
 
 /** Retires or relists the request that waits for this one. Its own predecessor follows when it is removed. */
-function setReplaced(tx: Transaction, { account, id, replaces }: StoredRequest, state: 'retired' | undefined): void {
+function setReplaced(
+  tx: Transaction,
+  { account, id, replaces }: StoredRequest,
+  change: Pick<StoredRequest, 'state' | 'retiredIn'>,
+): void {
   const replaced = replaces === undefined ? undefined : tx.tables.request(account, replaces)
-  if (replaced?.state === 'replaced' && replaced.replacedBy === id) writeRequest(tx, replaced, { ...replaced, state })
+  if (replaced?.state === 'replaced' && replaced.replacedBy === id)
+    writeRequest(tx, replaced, { ...replaced, ...change })
 }
 
 /** A name has the `keep` of the version that was last written as its newest, even after that version is removed. */

@@ -16,7 +16,7 @@ import {
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
-  const { state: _s, replaces: _r, replacedBy: _b, isSizeFinal: _f, isWrapped: _w, isRestored: _i, ...rest } = request
+  const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, ...rest } = request
   return rest
 }
 

@@ -124,6 +124,19 @@ describe('a new version', () => {
     await eventually(async () => expect(await cidsOf(cluster)).toEqual([b]))
   })
 
+  it('of a request takes the old one along if it is removed early, and one undo restores both', async () => {
+    const { cluster, ipfs } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    const old = await alice.requests.create({ cid: a })
+    ipfs.stuck.add(b)
+    await alice.requests.remove((await alice.requests.replace(old.id, { cid: b })).id)
+    await eventually(async () => expect(await cidsOf(cluster)).toEqual([]))
+    const operations = await alice.operations?.()
+    expect(operations).toMatchObject([{ command: 'unpin', unpinned: 2 }])
+    await flat(alice.undo?.(operations?.[0]?.operation ?? ''))
+    expect(await cidsOf(alice)).toEqual([a, b].sort())
+  })
+
   it('of a named pin displaces the oldest only once it is pinned, also without accounts', async () => {
     const { cluster, ipfs } = await onePeer()
     const admin: AccountView = cluster.viewOf(ADMIN_ACCOUNT, SCOPES)
