@@ -52,7 +52,8 @@ export function updateHold(
   const pin = combined(tx, cid, { own, needs, allocations, origins: [...(after?.origins ?? []), ...kept] })
   // Trackers fetch recent pins first, so a new request renews the timestamp, unless it is the administrator's.
   const isRenewed = placing !== undefined && (own === undefined || pin?.maxDepth !== stored?.maxDepth)
-  tx.setPin(cid, pin && { ...pin, timestamp: isRenewed ? nanosOf(placing.time) : stored?.timestamp })
+  const timestamp = isRenewed ? nanosOf(placing.time) : stored?.timestamp
+  tx.setPin(cid, pin && { ...pin, timestamp }, { endsRequest: after === undefined })
 }
 
 /**

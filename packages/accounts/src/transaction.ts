@@ -13,6 +13,8 @@ export interface PinUpdate {
   /** Undefined for an unpin. */
   readonly pin: Pin | undefined
   readonly operation: string | undefined
+  /** A request has stopped holding the CID. */
+  readonly endsRequest?: boolean
 }
 
 /** Collects the writes of consecutive log entries. Reads see the writes so far. */
@@ -40,9 +42,9 @@ export class Transaction {
     this.#pins.set(cid, pin)
   }
 
-  setPin(cid: CidText, pin: Pin | undefined): void {
+  setPin(cid: CidText, pin: Pin | undefined, { endsRequest = false } = {}): void {
     this.#pins.set(cid, pin)
-    this.pinUpdates.push({ index: this.index, cid, pin, operation: this.operation })
+    this.pinUpdates.push({ index: this.index, cid, pin, operation: this.operation, endsRequest })
   }
 
   /** Stores a value as JSON, or deletes the row. `before` is only passed on to listeners, which saves a lookup. */

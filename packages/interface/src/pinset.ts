@@ -41,6 +41,8 @@ export interface PinWrite {
   /** The pin that `value` encodes; undefined for an unpin. */
   readonly pin: Pin | undefined
   readonly operation: string | undefined
+  /** An account's request has stopped holding the CID. The pin stays if others need it. */
+  readonly endsRequest?: boolean
 }
 
 /** An observer of the pinset, which receives each write together with the pin record that the write replaces. */

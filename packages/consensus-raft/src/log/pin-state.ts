@@ -96,7 +96,8 @@ export class PinState extends PinStore implements StateMachine {
 
 /** Takes the pin updates out of a transaction. `encoded` is reused if the transaction has left it as it is. */
 const writesOf = (tx: Transaction, term: number, encoded?: PinWrite): readonly PinWrite[] =>
-  tx.pinUpdates.splice(0).map(({ index, cid, pin, operation }) => {
+  tx.pinUpdates.splice(0).map(({ index, cid, pin, operation, endsRequest }) => {
     if (encoded !== undefined && pin === encoded.pin) return encoded
-    return pinWrite({ type: pin ? 'pin' : 'unpin', pin: pin ?? pinOf(cid), operation }, index, term)
+    const write = pinWrite({ type: pin ? 'pin' : 'unpin', pin: pin ?? pinOf(cid), operation }, index, term)
+    return endsRequest ? { ...write, endsRequest } : write
   })

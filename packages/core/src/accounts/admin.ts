@@ -29,7 +29,6 @@ import { catchUp } from '../common/consensus.ts'
 import { logAccountChange } from '../common/log-lines.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import type { AccountDeps } from './deps.ts'
-import { graceFor } from './grace.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
@@ -164,7 +163,6 @@ export class Accounts implements AccountsApi {
     )
     let requests = 0
     for await (const chunk of scanRequests(store.rows, name, to)) {
-      await store.commitAll((await Promise.all(chunk.map(({ cid }) => graceFor(deps, cid, operation)))).flat(), to)
       await store.commitAll(
         chunk.map(({ id }): Command => ({ type: 'remove', account: name, id, operation })),
         to,

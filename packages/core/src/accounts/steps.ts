@@ -12,7 +12,6 @@ import {
 import { type ChangeOptions, ClusterError, isClusterError, type PeerId, pinOf, QUOTA_NAMES } from '@cluster/interface'
 import type { AccountSteps, Step, StepOptions } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
-import { graceFor } from './grace.ts'
 import { place } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
@@ -70,12 +69,10 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
   return {
     ...committer(deps),
     handles: ({ account }) => account !== undefined,
-    graceFor: (cid, { operation }) => graceFor(deps, cid, operation),
-    async prepare({ pin, account: { line, request } = {} }, options) {
+    async prepare({ account: { line, request } = {} }, options) {
       deps.store.writableLog()
       const { operation } = options
-      if (request !== undefined)
-        return { commands: [...(await graceFor(deps, pin.cid, operation)), { type: 'remove', ...request, operation }] }
+      if (request !== undefined) return { commands: [{ type: 'remove', ...request, operation }] }
       if (line === undefined) return { commands: [] }
       if ('account' in line) assertMayEnable(deps.store.tables, options)
       if (!('request' in line)) return { commands: [restoreCommandOf(line)] }

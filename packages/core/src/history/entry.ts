@@ -1,6 +1,15 @@
 import type { PinWrite } from '@cluster/interface'
-import { type CidText, millisOf, ownPinOf, type Pin } from '@cluster/interface'
-import { decodePinRecord, differingKeys } from '@cluster/pinset'
+import {
+  type CidText,
+  millisOf,
+  ownPinOf,
+  type Pin,
+  PinType,
+  requestersOf,
+  withoutRequesters,
+  withRequesters,
+} from '@cluster/interface'
+import { decodePinRecord, differingKeys, encodePinRecord } from '@cluster/pinset'
 import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
 /** The pin that one log entry unpinned or overwrote. */
@@ -51,11 +60,16 @@ export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decode
 export function entryOf(write: PinWrite, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   const tagged = parseOperation(write.operation ?? '')
-  const former = ownPinOf(decodePinRecord(record, cid))
+  const stored = decodePinRecord(record, cid)
+  // Requests have their own history. The end of one is recorded here only to start a grace period, and without the
+  // administrator's own pin, which `undo` would restore.
+  if (write.endsRequest && tagged?.hasGrace && stored.type === PinType.data) {
+    const requested = encodePinRecord(withRequesters(withoutRequesters(stored), requestersOf(stored), undefined))
+    return { index, change: 'unpin', operation: tagged, recordedAt: now, record: requested }
+  }
+  const former = ownPinOf(stored)
   const own = pin && ownPinOf(pin)
-  // Requests have their own history. The end of the last one is recorded here only to start a grace period.
-  if (former === undefined && (pin !== undefined || !tagged?.hasGrace)) return undefined
-  if (former !== undefined && own !== undefined && differingKeys(own, former).length === 0) return undefined
+  if (former === undefined || (own !== undefined && differingKeys(own, former).length === 0)) return undefined
   // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
   // entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the change itself.
   const operation = tagged ?? {

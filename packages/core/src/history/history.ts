@@ -6,12 +6,13 @@ import {
   ClusterError,
   errorText,
   type Logger,
+  ownPinOf,
   type Pin,
   PinType,
   pinOf,
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { isPart } from '@cluster/pinset'
+import { decodePinRecord, isPart } from '@cluster/pinset'
 import * as z from 'zod'
 import type { HistorySettings } from '../settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
@@ -175,7 +176,7 @@ export class History implements StateJournal {
     // restart.
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
-    if ((write.pin !== undefined || before !== undefined) && this.holds.end(cid, index)) this.#onChange()
+    if (this.#takesOverHold(write, before) && this.holds.end(cid, index)) this.#onChange()
     const entry = before && entryOf(write, before, Math.round(this.#deps.clock.now()))
     if (entry === undefined) return
     this.#put(entry)
@@ -303,6 +304,17 @@ export class History implements StateJournal {
     this.#meta.bytes += value.length
   }
 
+  /**
+   * Whether an administrator has pinned all of the held content again. An account's request does not end a grace
+   * period, because it may be removed, or fail its quota, a moment later.
+   */
+  #takesOverHold({ cid, pin }: PinWrite, before: Uint8Array | undefined): boolean {
+    const hold = this.holds.get(cid)
+    const own = hold && pin && ownPinOf(pin)
+    if (own === undefined || (own.maxDepth === 0 && hold?.maxDepth !== 0)) return false
+    return before === undefined || ownPinOf(decodePinRecord(before, cid)) === undefined
+  }
+
   #beginGrace(cid: CidText, entry: StoredEntry): void {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
@@ -311,7 +323,8 @@ export class History implements StateJournal {
     const mayBeShared = this.holds.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
     const until = operation.hasGrace ? recordedAt + gracePeriodMs : 0
-    this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
+    const depth = maxDepth === 0 ? (this.holds.get(cid)?.maxDepth ?? 0) : maxDepth
+    this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth: depth })
     this.#onChange()
   }
 

@@ -3,7 +3,10 @@ import type { Level } from '@cluster/pinset'
 import { CidSet, isPart } from '@cluster/pinset'
 import { bufferOf } from './entry.ts'
 
-/** A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. */
+/**
+ * A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. Others may have the
+ * CID in the pinset meanwhile, directly or on other peers.
+ */
 export interface Hold {
   /** The log index of the unpin. */
   readonly index: number

@@ -1,4 +1,11 @@
-import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  errorText,
+  type Purged,
+} from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import { assertWritable } from '../common/consensus.ts'
 import { logPurge } from '../common/log-lines.ts'
@@ -48,10 +55,13 @@ export async function purgeHere(deps: UndoDeps, operation: string | undefined, o
   const { history, tracker, capacity } = deps
   await completeHistory(deps, options)
   let pins = 0
+  const inPinset: CidText[] = []
   for await (const cids of history.release((hold) => (operation ?? hold.operation) === hold.operation, options)) {
     capacity.sizes.forget(cids)
-    pins += await tracker.released.unpin(cids)
+    const unpinned = await tracker.released.unpin(cids)
+    pins += unpinned.queued
+    inPinset.push(...unpinned.inPinset)
   }
-  await tracker.released.whenUnpinned(options)
+  await tracker.released.whenUnpinned(inPinset, options)
   return pins
 }

@@ -18,7 +18,7 @@ import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
-import { hasRoot, isRootPinned } from './root-checks.ts'
+import { hasRoot, isKeptRecursive, isRootPinned } from './root-checks.ts'
 import { type Outcome, type Running, recordProgress, unlessNotHere } from './run.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
@@ -152,6 +152,7 @@ async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal
 async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   const { own, ipfs, clock } = deps
   const { cid } = pin
+  if (await isKeptRecursive(deps, pin, { signal })) return own.held(pin)
   if (pin.maxDepth === 0) await dropRecursive(deps, cid, signal)
   await own.started(cid)
   signal.throwIfAborted()
@@ -198,9 +199,8 @@ async function removePin(
   if (pin !== undefined && pin.type !== PinType.meta) await assertHandedOver(deps, pin, mark, signal)
   await own.started(cid)
   signal.throwIfAborted()
-  // Meanwhile the CID may have been pinned again and then removed by a bulk command. Its content then has to stay in
-  // IPFS for a grace period, so skip the unpin.
-  if (deps.heldPin?.(cid) !== undefined && (await deps.state.get(cid)) === undefined) return
+  // A grace period may have begun meanwhile. It also keeps a replica that was handed over to other peers.
+  if (deps.isHeld?.(cid)) return
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)

@@ -1,10 +1,14 @@
 import { type AbortOptions, type CidText, ClusterError } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
-import { isPinMark } from './ledger.ts'
+import { isHeldMark, isPinMark } from './ledger.ts'
+import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
+import { pinnedHere } from './pinned-here.ts'
 
 const POLL_MS = 20
+/** Covers one retry of a handover. The allocated peers cannot confirm a pin while they release its blocks too. */
+const HANDOVER_MS = 40_000
 
 interface Tracker {
   wake(): void
@@ -42,32 +46,45 @@ export class ReleasedPins {
       for (const [cid, mark] of chunk) if (isPinMark(mark) && (await state.get(cid)) === undefined) yield cid
   }
 
-  /** Queues unpins for those of the CIDs that are pinned in IPFS, and returns their number. */
-  async unpin(cids: readonly CidText[]): Promise<number> {
-    const { state, ipfs } = this.#deps
+  /**
+   * Queues the removal of what IPFS has kept of the CIDs. For those that are in the pinset, that is a replica that has
+   * moved to other peers, or the blocks below a direct pin.
+   */
+  async unpin(cids: readonly CidText[]): Promise<{ queued: number; inPinset: readonly CidText[] }> {
+    const { state, self, ipfs, ledger } = this.#deps
+    const inPinset: CidText[] = []
     let queued = 0
     for (const cid of ipfs.keepsPins ? [] : cids) {
-      if (!(await this.isInIpfs(cid)) || (await state.get(cid)) !== undefined) continue
-      this.#operations.want(cid, undefined)
+      const mark = await ledger.get(cid)
+      if (!isPinMark(mark)) continue
+      const pin = await state.get(cid)
+      if (pin !== undefined && pinnedHere(pin, self) && !(pin.maxDepth === 0 && isHeldMark(mark))) continue
+      this.#operations.want(cid, pin)
       queued++
+      if (pin !== undefined) inPinset.push(cid)
     }
     this.#tracker.wake()
-    return queued
+    return { queued, inPinset }
   }
 
   /**
-   * Resolves when all CIDs that have left the pinset are unpinned in IPFS, except those still in a grace period. Throws
-   * IPFS_FAILED if an unpin fails or IPFS is down; the tracker then keeps retrying in the background.
+   * Resolves when all CIDs that have left the pinset are unpinned in IPFS, except those still in a grace period, and
+   * `unpin` has taken effect for `inPinset`. Throws IPFS_FAILED if an unpin fails or IPFS is down; the tracker then keeps
+   * retrying in the background.
    */
-  async whenUnpinned(options: AbortOptions): Promise<void> {
+  async whenUnpinned(inPinset: readonly CidText[], options: AbortOptions): Promise<void> {
     const { clock, isHeld } = this.#deps
-    for await (const cid of this.unwanted(options)) {
-      if (isHeld?.(cid)) continue
-      for (let run = this.#operations.get(cid); run?.kind === 'unpin'; run = this.#operations.get(cid)) {
-        if (run.phase === 'error' || this.#tracker.outage() !== undefined)
+    const handoverEnd = clock.monotonic() + HANDOVER_MS
+    const whenDone = async (cid: CidText, isAwaited: (operation: Operation) => boolean) => {
+      for (let run = this.#operations.get(cid); run !== undefined && isAwaited(run); run = this.#operations.get(cid)) {
+        const isHandingOver = run.errorCode === 'COPIES_PENDING' && clock.monotonic() < handoverEnd
+        if ((run.phase === 'error' && !isHandingOver) || this.#tracker.outage() !== undefined)
           throw new ClusterError('IPFS_FAILED', { why: `cannot unpin ${cid} yet: ${run.error || 'IPFS is down'}` })
         await pause(clock, POLL_MS, options.signal)
       }
     }
+    for await (const cid of this.unwanted(options))
+      if (!isHeld?.(cid)) await whenDone(cid, ({ kind }) => kind === 'unpin')
+    for (const cid of inPinset) await whenDone(cid, ({ isMissing }) => !isMissing)
   }
 }

@@ -8,6 +8,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
+import type { TrackerDeps } from './deps.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -33,6 +34,16 @@ export async function isRootPinned(ipfs: Pick<IpfsConnector, 'pinLsCid'>, cid: C
     (await ipfs.pinLsCid({ cid, maxDepth: 0 }, options)) === IpfsPinStatus.direct ||
     (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
   )
+}
+
+/** Whether the IPFS pin of a direct pin is recursive, and has to stay so until a grace period ends. */
+export async function isKeptRecursive(
+  { ipfs, heldPin }: Pick<TrackerDeps, 'ipfs' | 'heldPin'>,
+  { cid, maxDepth }: Pin,
+  options: AbortOptions,
+): Promise<boolean> {
+  if (maxDepth !== 0 || (heldPin?.(cid)?.maxDepth ?? 0) === 0) return false
+  return (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
 }
 
 /** Whether IPFS stores all blocks of a pin, pinned or not. */

@@ -121,27 +121,6 @@ it('a restore brings back the versions of a named pin, in their order, and relea
   await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
 })
 
-it("another account's direct pin does not cancel a grace period", async () => {
-  const { cluster } = await filled()
-  const bob = await account(cluster, 'bob')
-  for (const cid of [a, c]) await bob.pin(pinOf(cid, { mode: 'direct' }))
-  await cluster.pin(pinOf(c))
-  await cluster.accounts.remove('alice', { isForced: true })
-  await flat(
-    cluster.bulk(
-      (async function* () {
-        yield { type: 'unpin', cid: c } as const
-      })(),
-    ),
-  )
-  for (const cid of [a, c]) expect(await cluster.pinGet(cid)).toMatchObject({ mode: 'recursive' })
-  const kept = { account: 'admin', expiresAt: expect.any(Number) }
-  expect((await cluster.accounts.requests({ name: 'grace period', match: 'partial' })).requests).toMatchObject([
-    kept,
-    kept,
-  ])
-})
-
 it('old history entries are dropped', async () => {
   const history = { retentionMs: 100, gracePeriodMs: 0, maxBytes: 1 << 20 }
   const { cluster } = await onePeer({ settings: { cluster: { history, stateSyncIntervalMs: 20 } } })

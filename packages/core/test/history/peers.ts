@@ -13,12 +13,12 @@ import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { jsonMetrics, PEERS } from '../support/world.ts'
 
-const disks = () => ({
+const disks = (id: PeerId) => ({
   raft: new MemoryDisk(),
   stateStores: memoryStores(),
   history: memoryHistoryStores(),
   ledger: new MemoryLedger(),
-  ipfs: new FakeIpfs(),
+  ipfs: new FakeIpfs(id),
 })
 
 type Handler = (arg: unknown, context: unknown) => Promise<never> & AsyncIterable<never>
@@ -109,7 +109,7 @@ export class Peers {
 
   async #start(index: number): Promise<void> {
     const self = this.ids[index] ?? ''
-    const { raft, ...stores } = this.disks[index] ?? disks()
+    const { raft, ...stores } = this.disks[index] ?? disks(self)
     const adapters = {
       ...stores,
       self,

@@ -79,8 +79,15 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
 /** Computes the `ReplicaCount` that peers should report for a pin, from the actual contents of the simulated disks. */
 function realCount({ members }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
   const answers = ({ api, ipfs }: Host) => api !== undefined && ipfs.isUp
-  const holds = ({ ipfs }: Host) => ipfs.pins.has(pin.cid) && !ipfs.detectedAt.has(pin.cid)
+  const holds = (host: Host) =>
+    host.ipfs.pins.has(pin.cid) && !host.ipfs.detectedAt.has(pin.cid) && !isOnlyForUndo(host, pin)
   const excused = inMaintenance.filter((host) => !answers(host) && isAllocatedTo(pin, host.id))
   const wanted = isEverywhere(pin) ? members.length : pin.replicationFactorMin
   return { confirmed: members.filter(answers).filter(holds).length, required: Math.max(1, wanted - excused.length) }
+}
+
+/** A replica that has been handed over, and only stays for a grace period, does not count. */
+function isOnlyForUndo({ id, process }: Host, pin: Pin): boolean {
+  const { history, ungatedTracker } = process?.peer?.internals.components ?? {}
+  return !isAllocatedTo(pin, id) && history?.heldPin(pin.cid) !== undefined && !ungatedTracker?.isBusy(pin.cid)
 }

@@ -1,7 +1,7 @@
 /** How accounts take part in bulk changes. `../../accounts` implements these ports. */
 
 import type { BackupLine, Command } from '@cluster/accounts'
-import type { AbortOptions, ChangeOptions, CidText, RestoredPin, RestoreOptions, Rows } from '@cluster/interface'
+import type { AbortOptions, ChangeOptions, RestoredPin, RestoreOptions, Rows } from '@cluster/interface'
 import type { Plan, Step } from './plan.ts'
 
 export interface StepOptions extends ChangeOptions {
@@ -14,8 +14,6 @@ export interface AccountSteps {
   handles(step: Step): boolean
   /** Changes nothing. `result` corrects what is reported for the step. */
   prepare(step: Step, options: StepOptions): Promise<{ commands: readonly Command[]; result?: Partial<RestoredPin> }>
-  /** What to commit before the administrator's own pin of a requested CID is removed. */
-  graceFor?(cid: CidText, options: StepOptions): Promise<readonly Command[]>
   commit(
     commands: readonly Command[],
     options: AbortOptions,

@@ -69,7 +69,7 @@ interface Task {
   readonly result: { -readonly [K in keyof RestoredPin]: RestoredPin[K] }
   /** Set if the step is a plain write, which can be part of a batch. */
   write?: BatchedWrite
-  /** The step's commands for accounts. They are committed before `write`. */
+  /** The step's commands for accounts. */
   commands?: readonly Command[] | undefined
   /** Carries out the step on its own. Undefined if there is nothing to write. */
   run?: () => Promise<void>
@@ -234,7 +234,6 @@ export class BulkOperation implements Disposable {
       requestersOf(pin).length > 0 ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)
-    if (requestersOf(pin).length > 0) task.commands = await this.#accounts?.graceFor?.(cid, this.#writes)
     if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })
     // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
     task.run = () => unpinRoot(this.#deps, pin, { operation: this.#writes.operation })
