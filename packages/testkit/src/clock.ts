@@ -45,6 +45,12 @@ export class VirtualClock implements Clock {
     await settle()
   }
 
+  /** Lets time pass without running any timer, as in a paused process. They run late, in the next `advance`. */
+  skip(ms: number): void {
+    this.#now += ms
+    for (const entry of this.#timers) entry.at = Math.max(entry.at, this.#now)
+  }
+
   #nextBefore(end: number): Entry | undefined {
     let best: Entry | undefined
     for (const entry of this.#timers) {

@@ -1,4 +1,4 @@
-import type { Clock, StateAge } from '@cluster/interface'
+import type { Clock, StateAge, Timer } from '@cluster/interface'
 import type { Index, RaftNode, Term } from '@cluster/raft'
 import type { CommitWatch } from './commit-watch.ts'
 
@@ -6,11 +6,21 @@ export interface FreshnessDeps {
   readonly raft: Pick<RaftNode, 'isLeader' | 'appliedIndex' | 'onChange' | 'status'>
   readonly watch: CommitWatch
   readonly clock: Clock
+  readonly leaseMs?: number | undefined
 }
+
+const TICK_MIN_MS = 1_000
+/** If the process has not run for this much longer than a tick, it was paused. */
+const PAUSE_MS = 5_000
+/** Outlasts the messages that were buffered during a pause, and the lease that they may have renewed. */
+const TICKS_AFTER_PAUSE = 4
 
 /**
  * Measures how stale the local pinset may be: the time since this peer was last fully caught up with the leader's
  * commit index. This time keeps growing if the peer is partitioned or its disk is full.
+ *
+ * Raft's lease counts ticks, so a leader that resumes after a pause, as in `docker pause`, still believes that it leads.
+ * For a few ticks, neither that belief nor a heartbeat counts.
  */
 export class Freshness {
   readonly #deps: FreshnessDeps
@@ -27,13 +37,22 @@ export class Freshness {
    * that index is applied.
    */
   #lead: { readonly term: Term; readonly from: Index } | undefined
+  readonly #tickMs: number
+  #timer: Timer
+  /** When the process was last seen running. Only the wall clock advances while the machine is suspended. */
+  #seen: { readonly monotonic: number; readonly wall: number }
+  #ticksInDoubt = 0
 
   constructor(deps: FreshnessDeps) {
     this.#deps = deps
     const { raft, watch, clock } = deps
+    this.#seen = { monotonic: clock.monotonic(), wall: clock.now() }
+    this.#tickMs = Math.max(deps.leaseMs ?? 0, TICK_MIN_MS)
+    this.#timer = clock.schedule(this.#tickMs, () => this.#tick())
     this.#unsubscribe = [
       watch.onCommit((index) => this.#onCommit(index)),
       raft.onChange(({ role, term }) => {
+        this.#noticePause()
         if (role !== 'leader') {
           if (this.#isFreshLeader()) this.#freshAt = clock.monotonic()
           this.#lead = undefined
@@ -45,20 +64,43 @@ export class Freshness {
   now(): StateAge {
     const { raft, clock } = this.#deps
     const { appliedIndex } = raft
+    this.#noticePause()
     if (this.#isFreshLeader()) return { appliedIndex, ageMs: 0 }
     this.#settle()
     return { appliedIndex, ageMs: this.#freshAt === undefined ? undefined : clock.monotonic() - this.#freshAt }
   }
 
   stop(): void {
+    this.#timer.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
   }
 
+  #tick(): void {
+    this.#noticePause()
+    if (this.#ticksInDoubt > 0) this.#ticksInDoubt--
+    this.#timer = this.#deps.clock.schedule(this.#tickMs, () => this.#tick())
+  }
+
+  #noticePause(): void {
+    const { clock } = this.#deps
+    const before = this.#seen
+    this.#seen = { monotonic: clock.monotonic(), wall: clock.now() }
+    const elapsedMs = this.#seen.monotonic - before.monotonic
+    const pausedMs = Math.max(elapsedMs, this.#seen.wall - before.wall)
+    if (pausedMs < this.#tickMs + PAUSE_MS) return
+    if (this.#isFreshLeader()) this.#freshAt = before.monotonic
+    if (this.#freshAt !== undefined) this.#freshAt -= pausedMs - elapsedMs
+    this.#pending = undefined
+    this.#ticksInDoubt = TICKS_AFTER_PAUSE
+  }
+
   #isFreshLeader(): boolean {
-    return this.#lead !== undefined && this.#deps.raft.appliedIndex >= this.#lead.from
+    return this.#ticksInDoubt === 0 && this.#lead !== undefined && this.#deps.raft.appliedIndex >= this.#lead.from
   }
 
   #onCommit(index: Index): void {
+    this.#noticePause()
+    if (this.#ticksInDoubt > 0) return
     this.#settle()
     this.#pending ??= { index, at: this.#deps.clock.monotonic() }
     this.#settle()

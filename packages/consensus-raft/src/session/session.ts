@@ -139,7 +139,7 @@ function sessionOf(
 ): RaftSession {
   const { raft, state, watch, membership, quarantine, comparison, policy } = components
   const { self, clock, logger } = deps
-  const freshness = new Freshness({ raft, watch, clock })
+  const freshness = new Freshness({ raft, watch, clock, leaseMs: settings.raft.leaderLeaseMs })
   const consensus = new RaftConsensus({
     ...deps,
     ...settings,

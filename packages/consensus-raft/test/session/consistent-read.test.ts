@@ -102,6 +102,24 @@ describe('the age of the state', () => {
     for (const { freshness } of group.peers.values()) expect(freshness.now().ageMs).toBeLessThan(1_000)
   })
 
+  test.each([
+    ['cut off', true],
+    ['reachable', false],
+  ])('includes a pause of the process, whose peers are then %s', async (_state, isCutOff) => {
+    const group = await Group.start(ids)
+    const leader = await group.untilLeader()
+    await group.outcome(leader.consensus.logPin(pin(1)))
+    await group.advance(1_000)
+    const ages = () => [...group.peers.values()].map(({ freshness }) => freshness.now().ageMs ?? 0)
+    group.pause(60_000)
+    if (isCutOff) for (const id of ids) group.isolate(id)
+    expect(Math.min(...ages())).toBeGreaterThanOrEqual(60_000)
+    await group.advance(1_000)
+    expect(Math.min(...ages())).toBeGreaterThanOrEqual(61_000)
+    await group.advance(5_000)
+    expect(ages().map((ageMs) => ageMs > 60_000)).toEqual(ids.map(() => isCutOff))
+  })
+
   test('is unknown before the first contact with a leader', async () => {
     const group = new Group()
     const isolated = await group.add('d')

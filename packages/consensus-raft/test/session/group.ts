@@ -170,6 +170,11 @@ export class Group {
     throw new Error(`not within ${limitMs} ms of virtual time`)
   }
 
+  /** Pauses all peers, as if their processes were stopped. Only for groups that run in virtual time. */
+  pause(ms: number): void {
+    this.#virtual.skip(ms)
+  }
+
   /** Advances the virtual clock. Only for groups that run in virtual time. */
   advance(ms: number): Promise<void> {
     return this.#virtual.advance(ms)
