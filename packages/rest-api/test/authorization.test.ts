@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { type IncomingMessage, request } from 'node:http'
 import { type AccessToken, type ClusterApi, ClusterError, type Scope } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { type FastifyInstance, fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -276,6 +277,36 @@ describe('open requests', () => {
     else await Promise.all([clock.advance(1_000), daemon.clock.advance(1_000)])
     await until(() => open.every(({ state }) => state.isClosed))
     expect([(await rest('GET /id', other)).status, spared.state.isClosed]).toEqual([200, false])
+  })
+
+  test.each([
+    ['rest', `POST /pins/ipfs/${CID}/a`],
+    ['proxy', `POST /api/v0/pin/add?arg=/ipfs/${CID}/a`],
+  ] as const)('that wait are cancelled when their token ends, even after a disconnect: %s', async (port, line) => {
+    const { view, ports, issue, end, changed, clock, daemon } = await setUp()
+    const signals: (AbortSignal | undefined)[] = []
+    vi.spyOn<ClusterApi, 'pinPath'>(view, 'pinPath').mockImplementation((_path, _pin, options) => {
+      signals.push(options?.signal)
+      return unlessAborted(new Promise<never>(() => {}), options?.signal)
+    })
+    const wait = async (token: ReturnType<typeof issue>) => {
+      const count = signals.length
+      const started = begin(ports[port], line, token)
+      await until(() => signals.length > count)
+      return started
+    }
+    const [revoked, expired, valid] = [issue(['pin']), issue(['pin']), issue(['pin'])]
+    const [gone, waiting] = [await wait(revoked), await wait(expired), await wait(valid)]
+    gone.sent.destroy()
+    await until(() => gone.state.isClosed)
+    end(revoked)
+    changed()
+    expect(signals.map((signal) => signal?.aborted)).toEqual([true, false, false])
+    end(expired, new ClusterError('TOKEN_INVALID', { why: 'expired' }))
+    await (port === 'proxy' ? daemon.clock : clock).advance(1_000)
+    await until(() => waiting.state.response !== undefined)
+    expect(waiting.state.response?.statusCode).toBeGreaterThanOrEqual(400)
+    expect(signals.map((signal) => signal?.aborted)).toEqual([true, true, false])
   })
 
   test('without credentials get no response once the first account exists', async () => {

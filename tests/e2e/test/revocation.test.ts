@@ -38,6 +38,14 @@ it('a token ends on every peer when it is revoked, and on a peer that has lost t
     code: 'TOKEN_INVALID',
   })
 
+  // A token can end itself.
+  await adminOf(one).createAccount('ops')
+  const adminToken = () => adminOf(one).createToken({ account: 'ops', scopes: ['admin'] })
+  const [first, second] = [await adminToken(), await adminToken()]
+  await createClient({ host: two.restUrl, auth: { token: first.token } }).revokeToken(first.id)
+  await createClient({ host: two.restUrl, auth: { token: second.token } }).removeAccount('ops')
+  await expect(adminOf(one).account('ops')).rejects.toMatchObject({ code: 'ACCOUNT_NOT_FOUND' })
+
   await Promise.all([one.kill(), two.kill()])
   const cutAt = performance.now()
   const waitedMs = (await spared.closed) - cutAt

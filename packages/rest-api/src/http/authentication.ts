@@ -11,6 +11,7 @@ import {
 } from '@cluster/interface'
 import { issueToken, verifyToken } from './json-web-token.ts'
 import { type Login, Sessions, sessionIdOf } from './sessions.ts'
+import { TokenSignals } from './token-signals.ts'
 
 const REALM = 'realm="Restricted IPFS Cluster API"'
 
@@ -32,7 +33,13 @@ export interface Refusal {
 }
 
 export type Identity =
-  | { readonly ok: true; readonly user: string | undefined; readonly expires?: boolean; readonly token?: AccessToken }
+  | {
+      readonly ok: true
+      readonly user: string | undefined
+      readonly expires?: boolean
+      readonly token?: AccessToken
+      readonly revoked?: AbortSignal
+    }
   | Refusal
 
 const ANONYMOUS: Identity = { ok: true, user: undefined }
@@ -115,6 +122,8 @@ export interface Authentication extends Credentials {
   identify(request: IncomingMessage): Identity
   /** Call this after the users have changed. */
   pruneSessions(): void
+  /** Call this after accounts or tokens have changed. It aborts `revoked` for the tokens that have ended. */
+  checkTokens(): void
 }
 
 export const createAuthentication = (
@@ -127,6 +136,7 @@ export const createAuthentication = (
     return Object.hasOwn(passwords, user) ? passwords[user] : undefined
   }
   const sessions = new Sessions(clock, passwordOf)
+  const tokens = new TokenSignals(accounts)
 
   const byToken = (text: string): Identity => {
     const token = verifyToken(text, passwordOf, clock.now() / 1000)
@@ -144,9 +154,9 @@ export const createAuthentication = (
   /** A failure does not count as a failed login: these tokens cannot be guessed, and tenants may share an address. */
   const byAccessToken = (text: string): Identity | undefined => {
     try {
-      const token = accounts()?.authenticate(text)
+      const found = tokens.authenticate(text)
       // The name of a user cannot contain a colon.
-      return token && { ok: true, user: `${token.account}:${token.id}`, expires: true, token }
+      return found && { ok: true, user: `${found.token.account}:${found.token.id}`, expires: true, ...found }
     } catch (err) {
       return refusalOf(err)
     }
@@ -189,6 +199,7 @@ export const createAuthentication = (
     identify,
     areAccountsEnabled,
     pruneSessions: () => sessions.prune(),
+    checkTokens: () => tokens.check(),
     isPermanent: (request) => permanentUserOf(request) !== undefined,
     tokenFor: (request) => {
       if (accessTokenIn(request) !== undefined)

@@ -37,8 +37,8 @@ export interface Caller {
   /** If set, the request must be served from this view, and never from the cluster's own API. */
   readonly view?: AccountView | undefined
   /**
-   * Set for an anonymous request to a peer that has not caught up. It aborts if the cluster turns out to have accounts,
-   * and must cancel any write that outlives its connection.
+   * Aborts when the caller's access token ends or, for an anonymous request to a peer that has not caught up, if the
+   * cluster turns out to have accounts. It must cancel any write that outlives its connection.
    */
   readonly revoked?: AbortSignal | undefined
 }
@@ -135,6 +135,7 @@ export class Authorization {
       this.#anonymous.abort(denied('this peer now requires credentials'))
     }
     this.#streams.check()
+    this.#authentication.checkTokens()
   }
 
   #identify(raw: IncomingMessage): Identity {
@@ -164,7 +165,7 @@ export class Authorization {
       // Anonymous requests are tracked too, since a reload may add the first user.
       this.#streams.add(res, user === undefined)
       const isProvisional = user === undefined && accountsOf(this.#api)?.isCaughtUp === false
-      return { ok: true, user, token, view, revoked: isProvisional ? this.#anonymous.signal : undefined }
+      return { ok: true, user, token, view, revoked: isProvisional ? this.#anonymous.signal : identity.revoked }
     } catch (err) {
       return { ...refusalOf(err), user }
     }

@@ -77,11 +77,16 @@ export class RestRequest implements Caller {
     return 'encrypted' in this.#raw.socket || this.#raw.headers['x-forwarded-proto'] === 'https'
   }
 
-  /** A signal that is aborted if the connection is lost before the response is complete. */
+  /** A signal that is aborted if the connection is lost before the response is complete, or with `revoked`. */
   get signal(): AbortSignal {
     if (this.#signal === undefined) {
       const controller = new AbortController()
+      const { revoked } = this
+      const onRevoked = () => controller.abort(revoked?.reason)
+      if (revoked?.aborted) onRevoked()
+      else if (!this.#res.destroyed) revoked?.addEventListener('abort', onRevoked)
       this.#res.once('close', () => {
+        revoked?.removeEventListener('abort', onRevoked)
         if (!this.#res.writableFinished) controller.abort()
       })
       this.#signal = controller.signal

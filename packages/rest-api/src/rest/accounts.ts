@@ -3,6 +3,7 @@ import {
   type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
+  type ChangeOptions,
   type Clock,
   type ClusterApi,
   ClusterError,
@@ -69,6 +70,10 @@ type ManagementRoute =
 
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 
+/** A request that ends its own token must not be cancelled by that. */
+const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOptions =>
+  endsOwnToken ? { by: request } : request.write
+
 /** Keeps an access token from extending its own life through a new one (docs/security.md#when-access-ends). */
 function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOptions, creator: AccessToken): void {
   const denied = (why: string) => new ClusterError('ACCESS_DENIED', { why })
@@ -93,7 +98,10 @@ export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute
     setQuota: async (request) =>
       accounts().setQuota(nameOf(request), (await bodyOf(request, 'QuotaChange')).quota, request.write),
     removeAccount: (request) =>
-      accounts().remove(nameOf(request), { isForced: parseBoolean(request.query, REMOVE_REQUESTS), ...request.write }),
+      accounts().remove(nameOf(request), {
+        isForced: parseBoolean(request.query, REMOVE_REQUESTS),
+        ...writeOf(request, request.token?.account === nameOf(request)),
+      }),
     tokens: ({ query, signal }) => accounts().tokens(query.get(TOKENS_ACCOUNT.name) || undefined, { signal }),
     createToken: async (request) => {
       const { expires_at: expiry, ...others } = await bodyOf(request, 'TokenOptions')
@@ -105,7 +113,7 @@ export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute
     revokeToken: (request) => {
       const { id = '' } = request.params
       if (id.startsWith(TOKEN_PREFIX)) throw badRequest('a token is revoked by its ID, not by the token itself')
-      return accounts().revokeToken(id, request.write)
+      return accounts().revokeToken(id, writeOf(request, request.token?.id === id))
     },
   }
 }
