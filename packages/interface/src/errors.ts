@@ -183,7 +183,7 @@ export const ERRORS: ErrorTable = {
   },
   PIN_REQUESTED: {
     text: ({ cid, accounts }) => `${cid} stays pinned for the requests of accounts (${accounts.join(', ')})`,
-    fix: 'list them with `ipfs-cluster-ctl requests ls --cid CID`, and remove them with `ipfs-cluster-ctl --account NAME pin rm CID`',
+    fix: 'list them with `ipfs-cluster-ctl requests ls --cid CID`, and remove them with `ipfs-cluster-ctl --account NAME requests rm ID`',
   },
   UNAUTHORIZED: {
     text: () => 'unauthorized', // wire

@@ -1,14 +1,17 @@
 import {
   type AccountView,
   ADMIN_ACCOUNT,
+  type BulkChange,
   nanosOf,
   pinOf,
   requestersOf,
   SCOPES,
   TrackerStatus,
+  VERSION_OF,
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
+import { each } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'
 
@@ -109,6 +112,20 @@ describe('an account', () => {
     await cluster.recover(a)
     await reaches(alice, id, 'pinned')
   })
+})
+
+it('unpinning an upload leaves the named pin that it was deployed as', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice')
+  const { id } = await alice.requests.set({ cid: a, name: 'site' })
+  const inBulk = () => flat(alice.bulk?.(each<BulkChange>([{ type: 'unpin', cid: a }])))
+  await alice.pin(pinOf(a))
+  expect((await alice.unpin(a)).metadata[VERSION_OF]).toBe('site')
+  await alice.pin(pinOf(a))
+  expect(await inBulk()).toMatchObject([{ change: 'remove', error: '' }])
+  await expect(alice.unpin(a)).rejects.toThrow(`requests rm ${id}`)
+  expect(await inBulk()).toMatchObject([{ code: 'BAD_REQUEST' }])
+  expect((await alice.requests.list({})).requests).toMatchObject([{ id }])
 })
 
 describe('a new version', () => {

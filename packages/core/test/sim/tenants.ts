@@ -137,7 +137,8 @@ export class Tenants {
     if (request === undefined) return
     const { account, id, cid } = request
     const isById = this.#world.random.chance(0.5)
-    const selects: Selector = (other) => other.account === account && (isById ? other.id === id : other.cid === cid)
+    const selects: Selector = (other) =>
+      other.account === account && (isById ? other.id === id : other.cid === cid && other.keep === undefined)
     await this.#as(isById ? 'removeRequest' : 'accountUnpin', account, cid, (view, to) =>
       this.#removing(selects, () => (isById ? view.requests.remove(id, to) : view.unpin(cid, to))),
     )
@@ -151,7 +152,8 @@ export class Tenants {
       ({ cid, ...options }): BulkChange =>
         removed.has(cid) ? { type: 'unpin', cid } : { type: 'pin', pin: pinOf(cid, options) },
     )
-    const selects: Selector = (request) => request.account === account && removed.has(request.cid)
+    const selects: Selector = (request) =>
+      request.account === account && removed.has(request.cid) && request.keep === undefined
     await this.#as('accountBulk', account, `${[...wanted.keys()]} removing ${[...removed]}`, (view, to) =>
       requests.permitting('remove', selects, () => this.#steps(account, view.bulk?.(streamOf(changes), to))),
     )

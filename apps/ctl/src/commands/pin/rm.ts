@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { requestersOf } from '@cluster/interface'
+import { type Pin, requestersOf, VERSION_OF } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, pathArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
@@ -7,6 +7,13 @@ import { statusFlags } from '../../flags.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
+
+function stillPinnedNote(pin: Pin): string | undefined {
+  const [accounts, name] = [requestersOf(pin), pin.metadata[VERSION_OF]]
+  if (accounts.length > 0)
+    return `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')})`
+  return name && `The pin is removed, but the content stays pinned as a version of the named pin "${name}"`
+}
 
 export class PinRm extends BaseCommand {
   static override summary = 'Unpin an item from the cluster'
@@ -17,7 +24,8 @@ unpinning operations in all the IPFS nodes holding the content.
 When the request has succeeded, the command returns the status of the CID in the
 cluster. The CID should disappear from the list offered by "pin ls", although
 unpinning operations in the cluster may take longer or fail. A CID that accounts
-request stays pinned for them: "requests rm" removes their requests.
+request stays pinned for them, and so does a version of a named pin: "requests
+rm" removes those.
 
 With - as the only argument, the command reads CIDs or paths from the standard
 input, one per line, and unpins them as one operation, which "undo" can revert.
@@ -51,11 +59,9 @@ if every line was unpinned, now or earlier according to "history".`
     const { codec } = ROUTES.unpinPath.answer
     await this.forEach(paths, async (path) => {
       const pin = await session.client.unpinPath(path)
-      const accounts = requestersOf(escapeStrings(pin))
-      if (accounts.length === 0) return printAfter(session, pin, { codec, target: 'unpinned', defaultLimit: 0, flags })
-      process.stderr.write(
-        `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')}): see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\`\n`,
-      )
+      const note = stillPinnedNote(escapeStrings(pin))
+      if (note === undefined) return printAfter(session, pin, { codec, target: 'unpinned', defaultLimit: 0, flags })
+      process.stderr.write(`${note}: see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\`\n`)
       await printAfter(session, pin, { codec, target: 'pinned', defaultLimit: 0, flags: { ...flags, wait: false } })
     })
   }

@@ -11,10 +11,10 @@ export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
     const { operation } = options
     if (change === 'remove') {
       requests.need('unpin')
-      const found = await requests.allFor(pin.cid, options)
-      const [first] = found
+      const { removed } = await requests.toUnpin(pin.cid, options)
+      const [first] = removed
       if (first === undefined) return { commands: [], result: { change: 'keep', what: 'not pinned' } }
-      return { commands: requests.removals(found, operation), result: { name: first.name, what: 'no grace period' } }
+      return { commands: requests.removals(removed, operation), result: { name: first.name, what: 'no grace period' } }
     }
     requests.need('pin')
     const put = await requests.planPlain(pin, options)

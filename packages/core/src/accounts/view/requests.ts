@@ -181,6 +181,20 @@ export class AccountRequests implements RequestApi {
     return found
   }
 
+  /**
+   * The requests that unpinning a CID removes, and a version of a named pin that keeps it, if any. A deployment is
+   * often uploaded first, and removing the upload must not take it offline. Throws BAD_REQUEST if only versions exist.
+   */
+  async toUnpin(cid: CidText, options: AbortOptions) {
+    const { removed = [], versions: [version] = [] } = Object.groupBy(await this.allFor(cid, options), ({ keep }) =>
+      keep === undefined ? 'removed' : 'versions',
+    )
+    if (removed.length > 0 || version === undefined) return { removed, version }
+    throw new ClusterError('BAD_REQUEST', {
+      why: `${cid} is a version of the named pin ${JSON.stringify(version.name)}: remove it with \`ipfs-cluster-ctl requests rm ${version.id}\``,
+    })
+  }
+
   #listed(id: string): StoredRequest | undefined {
     const request = ID.test(id) ? this.deps.store.tables.request(this.name, id) : undefined
     return request !== undefined && isListed(request) ? request : undefined

@@ -166,8 +166,9 @@ function writes(requests: AccountRequests): Writes {
     await requests.begin(['unpin'], options)
     await catchUp(deps, options)
     const shown = await own(requests, cid, options)
-    await requests.removeAll(await requests.allFor(cid, options), options)
-    return pinOfRequest(shown)
+    const { removed, version } = await requests.toUnpin(cid, options)
+    await requests.removeAll(removed, options)
+    return pinOfRequest(version ?? shown)
   }
   return {
     pin,
