@@ -86,7 +86,7 @@ export const ERROR_DATA = {
   IPFS_NO_SPACE: z.object({ cid: z.string(), why: z.string() }),
   NO_IPFS_DAEMON: none,
   SHARDS_UNKNOWN: z.object({ root: z.string(), why: z.string() }),
-  CONTENT_NOT_HERE: z.object({ cid: z.string() }),
+  CONTENT_NOT_HERE: z.object({ cid: z.string(), unreadable: z.string().optional() }),
   CONTENT_DAMAGED: z.object({ cid: z.string(), blocks: z.number(), why: z.string() }),
   PATH_NOT_FOUND: z.object({ path: z.string() }),
   PINNED_BY_USER: z.object({ cid: z.string() }),

@@ -304,7 +304,10 @@ export const ERRORS: ErrorTable = {
     fix: 'check that IPFS is running, then retry. If the Cluster DAG is permanently lost, first unpin the sharded content that the error names, or add that content again',
   },
   CONTENT_NOT_HERE: {
-    text: ({ cid }) => `the local IPFS node does not have all blocks of ${cid}`,
+    text: ({ cid, unreadable }) =>
+      unreadable === undefined
+        ? `the local IPFS node does not have all blocks of ${cid}`
+        : `the local IPFS node cannot read a block of ${cid}: ${unreadable}`,
     fix: 'no action needed: the content is queued for fetching; `pin explain` shows the progress',
   },
   CONTENT_DAMAGED: {

@@ -58,7 +58,8 @@ export async function pinAdd(call: PinCall, cids: readonly CidText[], options: P
 
 /**
  * Throws CONTENT_NOT_HERE unless Kubo has all of a pin's blocks. Needed before pinning offline, because Kubo itself
- * only checks the root and then waits for the other blocks.
+ * only checks the root and then waits for the other blocks. If Kubo stops at a block that it rejects, the error has
+ * `unreadable`, and all blocks may be there.
  */
 export async function expectLocal(
   call: PinCall,
@@ -76,11 +77,14 @@ export async function expectLocal(
     isMissing = message.includes('not found locally')
     return isMissing
   }
+  let failure: string | null | undefined
   for await (const batch of call.rpc.objects(reference, { path, deadline, kind: 'long', isExpectedError })) {
-    isMissing ||= batch.some(({ Err }) => Err)
+    failure ??= batch.find(({ Err }) => Err)?.Err
     deadline.restart()
   }
-  if (isMissing) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+  if (failure && !failure.includes('not found'))
+    throw new ClusterError('CONTENT_NOT_HERE', { cid, unreadable: failure })
+  if (isMissing || failure) throw new ClusterError('CONTENT_NOT_HERE', { cid })
 }
 
 /**

@@ -25,7 +25,7 @@ import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
 import { AdminStates } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
-import { OwnIdentity } from '../peers/identity.ts'
+import { hasEmbeddedNode, OwnIdentity } from '../peers/identity.ts'
 import { pingLifetimeMs } from '../peers/liveness.ts'
 import { replicaSourceOf } from '../peers/replica-source.ts'
 import { sourcesOf } from '../peers/sources.ts'
@@ -41,6 +41,7 @@ import type { ClusterSettings } from '../settings/cluster.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { StatePinTracker } from '../tracker/pin-tracker.ts'
+import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { TracedPins } from '../tracker/traced-pins.ts'
 import { GatedState } from './gated-state.ts'
 import { gatedTracker } from './gated-tracker.ts'
@@ -228,6 +229,8 @@ export class Components {
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
       needsRoot: this.needsRoot,
+      hasEmbeddedHolder: (pin) =>
+        this.#members().some((peer) => pinnedHere(pin, peer) && hasEmbeddedNode(this.monitor, peer)),
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.

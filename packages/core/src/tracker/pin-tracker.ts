@@ -1,11 +1,9 @@
-import { isUndecodable } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type CidText,
   ClusterError,
   errorText,
   IpfsPinStatus,
-  isClusterError,
   type PeerWork,
   type Pin,
   type PinInfo,
@@ -17,6 +15,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { mayCollectDespite } from './collectable.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
@@ -270,7 +269,7 @@ export class StatePinTracker implements PinTracker, Startable {
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
           if (failure === undefined) continue
-          if (await this.#mayCollectDespite(failure, operation.cid, options)) break
+          if (await mayCollectDespite(this.#deps, failure, operation.cid, options)) break
           refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
         }
       }
@@ -278,15 +277,6 @@ export class StatePinTracker implements PinTracker, Startable {
     await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
-  }
-
-  async #mayCollectDespite(failure: unknown, cid: CidText, options: AbortOptions): Promise<boolean> {
-    if (isClusterError(failure, 'CONTENT_NOT_HERE') || isClusterError(failure, 'PINNED_BY_USER')) return true
-    // This node can never pin such content, and no peer can verify it. So only a surplus copy is given up.
-    const pin = isUndecodable(errorText(failure)) ? await this.#deps.state.get(cid) : undefined
-    if (pin === undefined || pin.replicationFactorMax <= 0) return false
-    const { held } = await this.#deps.handover({ ...pin, replicationFactorMin: pin.replicationFactorMax }, options)
-    return held >= pin.replicationFactorMax
   }
 
   /**
