@@ -18,7 +18,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>
-  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded'>
+  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean

@@ -57,14 +57,18 @@ export class ProgressReporter {
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     const isSized = question.size !== undefined && status !== 'queued'
     const progress = isSized ? await this.#withSize(question, status, options) : { status }
-    if (status !== 'failed') return progress
-    if (mode === 'recursive' && isUndecodable(info.error)) return { ...progress, isUndecodable: true }
-    return (await this.#isRejected(cid)) ? { ...progress, isRejected: true } : progress
+    if (status === 'failed' && mode === 'recursive' && isUndecodable(info.error))
+      return { ...progress, isUndecodable: true }
+    const hasFailed = status === 'failed' || (status === 'pinning' && info.attemptCount > 1)
+    return hasFailed ? { ...progress, ...(await this.#failureOf(cid, status)) } : progress
   }
 
-  async #isRejected(cid: CidText): Promise<boolean> {
+  async #failureOf(cid: CidText, status: Progress['status']): Promise<Pick<Progress, 'isRejected' | 'timeoutMs'>> {
     const { ipfs, tracker } = this.#deps
-    return !ipfs.isEmbedded && (await tracker.explain(cid)).operation?.lastErrorCode === 'IPFS_FAILED'
+    const { lastErrorCode, blocks, stalled } = (await tracker.explain(cid)).operation ?? {}
+    if (lastErrorCode === 'IPFS_NO_PROGRESS' && (status === 'failed' || stalled || !blocks))
+      return { timeoutMs: ipfs.pinTimeoutMs ?? 0 }
+    return lastErrorCode === 'IPFS_FAILED' && status === 'failed' && !ipfs.isEmbedded ? { isRejected: true } : {}
   }
 
   async #withSize(question: ProgressQuestion, status: Progress['status'], options: AbortOptions): Promise<Progress> {

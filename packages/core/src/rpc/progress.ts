@@ -27,6 +27,8 @@ export const progressReply = z
       isUndecodable: z.boolean().optional(),
       /** An external IPFS node has failed the call. It is not just missing blocks or short of space. */
       isRejected: z.boolean().optional(),
+      /** An attempt has received no block for this long, and neither has the retry. */
+      timeoutMs: z.number().nonnegative().optional(),
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
       sizing: z.enum(['running', 'done', 'impossible']).optional(),

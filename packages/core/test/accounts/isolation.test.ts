@@ -1,5 +1,6 @@
 import { targetOf } from '@cluster/accounts'
 import {
+  type AccountView,
   type ClusterApi,
   ClusterError,
   errorText,
@@ -11,6 +12,7 @@ import {
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
+import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { addOptions } from '../support/uploads.ts'
@@ -128,4 +130,23 @@ describe('an account cannot tell that another has pinned a CID', () => {
     await requests.create({ cid: fresh, ...ONE })
     expect((await cluster.pinGet(fresh)).allocations).toEqual([...best])
   })
+})
+
+it("a request for missing content fails after its own timeout, whenever another account's search began", async () => {
+  const TIMEOUT_MS = 120_000
+  const peers = await Peers.start(1)
+  const ipfs = Object.assign(peers.ipfs(0), { pinTimeoutMs: TIMEOUT_MS })
+  const [shared, alone] = [cidOf('shared'), cidOf('alone')]
+  ipfs.stuck.add(shared).add(alone)
+  const { cluster } = peers.at(0)
+  const [alice, bob] = [await peers.run(account(cluster, 'alice')), await peers.run(account(cluster, 'bob'))]
+  const statuses = async (view: AccountView) =>
+    (await peers.run(view.requests.list({}))).requests.map(({ status }) => status)
+  await peers.run(bob.requests.create({ cid: shared }))
+  await peers.pass(TIMEOUT_MS / 2)
+  for (const cid of [shared, alone]) await peers.run(alice.requests.create({ cid }))
+  await peers.pass(TIMEOUT_MS - 5_000)
+  expect([await statuses(bob), await statuses(alice)]).toEqual([['failed'], ['pinning', 'pinning']])
+  await peers.pass(20_000)
+  expect(await statuses(alice)).toEqual(['failed', 'failed'])
 })

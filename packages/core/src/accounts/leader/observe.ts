@@ -193,7 +193,10 @@ function findingOf(watched: Watched, confirmed: Progress | undefined, now: numbe
   if (isInvalid && Math.abs(now - request.createdAt) < RELEASE_AFTER_MS) return { status: request.status, size }
   if (isInvalid) return { status: 'failed', error: NOT_DECODABLE, releases: true, size }
   if (confirmed !== undefined) return { status: 'pinned', size }
-  const failed = answers.filter(({ status }) => status === 'failed').length
+  // An attempt that began for someone else's pin times out early, so each request waits for a timeout of its own.
+  const failed = answers.filter(({ status, timeoutMs }) =>
+    timeoutMs === undefined ? status === 'failed' : Math.abs(now - request.createdAt) >= timeoutMs,
+  ).length
   // The status stays `failed` through the retries, instead of changing with each attempt.
   if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))
     return { status: 'failed', error: NOT_FETCHED, size }
