@@ -1,7 +1,7 @@
 import { ADMIN_ACCOUNT, QUOTA_NAMES } from '@cluster/interface'
 import type { Command, CommandOf, Outcome } from './commands.ts'
 import { KEYS } from './keys.ts'
-import type { StoredAccount } from './records.ts'
+import type { Former, StoredAccount } from './records.ts'
 import { putRequest, removeRequest, reportRequest } from './request-commands.ts'
 import { writeFormer } from './request-store.ts'
 import type { Transaction } from './transaction.ts'
@@ -49,7 +49,7 @@ function withAccount(tx: Transaction, name: string, apply: (account: StoredAccou
   return account === undefined ? notFound(name) : apply(account)
 }
 
-function putAccount(tx: Transaction, { account, isRestore }: CommandOf<'account'>): Outcome {
+function putAccount(tx: Transaction, { account, isRestore, operation }: CommandOf<'account'>): Outcome {
   const { name, createdAt, quota } = account
   const stored = tx.tables.account(name)
   if (name === ADMIN_ACCOUNT || (stored !== undefined && !isRestore && stored.createdAt !== createdAt))
@@ -63,7 +63,19 @@ function putAccount(tx: Transaction, { account, isRestore }: CommandOf<'account'
     since: stored?.since ?? tx.index,
   }
   tx.set(KEYS.account(name), written)
-  return {}
+  if (stored === undefined || operation === undefined || QUOTA_NAMES.every((key) => stored.quota[key] === quota[key]))
+    return {}
+  return recordAccount(tx, 'overwrite', stored, operation)
+}
+
+function recordAccount(
+  tx: Transaction,
+  change: Former['change'],
+  { name, createdAt, quota }: StoredAccount,
+  operation: string,
+): Outcome {
+  writeFormer(tx, name, tx.index, { operation, change, generation: createdAt, account: { name, createdAt, quota } })
+  return { isRecorded: true }
 }
 
 function setQuota(tx: Transaction, account: StoredAccount, { change }: CommandOf<'quota'>): Outcome {
@@ -89,10 +101,8 @@ function dropAccount(tx: Transaction, { name, operation }: CommandOf<'drop'>): O
   if (!stored?.isClosed) return {}
   const refused = notEmpty(tx, name)
   if (refused !== undefined) return refused
-  const account = { name, createdAt: stored.createdAt, quota: stored.quota }
-  writeFormer(tx, name, tx.index, { operation, change: 'unpin', generation: stored.createdAt, account })
   tx.set(KEYS.account(name), undefined)
-  return { isRecorded: true }
+  return recordAccount(tx, 'unpin', stored, operation)
 }
 
 function putToken(tx: Transaction, { token, isRestore }: CommandOf<'token'>): Outcome {

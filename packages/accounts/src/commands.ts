@@ -21,7 +21,12 @@ const target = { account: accountName, id: recordId }
 /** Every command changes at most one pin, because the pinset's history has one entry per log entry. */
 const command = z.discriminatedUnion('type', [
   /** With `isRestore`, an existing account gets the quota of the record. */
-  z.object({ type: z.literal('account'), account: accountRecord, isRestore: z.boolean().optional() }),
+  z.object({
+    type: z.literal('account'),
+    account: accountRecord,
+    isRestore: z.boolean().optional(),
+    operation: operation.optional(),
+  }),
   z.object({
     type: z.literal('quota'),
     name: accountName,

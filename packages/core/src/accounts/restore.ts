@@ -55,7 +55,7 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
   },
 })
 
-/** With `account`, only that account's own entries count. */
+/** With `account`, only that account's own requests count, and not its quota. */
 export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo => ({
   steps: restoreSteps(deps, { isAdmin: account === undefined }),
   async plan(plan, operation, options) {
@@ -63,7 +63,8 @@ export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo =>
     // The newest entry comes first, and a later step overwrites it, so each request gets its oldest version.
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
       const entries = chunk.filter(
-        ({ owner, former }) => account === undefined || !isOther(deps, owner, former.generation),
+        ({ owner, former }) =>
+          account === undefined || (former.request !== undefined && !isOther(deps, owner, former.generation)),
       )
       isFound ||= entries.length > 0
       await plan.add(entries.flatMap(({ former }) => stepsFor(deps, lineOf(former), former.generation)))

@@ -74,8 +74,11 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
       const { operation } = options
       if (request !== undefined) return { commands: [{ type: 'remove', ...request, operation }] }
       if (line === undefined) return { commands: [] }
-      if ('account' in line) assertMayEnable(deps.store.tables, options)
-      if (!('request' in line)) return { commands: [restoreCommandOf(line)] }
+      if ('token' in line) return { commands: [restoreCommandOf(line)] }
+      if ('account' in line) {
+        assertMayEnable(deps.store.tables, options)
+        return { commands: [{ type: 'account', account: line.account, isRestore: true, operation }] }
+      }
       const { allocations, isUnderReplicated } = await placeAgain(deps, line, options)
       const put: Command = {
         type: 'put',

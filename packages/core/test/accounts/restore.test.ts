@@ -49,6 +49,23 @@ it('a restore does not revive a revoked token, and what it removes can be undone
   expect(await cidsOf(cluster)).toEqual([a, b].sort())
 })
 
+it('only an administrator can undo what a restore or a removal did to a quota', async () => {
+  const { cluster, alice, backup } = await filled()
+  const quota = async () => (await cluster.accounts.get('alice')).quota.pins
+  await cluster.accounts.setQuota('alice', { pins: 9 })
+  const [{ operation = '' } = {}] = await flat(cluster.restore(once(backup), ROOT))
+  await expect(flat(alice.undo?.(operation))).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
+  expect(await quota()).toBe(5)
+  await flat(cluster.undo(operation, ROOT))
+  expect(await quota()).toBe(9)
+
+  const removal = await cluster.accounts.remove('alice', { isForced: true })
+  await flat(cluster.undo(removal.operation, ROOT))
+  await cluster.accounts.setQuota('alice', { pins: 3 })
+  await flat(alice.undo?.(removal.operation))
+  expect(await quota()).toBe(3)
+})
+
 it('a truncated backup creates no account', async () => {
   const { backup } = await filled()
   const { cluster } = await onePeer()
