@@ -1,9 +1,10 @@
-import type { AccountsApi, AccountView, Scope, Startable } from '@cluster/interface'
+import type { AbortOptions, AccountsApi, AccountView, OperationSummary, Scope, Startable } from '@cluster/interface'
 import type { AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { requestCleanup } from './leader/cleanup.ts'
 import { RequestWatcher } from './leader/watcher.ts'
+import { withAccountOperations } from './operations.ts'
 import { ProgressReporter } from './progress.ts'
 import { accountRestore, accountUndo } from './restore.ts'
 import { AccountStore } from './store.ts'
@@ -47,6 +48,13 @@ export class AccountService {
     const view = accountView(requests, { feed: this.#feed, running: this.#running })
     this.#views.set(key, view)
     return view
+  }
+
+  withOperations(
+    ofPinset: readonly OperationSummary[],
+    options?: { readonly limit?: number } & AbortOptions,
+  ): Promise<readonly OperationSummary[]> {
+    return withAccountOperations(this.#deps, ofPinset, options)
   }
 
   /** Ends the event streams and the measurements. */

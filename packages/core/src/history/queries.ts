@@ -15,7 +15,7 @@ import type { UndoDeps } from './deps.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import { fillGap } from './sync.ts'
 
-const OPERATIONS_LIMIT = 100
+export const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(deps: UndoDeps, options: AbortOptions): Promise<void> {

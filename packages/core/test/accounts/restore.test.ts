@@ -66,6 +66,25 @@ it('only an administrator can undo what a restore or a removal did to a quota', 
   expect(await quota()).toBe(3)
 })
 
+it("the administrator's history lists operations that have changed no pin", async () => {
+  const { cluster, alice, backup } = await filled()
+  await alice.pin(pinOf(b, { name: 'renamed' }))
+  await flat(cluster.restore(once(backup), ROOT))
+  await account(cluster, 'empty')
+  await cluster.accounts.remove('empty', ROOT)
+  await cluster.accounts.remove('alice', { ...ROOT, isForced: true })
+  const listed = (await cluster.operations()).map(({ command, unpinned, overwritten }) => [
+    command,
+    unpinned,
+    overwritten,
+  ])
+  expect(listed.sort()).toEqual([
+    ['remove-account', 0, 0],
+    ['remove-account', 2, 0],
+    ['restore', 0, 1],
+  ])
+})
+
 it('a truncated backup creates no account', async () => {
   const { backup } = await filled()
   const { cluster } = await onePeer()

@@ -2,10 +2,9 @@ import { scanHistory } from '@cluster/accounts'
 import type { AbortOptions, HistoryEntry, HistoryFilter, OperationSummary } from '@cluster/interface'
 import { catchUp } from '../../common/consensus.ts'
 import { parseOperation } from '../../history/operation.ts'
+import { OPERATIONS_LIMIT } from '../../history/queries.ts'
 import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
-
-const OPERATIONS_LIMIT = 100
 
 /** An account's removed and overwritten requests, newest first. It does not name users, who may be administrators. */
 export async function* accountHistory(
