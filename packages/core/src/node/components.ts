@@ -229,8 +229,13 @@ export class Components {
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
       needsRoot: this.needsRoot,
-      hasEmbeddedHolder: (pin) =>
-        this.#members().some((peer) => pinnedHere(pin, peer) && hasEmbeddedNode(this.monitor, peer)),
+      mayBeOnEmbeddedNode: (pin) =>
+        this.#members().some(
+          (peer) =>
+            pinnedHere(pin, peer) &&
+            peer !== self &&
+            (this.monitor.latestOf('ping', peer) === undefined || hasEmbeddedNode(this.monitor, peer)),
+        ),
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.

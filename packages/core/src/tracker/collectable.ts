@@ -32,7 +32,7 @@ export async function mayCollectDespite(
   const areHeld = async (replicas: number) =>
     (await deps.handover({ ...pin, replicationFactorMin: replicas }, options)).held >= replicas
   // An account must not be able to block collection for good, so its content is only kept for a peer that can pin it.
-  if (isNotHere && isOnlyForAccounts(pin)) return !deps.hasEmbeddedHolder?.(pin) || areHeld(1)
+  if (isNotHere && isOnlyForAccounts(pin)) return !deps.mayBeOnEmbeddedNode?.(pin) || areHeld(1)
   // This node can never pin such content, so only a surplus copy is given up.
   return pin.replicationFactorMax > 0 && areHeld(pin.replicationFactorMax)
 }

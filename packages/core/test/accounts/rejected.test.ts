@@ -1,0 +1,27 @@
+import { ClusterError, pinOf } from '@cluster/interface'
+import { expect, it } from 'vitest'
+import { Peers } from '../history/peers.ts'
+import { cidOf } from '../support/cids.ts'
+import { account } from './support.ts'
+
+it('content that Kubo rejects is not collected while an allocated peer may have an embedded node', async () => {
+  const peers = await Peers.start(3)
+  const cid = cidOf('malformed')
+  for (const { ipfs } of peers.disks) {
+    ipfs.blocks.set(cid, Uint8Array.of(1))
+    ipfs.failingPins.set(cid, new ClusterError('CONTENT_NOT_HERE', { cid, unreadable: 'invalid JSON' }))
+  }
+  const bob = await peers.run(account(peers.at(0).cluster, 'bob'))
+  await peers.run(bob.pin(pinOf(cid)))
+  const refusal = async () => {
+    await peers.pass(65_000)
+    const [result] = await peers.run(peers.at(0).cluster.repoGc({ local: true }))
+    return result?.error
+  }
+  expect(await refusal()).toBe('')
+  // After a restart, a peer does not know which kind of node an absent peer has.
+  await peers.stop(2)
+  await peers.stop(0)
+  await peers.resume(0)
+  expect(await refusal()).toContain('invalid JSON')
+})
