@@ -295,17 +295,22 @@ describe('open requests', () => {
       await until(() => signals.length > count)
       return started
     }
-    const [revoked, expired, valid] = [issue(['pin']), issue(['pin']), issue(['pin'])]
-    const [gone, waiting] = [await wait(revoked), await wait(expired), await wait(valid)]
-    gone.sent.destroy()
-    await until(() => gone.state.isClosed)
+    const [revoked, expired, valid] = [
+      issue(['pin']),
+      issue(['pin'], { expiresAt: clock.now() + 1_000 }),
+      issue(['pin']),
+    ]
+    for (const { sent, state } of [await wait(revoked), await wait(expired), await wait(valid)]) {
+      sent.destroy()
+      await until(() => state.isClosed)
+    }
+    // By this response, the server has seen the disconnects.
+    await sender(ports[port])('GET /unknown')
     end(revoked)
     changed()
     expect(signals.map((signal) => signal?.aborted)).toEqual([true, false, false])
     end(expired, new ClusterError('TOKEN_INVALID', { why: 'expired' }))
     await (port === 'proxy' ? daemon.clock : clock).advance(1_000)
-    await until(() => waiting.state.response !== undefined)
-    expect(waiting.state.response?.statusCode).toBeGreaterThanOrEqual(400)
     expect(signals.map((signal) => signal?.aborted)).toEqual([true, true, false])
   })
 

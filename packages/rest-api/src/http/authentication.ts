@@ -136,7 +136,7 @@ export const createAuthentication = (
     return Object.hasOwn(passwords, user) ? passwords[user] : undefined
   }
   const sessions = new Sessions(clock, passwordOf)
-  const tokens = new TokenSignals(accounts)
+  const tokens = new TokenSignals(accounts, clock)
 
   const byToken = (text: string): Identity => {
     const token = verifyToken(text, passwordOf, clock.now() / 1000)

@@ -40,7 +40,7 @@ export class OpenStreams {
   check(): void {
     for (const res of this.#open) {
       // Spare a request that only awaits its response, such as the reload that changes the caller's own password.
-      // Its credentials are still checked, which cancels the pending writes of an expired token.
+      // Its credentials are still checked, which cancels the pending writes of a suspended token.
       const isStreaming = !res.writableEnded && (res.headersSent || res.req.complete === false)
       if (this.#isAllowed(res.req) || !isStreaming) continue
       this.#open.delete(res)

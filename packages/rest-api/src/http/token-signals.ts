@@ -1,13 +1,18 @@
 import { setMaxListeners } from 'node:events'
-import type { AccessToken, AccountsApi } from '@cluster/interface'
+import type { AccessToken, AccountsApi, Clock } from '@cluster/interface'
+
+/** The wall clock may be behind the timer. */
+const RECHECK_MS = 500
 
 /** Authenticates access tokens, and gives each a signal that aborts once the token is found to be invalid. */
 export class TokenSignals {
   readonly #accounts: () => AccountsApi | undefined
+  readonly #clock: Clock
   /** The valid tokens that have been used. */
   readonly #controls = new Map<string, AbortController>()
 
-  constructor(accounts: () => AccountsApi | undefined) {
+  constructor(accounts: () => AccountsApi | undefined, clock: Clock) {
+    this.#clock = clock
     this.#accounts = accounts
   }
 
@@ -15,7 +20,7 @@ export class TokenSignals {
   authenticate(text: string): { readonly token: AccessToken; readonly revoked: AbortSignal } | undefined {
     try {
       const token = this.#accounts()?.authenticate(text)
-      return token && { token, revoked: this.#controlOf(text).signal }
+      return token && { token, revoked: this.#controlOf(text, token).signal }
     } catch (err) {
       this.#end(text, err)
       throw err
@@ -24,21 +29,36 @@ export class TokenSignals {
 
   /** Call this when a token may have been revoked. */
   check(): void {
-    for (const text of this.#controls.keys()) {
-      try {
-        this.#accounts()?.authenticate(text)
-      } catch (err) {
-        this.#end(text, err)
-      }
+    for (const text of this.#controls.keys()) this.#verify(text)
+  }
+
+  #verify(text: string): void {
+    try {
+      this.#accounts()?.authenticate(text)
+    } catch (err) {
+      this.#end(text, err)
     }
   }
 
-  #controlOf(text: string): AbortController {
+  /** A write may wait after its client has gone, when nothing else checks the token. */
+  #verifyAtExpiry(text: string, expiresAt: number, { signal }: AbortController): void {
+    const cancel = () => timer.cancel()
+    const timer = this.#clock.schedule(Math.max(expiresAt - this.#clock.now(), RECHECK_MS), () => {
+      signal.removeEventListener('abort', cancel)
+      this.#verify(text)
+      const control = this.#controls.get(text)
+      if (control !== undefined) this.#verifyAtExpiry(text, expiresAt, control)
+    })
+    signal.addEventListener('abort', cancel)
+  }
+
+  #controlOf(text: string, { expiresAt }: AccessToken): AbortController {
     const known = this.#controls.get(text)
     if (known !== undefined) return known
     const control = new AbortController()
     setMaxListeners(0, control.signal)
     this.#controls.set(text, control)
+    if (expiresAt !== undefined) this.#verifyAtExpiry(text, expiresAt, control)
     return control
   }
 
