@@ -8,7 +8,7 @@ import type { Session } from './commands/base-command.ts'
 import { type Confirm, terminalConfirm } from './confirm.ts'
 import { escapeError, escapeStrings } from './format/escape.ts'
 import { countOf } from './format/human.ts'
-import { NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
+import { NAMED, NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
 import { printSteps } from './steps.ts'
 
 /** No path is longer, so the input is not a list. */
@@ -134,6 +134,12 @@ async function rejectTruncated(list: AsyncIterable<Listed>): Promise<void> {
   }
 }
 
+const NOT_PINNED = { error: 'pin is not part of the pinset', code: 'PIN_NOT_FOUND' } as const
+const ONLY_NAMED = {
+  error: 'it is a version of a named pin: remove it with "requests rm"',
+  code: 'BAD_REQUEST',
+} as const
+
 /**
  * Fails the CIDs that are not pinned, as `pin rm CID` does, unless they are known to have been unpinned: by an earlier
  * line, or by an interrupted run of the same command. Their results come last. CIDs that only accounts request fail too.
@@ -142,30 +148,35 @@ async function* failingIfNeverPinned(
   steps: AsyncIterable<RestoredPin>,
   client: Pick<RestClient, 'history'>,
 ): AsyncGenerator<RestoredPin> {
-  const missing = new Set<string>()
+  const missing = new Map<string, Pick<RestoredPin, 'error' | 'code'>>()
   const unrecorded = new Set<string>()
   const already = { name: '', change: 'keep', what: 'already unpinned', error: '' } as const
   for await (const step of steps) {
     if (step.what === 'no undo' && step.error === '') unrecorded.add(step.cid)
     if (step.change === 'keep' && step.what === REQUESTED)
       yield { ...step, error: "there is no administrator's pin to remove", code: 'PIN_REQUESTED' }
+    else if (step.change === 'keep' && step.what === NAMED) missing.set(step.cid, ONLY_NAMED)
     else if (step.what !== 'not pinned') yield step
     else if (unrecorded.has(step.cid)) yield { ...already, cid: step.cid }
-    else missing.add(step.cid)
+    else missing.set(step.cid, NOT_PINNED)
   }
-  if (missing.size === 0) return
+  for await (const cid of takeUnpinned(missing, client)) yield { ...already, cid }
+  for (const [cid, failure] of missing) yield { cid, name: '', change: 'remove', what: '', ...failure }
+}
+
+/** Deletes and yields those of the CIDs whose unpin is in the history. */
+async function* takeUnpinned(cids: Map<string, unknown>, client: Pick<RestClient, 'history'>): AsyncGenerator<string> {
+  if (cids.size === 0) return
   try {
     for await (const { change, pin } of client.history()) {
-      if (change === 'unpin' && missing.delete(pin.cid)) yield { ...already, cid: pin.cid }
-      if (missing.size === 0) return
+      if (change === 'unpin' && cids.delete(pin.cid)) yield pin.cid
+      if (cids.size === 0) return
     }
   } catch (err) {
     if (!(err instanceof RestError)) throw err
     if (!NO_HISTORY.includes(err.status))
       process.stderr.write(`warning: cannot tell which CIDs were already unpinned: ${escapeError(err.message)}\n`)
   }
-  const error = 'pin is not part of the pinset'
-  for (const cid of missing) yield { cid, name: '', change: 'remove', what: '', error, code: 'PIN_NOT_FOUND' }
 }
 
 /** Throws ClientError if the user declines. */

@@ -3,6 +3,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
 import {
   adviceLines,
+  NAMED,
   NOT_RECORDED,
   REQUESTED,
   type RecordCounts,
@@ -10,6 +11,7 @@ import {
   recordLines,
   restoredText,
   type StepCounts,
+  stillNamedWarning,
   stillRequestedWarning,
   undoHint,
   unheldWarning,
@@ -36,6 +38,8 @@ export class Tally {
   unheld = 0
   /** Number of removed pins whose content stays pinned for the requests of accounts. */
   stillRequested = 0
+  /** Number of removed pins whose content stays pinned as a version of a named pin. */
+  stillNamed = 0
 
   add(step: RestoredPin): void {
     const { change, what, error, operation, isUnderReplicated } = step
@@ -43,6 +47,7 @@ export class Tally {
     this.hasSteps = true
     this.unheld += Number(change === 'remove' && what === 'no grace period')
     this.stillRequested += Number(change === 'remove' && what === REQUESTED && error === '')
+    this.stillNamed += Number(change === 'remove' && what === NAMED && error === '')
     this.lacksUndo ||= change === 'remove' && what === 'no undo'
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
@@ -116,6 +121,7 @@ export async function printSteps(
     process.stderr.write(`${NOT_RECORDED}\n`)
   if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld, isAccount)}\n`)
   if (tally.stillRequested > 0) process.stderr.write(`${stillRequestedWarning(tally.stillRequested)}\n`)
+  if (tally.stillNamed > 0) process.stderr.write(`${stillNamedWarning(tally.stillNamed)}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, operation }))
   else
     out.line(

@@ -134,3 +134,21 @@ it('pin add --wait reports the outcome of its own mode', async () => {
   const pin = async (mode: string) => (await admin.run(`--account modes pin add --wait --mode ${mode} ${cid}`)).code
   expect([await pin('direct'), await pin('recursive'), await pin('direct')]).toEqual([0, 1, 0])
 })
+
+it('removing an upload leaves the named pin that it was deployed as, and says so', async () => {
+  await admin('accounts create deployer')
+  const deployer = await withToken('deployer')
+  const cid = await upload(deployer, 'release')
+  await deployer(`pin set site ${cid} --wait`)
+  expect(await deployer.run(`pin rm --wait ${cid}`)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('"site"'),
+  })
+  await deployer(`pin add ${cid}`)
+  expect(await deployer.run('pin rm -', `${cid}\n`)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('stays pinned'),
+  })
+  expect(await deployer('pin rm -', `${cid}\n`)).toContain('1 already unpinned')
+  expect(await deployer('pin get site')).toBe(cid)
+})

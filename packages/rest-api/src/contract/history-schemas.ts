@@ -25,7 +25,7 @@ const RestoredPin = z.strictObject({
   }),
   what: z.string().meta({
     description:
-      'for a changed pin, the names of the options that differ; for an expired pin, `expired`; for the unpin of a CID that is not pinned, `not pinned`; for the unpin of a CID that stays pinned for requests, `requested by accounts`',
+      'for a changed pin, the names of the options that differ; for an expired pin, `expired`; for the unpin of a CID that is not pinned, `not pinned`; for the unpin of a CID that stays pinned for requests, `requested by accounts`; for one that stays pinned in the account, `version of a named pin`',
   }),
   error: z.string().meta({ description: 'why the step failed; empty on success' }),
   code: z.string().optional().meta({ description: 'the error code, such as NOT_ENOUGH_PEERS' }),

@@ -3,6 +3,8 @@ import type { AccountSteps } from '../../pins/index.ts'
 import { committer } from '../steps.ts'
 import type { AccountRequests } from './requests.ts'
 
+const NAMED = 'version of a named pin'
+
 /** Applies the lines of a bulk request to an account's requests instead of the pinset. */
 export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
   ...committer(requests.deps),
@@ -11,10 +13,13 @@ export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
     const { operation } = options
     if (change === 'remove') {
       requests.need('unpin')
-      const { removed } = await requests.toUnpin(pin.cid, options)
+      const { removed, version } = await requests.toUnpin(pin.cid, options)
       const [first] = removed
-      if (first === undefined) return { commands: [], result: { change: 'keep', what: 'not pinned' } }
-      return { commands: requests.removals(removed, operation), result: { name: first.name, what: 'no grace period' } }
+      if (first === undefined) return { commands: [], result: { change: 'keep', what: version ? NAMED : 'not pinned' } }
+      return {
+        commands: requests.removals(removed, operation),
+        result: { name: first.name, what: version ? NAMED : 'no grace period' },
+      }
     }
     requests.need('pin')
     const put = await requests.planPlain(pin, options)

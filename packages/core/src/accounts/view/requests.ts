@@ -183,16 +183,13 @@ export class AccountRequests implements RequestApi {
 
   /**
    * The requests that unpinning a CID removes, and a version of a named pin that keeps it, if any. A deployment is
-   * often uploaded first, and removing the upload must not take it offline. Throws BAD_REQUEST if only versions exist.
+   * often uploaded first, and removing the upload must not take it offline.
    */
   async toUnpin(cid: CidText, options: AbortOptions) {
     const { removed = [], versions: [version] = [] } = Object.groupBy(await this.allFor(cid, options), ({ keep }) =>
       keep === undefined ? 'removed' : 'versions',
     )
-    if (removed.length > 0 || version === undefined) return { removed, version }
-    throw new ClusterError('BAD_REQUEST', {
-      why: `${cid} is a version of the named pin ${JSON.stringify(version.name)}: remove it with \`ipfs-cluster-ctl requests rm ${version.id}\``,
-    })
+    return { removed, version }
   }
 
   #listed(id: string): StoredRequest | undefined {

@@ -167,6 +167,10 @@ function writes(requests: AccountRequests): Writes {
     await catchUp(deps, options)
     const shown = await own(requests, cid, options)
     const { removed, version } = await requests.toUnpin(cid, options)
+    if (removed.length === 0 && version !== undefined)
+      throw new ClusterError('BAD_REQUEST', {
+        why: `${cid} is a version of the named pin ${JSON.stringify(version.name)}: remove it with \`ipfs-cluster-ctl requests rm ${version.id}\``,
+      })
     await requests.removeAll(removed, options)
     return pinOfRequest(version ?? shown)
   }
