@@ -191,12 +191,11 @@ export class History implements StateJournal {
    * Adds a missing history entry that was fetched from another peer. `heldMs` is the entry's remaining grace period.
    */
   fill(entry: StoredEntry, heldMs: number): void {
-    const { index, operation } = entry
+    const { index } = entry
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
-    const { cid, type, maxDepth } = formerPin(entry)
+    const pin = formerPin(entry)
     const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs > 0 && (this.holds.get(cid)?.index ?? 0) < index)
-      this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
+    if (heldMs > 0) this.holds.add(pin.cid, holdOf(entry, pin, until))
   }
 
   /**
@@ -207,7 +206,14 @@ export class History implements StateJournal {
     const { clock, settings } = this.#deps
     if (this.holds.get(cid) !== undefined) return false
     const until = Math.round(clock.now() + settings.gracePeriodMs)
-    this.holds.set(cid, { index, operation: 'snapshot', until, type: PinType.data, maxDepth: -1 })
+    this.holds.set(cid, {
+      index,
+      operations: ['snapshot'],
+      isForRequest: false,
+      until,
+      type: PinType.data,
+      maxDepth: -1,
+    })
     return true
   }
 
@@ -250,21 +256,21 @@ export class History implements StateJournal {
   }
 
   /**
-   * Ends the grace period of the CIDs that `matches` selects, and yields those CIDs in chunks. Shards are handled last,
-   * because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
+   * Ends the grace periods that `matches` selects, and yields the CIDs that have none left, in chunks. Shards are handled
+   * last, because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
    * period.
    */
-  async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
+  async *release(
+    matches: (hold: Hold, operation: string) => boolean,
+    options: AbortOptions,
+  ): AsyncGenerator<readonly CidText[]> {
     const { holds } = this
     for (const areParts of [false, true]) {
       await this.flush()
       for await (const chunk of holds.list(options)) {
         const ended: CidText[] = []
         for (const [cid, hold] of chunk) {
-          const isDue = isPart(hold) === areParts && (hold.until === 0 || matches(hold))
-          if (!isDue || holds.get(cid)?.index !== hold.index) continue
-          if (!holds.mayBeShared(hold) && holds.end(cid, hold.index)) ended.push(cid)
-          else if (hold.until !== 0) holds.set(cid, { ...hold, until: 0 })
+          if (isPart(hold) === areParts && this.#release(cid, hold, matches)) ended.push(cid)
         }
         await this.flush()
         if (ended.length === 0) continue
@@ -272,6 +278,19 @@ export class History implements StateJournal {
         yield ended
       }
     }
+  }
+
+  /** Returns whether the CID's last grace period has ended. */
+  #release(cid: CidText, listed: Hold, matches: (hold: Hold, operation: string) => boolean): boolean {
+    const { holds } = this
+    const isDue = (hold: Hold, operation: string) => hold.until === 0 || matches(hold, operation)
+    const hold = listed.operations.some((operation) => isDue(listed, operation)) ? holds.get(cid) : undefined
+    if (hold?.index !== listed.index) return false
+    const operations = hold.operations.filter((operation) => !isDue(hold, operation))
+    if (operations.length > 0) holds.set(cid, { ...hold, operations })
+    else if (!holds.mayBeShared(hold)) return holds.end(cid, hold.index)
+    else if (hold.until !== 0) holds.set(cid, { ...hold, until: 0 })
+    return false
   }
 
   /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
@@ -305,26 +324,29 @@ export class History implements StateJournal {
   }
 
   /**
-   * Whether an administrator has pinned all of the held content again. An account's request does not end a grace
-   * period, because it may be removed, or fail its quota, a moment later.
+   * Whether an administrator has pinned all of the held content again, with this write or one that a snapshot has
+   * skipped. An account's request does not end a grace period, because it may be removed, or fail its quota, a moment
+   * later.
    */
   #takesOverHold({ cid, pin }: PinWrite, before: Uint8Array | undefined): boolean {
     const hold = this.holds.get(cid)
-    const own = hold && pin && ownPinOf(pin)
-    if (own === undefined || (own.maxDepth === 0 && hold?.maxDepth !== 0)) return false
-    return before === undefined || ownPinOf(decodePinRecord(before, cid)) === undefined
+    if (hold === undefined) return false
+    const covers = (each: Pin | undefined) => {
+      const own = each && ownPinOf(each)
+      return own !== undefined && (own.maxDepth !== 0 || hold.maxDepth === 0)
+    }
+    return covers(before && decodePinRecord(before, cid)) ? !hold.isForRequest : covers(pin)
   }
 
   #beginGrace(cid: CidText, entry: StoredEntry): void {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
-    const { type, maxDepth } = formerPin(entry, cid)
+    const pin = formerPin(entry, cid)
+    const { type } = pin
     // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
     const mayBeShared = this.holds.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
-    const until = operation.hasGrace ? recordedAt + gracePeriodMs : 0
-    const depth = maxDepth === 0 ? (this.holds.get(cid)?.maxDepth ?? 0) : maxDepth
-    this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth: depth })
+    this.holds.add(cid, holdOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
     this.#onChange()
   }
 
@@ -349,3 +371,12 @@ export class History implements StateJournal {
     }
   }
 }
+
+const holdOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): Hold => ({
+  index,
+  operations: [operation.id],
+  isForRequest: ownPinOf(pin) === undefined,
+  until,
+  type: pin.type,
+  maxDepth: pin.maxDepth,
+})

@@ -1,16 +1,19 @@
 import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
 import { CidSet, isPart } from '@cluster/pinset'
-import { bufferOf } from './entry.ts'
+import { bufferOf, type StoredEntry } from './entry.ts'
 
 /**
  * A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. Others may have the
  * CID in the pinset meanwhile, directly or on other peers.
  */
 export interface Hold {
-  /** The log index of the unpin. */
+  /** The log index of the latest unpin. */
   readonly index: number
-  readonly operation: string
+  /** The IDs of the operations that can be undone. There are several if several parties had pinned the CID. */
+  readonly operations: readonly string[]
+  /** One of them has removed an account's request, so the administrator may have the CID pinned all along. */
+  readonly isForRequest: boolean
   /**
    * When the grace period ends, in Unix milliseconds. 0 for a shard that has no grace period of its own. Such a shard
    * is kept only because it may belong to a root that is still in its grace period.
@@ -20,15 +23,28 @@ export interface Hold {
   readonly maxDepth: number
 }
 
+export const isHoldOf = ({ operations }: Hold, { change, operation }: StoredEntry): boolean =>
+  change === 'unpin' && operations.includes(operation.id)
+
 const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
 const CHUNK = 500
 
 const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
 
+const encode = ({ index, operations, until, maxDepth, type, isForRequest }: Hold): Uint8Array =>
+  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)}`)
+
 function decode(value: Uint8Array): Hold {
-  const [index, operation = '', until, maxDepth, code] = bufferOf(value).toString('latin1').split(' ')
+  const [index, operations = '', until, maxDepth, code, isForRequest] = bufferOf(value).toString('latin1').split(' ')
   const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
-  return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth), type }
+  return {
+    index: Number(index),
+    operations: operations.split(','),
+    isForRequest: isForRequest === '1',
+    until: Number(until),
+    maxDepth: Number(maxDepth),
+    type,
+  }
 }
 
 /**
@@ -73,6 +89,18 @@ export class Holds {
     this.#unwritten.set(cid, hold)
   }
 
+  /** Starts a grace period. If the CID has one, the result keeps as much as either does, and for as long. */
+  add(cid: CidText, hold: Hold): void {
+    const other = this.get(cid) ?? hold
+    this.set(cid, {
+      ...(hold.index >= other.index ? hold : other),
+      operations: [...new Set([...other.operations, ...hold.operations])],
+      isForRequest: hold.isForRequest || other.isForRequest,
+      until: Math.max(hold.until, other.until),
+      maxDepth: hold.maxDepth === 0 ? other.maxDepth : hold.maxDepth,
+    })
+  }
+
   /**
    * Whether this shard may belong to a root that is still in its grace period. Any root that was unpinned before the
    * shard may own it, because a shared shard stays pinned until the last root that needs it is unpinned.
@@ -103,11 +131,7 @@ export class Holds {
     const changes = [...this.#unwritten]
     for (const [cid, hold] of changes) {
       if (hold === undefined) batch.del(keyOf(cid))
-      else
-        batch.put(
-          keyOf(cid),
-          Buffer.from(`${hold.index} ${hold.operation} ${hold.until} ${hold.maxDepth} ${hold.type}`),
-        )
+      else batch.put(keyOf(cid), encode(hold))
     }
     return () => {
       for (const [cid, hold] of changes) if (this.#unwritten.get(cid) === hold) this.#unwritten.delete(cid)

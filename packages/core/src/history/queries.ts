@@ -13,6 +13,7 @@ import { isPart, keyOfRecord } from '@cluster/pinset'
 import { catchUp } from '../common/consensus.ts'
 import type { UndoDeps } from './deps.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
+import { isHoldOf } from './holds.ts'
 import { fillGap } from './sync.ts'
 
 export const OPERATIONS_LIMIT = 100
@@ -70,14 +71,14 @@ export async function listOperations(
   return [...found.values()]
 }
 
-function infoOf({ history }: UndoDeps, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
+function infoOf({ history }: UndoDeps, entry: StoredEntry, { cid }: Pin): OperationInfo {
   const hold = history.holds.get(cid)
-  const { id, command, user, time } = operation
+  const { id, command, user, time } = entry.operation
   return {
     operation: id,
     command,
     user,
     time,
-    heldUntil: hold?.index === index && hold.until > 0 ? hold.until : undefined,
+    heldUntil: hold !== undefined && isHoldOf(hold, entry) && hold.until > 0 ? hold.until : undefined,
   }
 }

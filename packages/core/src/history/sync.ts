@@ -6,6 +6,7 @@ import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
+import { isHoldOf } from './holds.ts'
 
 const PAGE_BYTES = 1 << 20
 const PROBE_TIMEOUT_MS = 2_000
@@ -40,7 +41,7 @@ export async function historyPage(
     for (const entry of chunk) {
       if (bytes >= PAGE_BYTES) return { entries, hasMore: true, isComplete, truncated: [] }
       const hold = history.holds.get(formerPin(entry).cid)
-      const heldMs = hold?.index === entry.index ? Math.max(hold.until - clock.now(), 1) : 0
+      const heldMs = hold !== undefined && isHoldOf(hold, entry) ? Math.max(hold.until - clock.now(), 1) : 0
       const value = bufferOf(encodeEntry(entry)).toString('base64')
       entries.push({ index: entry.index, value, heldMs })
       bytes += value.length

@@ -140,7 +140,7 @@ function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undef
   if (held !== undefined && held.maxDepth !== 0)
     throw refuse(
       `a direct pin would drop the content of ${pin.cid}, which is kept so that its removal can be undone.` +
-        ` To give up that content, first run: ipfs-cluster-ctl history --purge --operation ${held.operation}`,
+        ` To give up that content, first run: ipfs-cluster-ctl history --purge --operation ${held.operations[0]}`,
     )
   const fault = typeFault(pin)
   if (fault !== undefined) throw refuse(fault)

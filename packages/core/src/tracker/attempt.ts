@@ -18,7 +18,7 @@ import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
-import { hasRoot, isKeptRecursive, isRootPinned } from './root-checks.ts'
+import { hasRoot, isHeldWhole, isPinnedRecursively, isRootPinned } from './root-checks.ts'
 import { type Outcome, type Running, recordProgress, unlessNotHere } from './run.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
@@ -152,8 +152,8 @@ async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal
 async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   const { own, ipfs, clock } = deps
   const { cid } = pin
-  if (await isKeptRecursive(deps, pin, { signal })) return own.held(pin)
-  if (pin.maxDepth === 0) await dropRecursive(deps, cid, signal)
+  // The ledger goes on recording a recursive pin, so that a comparison after the grace period finds it.
+  if (pin.maxDepth === 0 && !(await dropRecursive(deps, cid, signal))) return own.held({ cid, maxDepth: -1 })
   await own.started(cid)
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
@@ -168,15 +168,17 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
 /**
  * Removes the cluster's recursive IPFS pin of a CID, because IPFS rejects a direct pin while a recursive one exists.
  * That situation arises if a CID is unpinned and then pinned directly before the tracker has carried out the unpin.
+ * Returns false if the recursive pin has to stay for a grace period.
  */
-async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<void> {
+async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<boolean> {
   const { own, ipfs, onHold } = deps
-  const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
-  if (status !== IpfsPinStatus.recursive) return
+  if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
   if (!(await own.has(cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
   // A write that makes the pin recursive again aborts this attempt.
   if (deps.sync?.isSynced === false) await deps.catchUp?.({ signal }).then(() => signal.throwIfAborted())
+  if (isHeldWhole(deps, cid)) return false
   await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
+  return true
 }
 
 /**

@@ -22,7 +22,7 @@ import { isDamagedMark, type PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
-import { isKeptRecursive } from './root-checks.ts'
+import { isHeldWhole, isPinnedRecursively } from './root-checks.ts'
 
 /**
  * When listing statuses, query IPFS individually for this many pins before requesting its full pin list. An individual
@@ -35,7 +35,7 @@ const PROGRESS_INTERVAL_MS = 5_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
 /** The dependencies for computing pin statuses. */
-export interface ListingDeps extends Pick<TrackerDeps, 'heldPin'> {
+export interface ListingDeps extends Pick<TrackerDeps, 'isHeld' | 'heldPin'> {
   self: PeerId
   identity: () => Identity
   state: StateReader
@@ -241,7 +241,8 @@ async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions
     const damaged = deps.knowsDamage() ? undefined : await ofDamaged(deps, pin)
     if (damaged !== undefined) return damaged
     if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(deps, pin)
-    if (await isKeptRecursive(deps, pin, options)) return pinned(deps, pin)
+    const mayBeKept = pin.maxDepth === 0 && isHeldWhole(deps, pin.cid)
+    if (mayBeKept && (await isPinnedRecursively(deps.ipfs, pin.cid, options))) return pinned(deps, pin)
     // An operation may have started during the request to IPFS.
     const operation = deps.operations.get(pin.cid)
     if (operation !== undefined) return ofOperation(deps, operation, pin)

@@ -1,7 +1,7 @@
 import { type AbortOptions, type CidText, ClusterError } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import type { TrackerDeps } from './deps.ts'
-import { isHeldMark, isPinMark } from './ledger.ts'
+import { isDirectMark, isHeldMark, isPinMark } from './ledger.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -58,7 +58,8 @@ export class ReleasedPins {
       const mark = await ledger.get(cid)
       if (!isPinMark(mark)) continue
       const pin = await state.get(cid)
-      if (pin !== undefined && pinnedHere(pin, self) && !(pin.maxDepth === 0 && isHeldMark(mark))) continue
+      const isKeptWhole = pin?.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)
+      if (pin !== undefined && pinnedHere(pin, self) && !isKeptWhole) continue
       this.#operations.want(cid, pin)
       queued++
       if (pin !== undefined) inPinset.push(cid)

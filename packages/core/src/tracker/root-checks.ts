@@ -32,19 +32,19 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
 export async function isRootPinned(ipfs: Pick<IpfsConnector, 'pinLsCid'>, cid: CidText, options: AbortOptions) {
   return (
     (await ipfs.pinLsCid({ cid, maxDepth: 0 }, options)) === IpfsPinStatus.direct ||
-    (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
+    (await isPinnedRecursively(ipfs, cid, options))
   )
 }
 
-/** Whether the IPFS pin of a direct pin is recursive, and has to stay so until a grace period ends. */
-export async function isKeptRecursive(
-  { ipfs, heldPin }: Pick<TrackerDeps, 'ipfs' | 'heldPin'>,
-  { cid, maxDepth }: Pin,
+/** Whether a grace period covers, or may cover, the blocks below a CID's root. */
+export const isHeldWhole = ({ isHeld, heldPin }: Pick<TrackerDeps, 'isHeld' | 'heldPin'>, cid: CidText): boolean =>
+  isHeld?.(cid) === true && heldPin?.(cid)?.maxDepth !== 0
+
+export const isPinnedRecursively = async (
+  ipfs: Pick<IpfsConnector, 'pinLsCid'>,
+  cid: CidText,
   options: AbortOptions,
-): Promise<boolean> {
-  if (maxDepth !== 0 || (heldPin?.(cid)?.maxDepth ?? 0) === 0) return false
-  return (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
-}
+): Promise<boolean> => (await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive
 
 /** Whether IPFS stores all blocks of a pin, pinned or not. */
 export async function hasAllBlocks(

@@ -13,6 +13,7 @@ import {
 import { type Held, heldByIpfs, type ListingDeps } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
+import { isHeldWhole, isPinnedRecursively } from './root-checks.ts'
 
 export interface Difference {
   cid: CidText
@@ -24,7 +25,6 @@ export interface Difference {
 export interface CompareDeps extends ListingDeps {
   own: OwnPins
   config: Pick<TrackerConfig, 'keepsUnnamedPins'>
-  isHeld?: (cid: CidText) => boolean
   /** Whether to ask IPFS for its actual pins, instead of trusting the ledger of cluster-made pins. */
   verify: boolean
 }
@@ -71,17 +71,39 @@ async function* differences(
   held: Held | undefined,
   options: AbortOptions,
 ): AsyncIterable<Difference> {
+  const isStillRecursive = modeCheck(deps, options)
   for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
       while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(pin.cid))
         yield* leftOver(deps, marks.take())
       const mark = marks.takeMarkOf(pin.cid)
-      if (pin.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)) await deps.own.markDirect(pin.cid)
       // Most pins are in order. Skip them without an `await`, since there may be millions.
-      if (!isSettled(deps, pin, mark, held)) yield* differenceOf(deps, pin, mark, held)
+      const isModeUnknown = pin.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)
+      if (isModeUnknown && (await isStillRecursive(pin, mark))) yield { cid: pin.cid, pin }
+      else if (!isSettled(deps, pin, mark, held)) yield* differenceOf(deps, pin, mark, held)
     }
   }
   while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
+}
+
+/**
+ * Settles a direct pin whose ledger entry does not say so. Either an earlier release has made it, or it has become
+ * direct while this peer was down or kept its blocks for a grace period. An adopted recursive pin may be a user's.
+ */
+function modeCheck(deps: CompareDeps, options: AbortOptions) {
+  let isIpfsDown = false
+  return async (pin: Pin, mark: LedgerMark | undefined): Promise<boolean> => {
+    if (isHeldWhole(deps, pin.cid)) return false
+    if (mark === 'held' && pinnedHere(pin, deps.self)) {
+      // A later comparison asks again.
+      if (isIpfsDown) return false
+      const isRecursive = await isPinnedRecursively(deps.ipfs, pin.cid, options).catch(() => undefined)
+      isIpfsDown = isRecursive === undefined
+      if (isRecursive !== false) return isRecursive === true
+    }
+    await deps.own.markDirect(pin.cid)
+    return false
+  }
 }
 
 /** Returns whether a pin certainly needs no work, and updates the set of lost pins from what IPFS has listed. */

@@ -80,6 +80,45 @@ describe.each(Object.entries(REMOVALS))('the grace period of %s', (_what, prepar
     expect(inIpfs()).toEqual([])
   })
 
+  it.each([false, true])(
+    'holds on a peer that gets that request with a snapshot (then removed: %s)',
+    async (isRemoved) => {
+      const site = await start()
+      const { peers, cluster, bob, settle } = site
+      const remove = await prepare(site)
+      await peers.stop(2)
+      await remove()
+      await settle(bob.pin(pinOf(cid, { mode: 'direct' })))
+      if (isRemoved) await settle(cluster.accounts.remove('bob', { isForced: true }))
+      await peers.pass(30_000)
+      peers.blocked.add('Cluster.History')
+      await peers.resume(2)
+      const dave = await settle(account(cluster, 'dave'))
+      await settle(dave.pin(pinOf(cid, { mode: 'direct' })))
+      peers.blocked.clear()
+      await peers.pass(5_000)
+      await settle(dave.pin(pinOf(cid, { mode: 'direct', name: 'again' })))
+      expect(peers.ipfs(2).pinned.get(cid)).toBe(recursive)
+      await peers.pass(GRACE_MS + 60_000)
+      expect(peers.ipfs(2).pinned.get(cid)).toBe(direct)
+    },
+  )
+
+  it('outlasts the purge of a later removal', async () => {
+    const site = await start()
+    const { peers, cluster, bob, settle, inIpfs } = site
+    await (await prepare(site))()
+    await settle(bob.pin(pinOf(cid)))
+    const { operation } = await settle(cluster.accounts.remove('bob', { isForced: true }))
+    const held = async () => (await peers.run(cluster.operations())).map(({ heldUntil }) => heldUntil !== undefined)
+    expect(await held()).toEqual([true, true])
+    await settle(cluster.purge({ operation }))
+    expect([await held(), inIpfs()]).toEqual([
+      [false, true],
+      [recursive, recursive, recursive],
+    ])
+  })
+
   it('is purged despite that request', async () => {
     const site = await start()
     const { peers, cluster, bob, settle, inIpfs } = site

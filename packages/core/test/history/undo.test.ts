@@ -155,6 +155,20 @@ describe('the grace period', () => {
     expect(inIpfs(peers, 2)).toEqual([b])
   })
 
+  it('does not outlast an undo that a peer has skipped with a snapshot', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a)
+    const operation = await removeInBulk(peers, [a])
+    await peers.stop(2)
+    await undo(peers, operation)
+    await peers.pass(30_000)
+    await peers.resume(2)
+    await peers.pass(3_000)
+    await peers.run(peers.at(0).cluster.unpin(a))
+    await peers.pass(1_000)
+    expect(inIpfs(peers, 2)).toEqual([])
+  })
+
   it('ends when the CID is pinned again, so that a single unpin frees it', async () => {
     const peers = await Peers.start(1)
     await pin(peers, a)

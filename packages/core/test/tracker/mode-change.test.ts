@@ -57,6 +57,16 @@ describe.each([
   })
 })
 
+it('a recursive IPFS pin becomes direct at startup if the tracker has missed that change', async () => {
+  site.pin(cid)
+  await site.pass(1_000)
+  await site.tracker.stop()
+  site.state.pin(pinOf(cid, { mode: 'direct' }))
+  await site.restart()
+  await site.pass(1_000)
+  expect([site.ipfs.pinned.get(cid), await site.ledger.get(cid)]).toEqual([IpfsPinStatus.direct, 'held-direct'])
+})
+
 it.each([
   ['direct', 'recursive'],
   ['recursive', 'direct'],
