@@ -5,10 +5,8 @@ import {
   cidIn,
   cidTypoHint,
   contentPath,
-  hasV0Form,
   isPathNamespace,
   nanosOf,
-  type PeerId,
   type PinMode,
   parseGoDuration,
   type UnixNanos,
@@ -18,20 +16,15 @@ import { parseTime } from '@cluster/rest-api/contract'
 import { isCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 
-/** Matches peer IDs that embed their public key (`12D3KooW…`), and peer IDs written as a CID. */
-const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
-
 /** Matches a string that starts with a multibase prefix. Input without such a prefix gets the same error as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
-function cidError(text: string): string {
+export function cidError(text: string): string {
   if (text.length < 2) return 'invalid cid: cid too short'
   const hint = cidTypoHint(text)
   if (hint !== undefined) return `invalid cid: ${hint}`
   if (!MULTIBASE.test(text)) return 'invalid cid: selected encoding not supported'
   return `invalid cid: ${JSON.stringify(text)} is not a CID`
 }
-
-const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
 /**
  * Checks only the syntax of a CID, and leaves further validation to the server. `doing` is the action that the error
@@ -41,12 +34,6 @@ export function cidArgument(input: string | undefined, doing = 'parsing cid'): C
   const text = cidIn(input ?? '')
   if (isCid(text)) return text
   throw new ClientError(doing, cidError(text))
-}
-
-export function peerArgument(input: string | undefined): PeerId {
-  const text = input?.trim() ?? ''
-  if (isPeer(text)) return text
-  throw new ClientError('parsing peer ID', `failed to parse peer ID: ${cidError(text)}`)
 }
 
 /** Parses a path, a CID (short for `/ipfs/CID`), or a gateway URL. */
@@ -113,18 +100,6 @@ export function choicesArgument<T extends string>(flag: string, text: string, kn
 export function requiredArgument(text: string | undefined, what: string): string {
   if (!text) throw new ClientError('', `need ${what}`)
   return text
-}
-
-/** Parses comma-separated peer IDs. */
-export function allocationsArgument(text: string): readonly PeerId[] {
-  const peers = listArgument(text)
-  const invalid = peers.filter((peer) => !isPeer(peer))
-  if (invalid.length > 0)
-    throw new ClientError(
-      'decoding allocations',
-      `some peer IDs could not be decoded: ${invalid.join()}. \`peers ls\` lists the valid IDs`,
-    )
-  return peers
 }
 
 /** Parses `key=value` pairs. A key without `=` is an error, as in Go. */

@@ -1,14 +1,7 @@
 import { CID_BASES, parseCid } from '@cluster/interface/forms'
 import { describe, expect, it } from 'vitest'
-import {
-  allocationsArgument,
-  cidArgument,
-  expireArgument,
-  metadataArgument,
-  modeArgument,
-  pathArgument,
-  peerArgument,
-} from '../src/arguments.ts'
+import { cidArgument, expireArgument, metadataArgument, modeArgument, pathArgument } from '../src/arguments.ts'
+import { allocationsArgument, peerArgument } from '../src/peer-arguments.ts'
 
 const V0 = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const V1 = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'

@@ -1,6 +1,7 @@
 import { backupTrailerOf, errorText, isObject, ObjectReader, type Pin, pinReader } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
-import { cidArgument, peerArgument } from '../arguments.ts'
+import { cidArgument } from '../arguments.ts'
+import { peerArgument } from '../peer-arguments.ts'
 
 /** What a source knows about the origin of a pin. */
 interface Provenance {

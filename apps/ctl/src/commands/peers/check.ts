@@ -1,8 +1,8 @@
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { peerArgument } from '../../arguments.ts'
 import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { peerCheckText } from '../../format/replicas.ts'
+import { peerArgument } from '../../peer-arguments.ts'
 import { requireReplicaCounts } from '../../unknown-route.ts'
 import { BaseCommand } from '../base-command.ts'
 

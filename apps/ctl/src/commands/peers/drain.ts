@@ -1,11 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerDrain } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { eachArgument, peerArgument } from '../../arguments.ts'
+import { eachArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { stuckText } from '../../format/replicas.ts'
+import { peerArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
 

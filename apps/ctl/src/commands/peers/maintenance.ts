@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import { parseGoDuration } from '@cluster/interface'
-import { peerArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
+import { peerArgument } from '../../peer-arguments.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersMaintenance extends BaseCommand {
