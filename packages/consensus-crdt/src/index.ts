@@ -17,7 +17,7 @@
  * const ipfs = new EmbeddedConnector({ config })
  * const peer = await createPeer({ libp2p, consensus, ipfs, pubsub: new HostPubSub(libp2p) })
  * await peer.cluster.pin(pinOf('bafkqabtimvwgy3yk'))
- * console.log(peer.session.info().height) // 1
+ * console.log(peer.session.info().heads.length) // 1
  * await peer.stop()
  * await libp2p.stop()
  * ```

@@ -3,6 +3,8 @@
  *
  * @example
  * ```ts
+ * import { mkdtemp } from 'node:fs/promises'
+ * import { tmpdir } from 'node:os'
  * import { CrdtStore, MerkleCrdt } from '@cluster/crdt'
  * import { ClassicLevel } from 'classic-level'
  *
@@ -11,8 +13,8 @@
  *   broadcast: async (message) => replicas.forEach((replica) => replica.receive(message)),
  *   fetch: async (cid) => (await Promise.all(replicas.map((replica) => replica.block(cid)))).find(Boolean),
  * }
- * const open = (path) => CrdtStore.open(new ClassicLevel(path, { valueEncoding: 'view' }))
- * const [a, b] = [await open('a'), await open('b')]
+ * const open = async () => CrdtStore.open(new ClassicLevel(await mkdtemp(`${tmpdir()}/crdt-`), { valueEncoding: 'view' }))
+ * const [a, b] = [await open(), await open()]
  * const merged = Promise.withResolvers()
  * replicas.push(new MerkleCrdt({ store: a, transport }), new MerkleCrdt({ store: b, transport, onChange: merged.resolve }))
  *
