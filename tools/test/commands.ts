@@ -18,6 +18,7 @@ export const QUICK_FILES: readonly string[] = [
   // The bundles, the reference pages and the examples.
   'apps/ctl/test/bundle.slow.test.ts',
   'tools/docs/reference.slow.test.ts',
+  'tools/exports/awaited-work.slow.test.ts',
   'tools/exports/examples.slow.test.ts',
   // Clusters of real processes: start, join, restart, removal, a lost disk, and recovery.
   'tests/e2e/test/bootstrap.test.ts',

@@ -107,13 +107,14 @@ export class Fetcher {
   }
 
   #repeatAfter(ms: number, pending: PendingFetch): void {
-    pending.timer = this.#clock.schedule(ms, () => {
+    const repeat = () => {
       for (const source of this.#sources) resend(source, pending)
       // Resend the requests before switching to another remote node. Switching queues a cancellation for the previous
       // node, and a request that is resent afterwards would overwrite that cancellation.
       choose(betterHolder(pending), pending)
       this.#repeatAfter(Math.min(2 * ms, MAX_RETRY_MS), pending)
-    })
+    }
+    pending.timer = this.#clock.schedule(ms, repeat, { ref: true })
   }
 
   #end(pending: PendingFetch): void {

@@ -114,7 +114,7 @@ export class Libp2pTransport implements CrdtTransport {
     if (this.#unfetched.size === 0 || libp2p.status !== 'started') return
     if (libp2p.services.pubsub.getSubscribers(topic).length === 0) return
     const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = clock.schedule(HAND_OVER_MS, resolve)
+    const timer = clock.schedule(HAND_OVER_MS, resolve, { ref: true })
     this.#onAllFetched = resolve
     await promise
     timer.cancel()

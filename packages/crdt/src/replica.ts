@@ -157,11 +157,12 @@ export class MerkleCrdt {
 
   #after(name: 'rebroadcast' | 'repair' | 'seal', ms: number, run: () => void): void {
     if (this.#stopped || this.#timers.has(name)) return
-    const timer = this.#options.clock.schedule(ms, () => {
+    const onElapsed = () => {
       this.#timers.delete(name)
       run()
-    })
-    this.#timers.set(name, timer)
+    }
+    // Other replicas get the writes of an open batch only once it is sealed. The other tasks are periodic.
+    this.#timers.set(name, this.#options.clock.schedule(ms, onElapsed, { ref: name === 'seal' }))
   }
 
   #scheduleRebroadcast(): void {

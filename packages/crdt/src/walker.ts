@@ -163,10 +163,11 @@ export class Walker {
     this.#unmergedBytes += node.bytes.length
     this.#follow(node.links)
     if (this.#links.size === 0) return onProgress()
-    this.#lingering ??= this.#deps.clock.schedule(LINGER_MS, () => {
+    const merge = () => {
       this.#lingering = undefined
       onProgress()
-    })
+    }
+    this.#lingering ??= this.#deps.clock.schedule(LINGER_MS, merge, { ref: true })
   }
 
   async #download(id: NodeId, signal: AbortSignal): Promise<DagNode | undefined> {

@@ -35,9 +35,10 @@ export interface Clock {
   monotonic(): number
   /**
    * Calls `run` once, after `delayMs`. If that is 0 or less, it is called as soon as possible. The timer of a real
-   * clock does not keep the process running.
+   * clock keeps the process alive only with `ref`, as in Node's `timers/promises`. Set it if a caller may be waiting
+   * for the timer; periodic tasks leave it out, so that an idle component lets the process exit.
    */
-  schedule(delayMs: number, run: () => void): Timer
+  schedule(delayMs: number, run: () => void, options?: { readonly ref?: boolean }): Timer
 }
 
 export interface Random {

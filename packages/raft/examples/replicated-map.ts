@@ -74,9 +74,6 @@ const write = async (text: string): Promise<unknown> => {
   return replaced
 }
 
-// Keep the process alive: in-process nodes hold no sockets.
-const alive = setInterval(() => undefined, 1_000)
-
 await write('colour=red')
 console.log('replaced', await write('colour=blue'))
 
@@ -95,4 +92,3 @@ for (const node of nodes) await node.raft.waitApplied(commit)
 console.log('everywhere', nodes.map(({ map }) => map.values.get('colour')).join(', '))
 
 for (const node of nodes) await node.raft.stop()
-clearInterval(alive)

@@ -75,7 +75,7 @@ export class OutgoingCall {
     const { signal, timeoutMs } = options
     const timeout = new AbortController()
     const abortAfter = (ms: number): Timer =>
-      clock.schedule(ms, () => timeout.abort(new Error(`no connection within ${ms} ms`)))
+      clock.schedule(ms, () => timeout.abort(new Error(`no connection within ${ms} ms`)), { ref: true })
     let timer = timeoutMs === undefined ? undefined : abortAfter(timeoutMs)
     let release = free ?? (() => {})
     try {

@@ -27,9 +27,8 @@ export const withDefaultTimeouts = (given: Partial<StreamTimeouts>): StreamTimeo
 export function finish(clock: Clock, ms: number, stream: Stream): Promise<void> {
   if (stream.status !== 'open' && stream.status !== 'closing') return Promise.resolve()
   return new Promise((resolve) => {
-    const timer = clock.schedule(ms, () =>
-      stream.abort(new Error(`the remote peer did not close the stream within ${ms} ms`)),
-    )
+    const reset = () => stream.abort(new Error(`the remote peer did not close the stream within ${ms} ms`))
+    const timer = clock.schedule(ms, reset, { ref: true })
     stream.addEventListener('close', () => {
       timer.cancel()
       resolve()

@@ -47,7 +47,7 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
   }
 }
 
-/** Resolves after `ms`. Rejects with the reason of the signal if that fires first. */
+/** Resolves after `ms`, and keeps the process alive until then. Rejects with the signal's reason if that fires first. */
 export function pause(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     // Check the signal first, because a signal that has already aborted emits no further `abort` event.
@@ -56,10 +56,11 @@ export function pause(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
       timer.cancel()
       reject(signal?.reason)
     }
-    const timer = clock.schedule(ms, () => {
+    const onElapsed = () => {
       signal?.removeEventListener('abort', onAbort)
       resolve()
-    })
+    }
+    const timer = clock.schedule(ms, onElapsed, { ref: true })
     signal?.addEventListener('abort', onAbort, { once: true })
   })
 }

@@ -10,8 +10,8 @@ export interface DeadlineOptions {
 
 /**
  * A signal that fires after `ms` (0: no timeout) or when an outer signal fires. Call `end` when the signal is no longer
- * needed. The class does not use `AbortSignal.any`, which is too slow: every cluster write has a deadline, and
- * `AbortSignal.any` would use more CPU per write than raft does.
+ * needed, since the timeout keeps the process alive. The class does not use `AbortSignal.any`, which is too slow: every
+ * cluster write has a deadline, and `AbortSignal.any` would use more CPU per write than raft does.
  */
 export class Deadline implements Disposable {
   readonly #clock: Clock
@@ -63,12 +63,16 @@ export class Deadline implements Disposable {
   #onAbort = (): void => this.#control.abort(this.#options.signal?.reason)
 
   #arm(ms: number): void {
-    this.#timer = this.#clock.schedule(ms, () => {
-      const left = this.#ms - this.elapsedMs
-      if (left > 0) return this.#arm(left)
+    this.#timer = this.#clock.schedule(ms, () => this.#onElapsed(), { ref: true })
+  }
+
+  #onElapsed(): void {
+    const left = this.#ms - this.elapsedMs
+    if (left > 0) this.#arm(left)
+    else {
       this.#hasPassed = true
       this.#control.abort(this.#options.expired?.())
-    })
+    }
   }
 }
 
@@ -104,7 +108,7 @@ export async function withinOrAbort<T>(
   what: string,
   work: () => Promise<T>,
 ): Promise<T> {
-  const timer = clock.schedule(ms, () => target.abort(new Error(`${what} within ${ms} ms`)))
+  const timer = clock.schedule(ms, () => target.abort(new Error(`${what} within ${ms} ms`)), { ref: true })
   try {
     return await work()
   } finally {

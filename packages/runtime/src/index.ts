@@ -3,9 +3,9 @@
  *
  * @example
  * ```ts
- * import { keepRunning, pause, systemClock } from '@cluster/runtime'
+ * import { pause, systemClock } from '@cluster/runtime'
  *
- * await keepRunning(pause(systemClock, 10))
+ * await pause(systemClock, 10)
  * console.log('later') // later
  * ```
  */

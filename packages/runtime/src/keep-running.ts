@@ -1,8 +1,8 @@
 const LONG_MS = 2 ** 30
 
 /**
- * Keeps the process running until the promise settles. This is needed because the timers of `systemClock` do not keep
- * the event loop alive.
+ * Keeps the process alive until the promise settles. Use it for work that depends on periodic timers, such as raft's
+ * ticks, which do not keep it alive themselves.
  */
 export async function keepRunning<T>(promise: Promise<T>): Promise<T> {
   const timer = setInterval(() => {}, LONG_MS)

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
+import { type Clock, ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { CredentialPolicy } from '../accounts/index.ts'
@@ -38,7 +38,8 @@ export async function startPeer<Session extends ConsensusSession>(
   options: PeerOptions,
   consensus: ConsensusFactory<Session>,
 ): Promise<Peer<Session>> {
-  const { clock = systemClock, random = systemRandom, logger = silentLogger } = options
+  const { random = systemRandom, logger = silentLogger } = options
+  const clock = clockOf(options)
   const signal = options.signal ?? new AbortController().signal
   const stops = new Stops()
   const release = await hold(options)
@@ -67,10 +68,16 @@ export async function startPeer<Session extends ConsensusSession>(
   return peer
 }
 
+/** Without `keepAlive`, the pauses and timeouts of the peer's background tasks must not keep the process alive either. */
+function clockOf({ clock = systemClock, keepAlive = true }: PeerOptions): Clock {
+  if (keepAlive) return clock
+  return { now: () => clock.now(), monotonic: () => clock.monotonic(), schedule: (ms, run) => clock.schedule(ms, run) }
+}
+
 /** Locks the peer's directory and keeps the process alive. Returns a function that undoes both. */
 async function hold({ folder, keepAlive = true }: PeerOptions): Promise<() => void> {
   const lock = folder === undefined ? undefined : await (await import('@cluster/runtime/lock')).lockFolder(folder)
-  // The peer's other timers do not prevent Node from exiting.
+  // The timers of an idle peer do not prevent Node from exiting.
   const alive = keepAlive ? setInterval(() => undefined, 2 ** 30) : undefined
   return () => {
     clearInterval(alive)

@@ -21,7 +21,7 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
+import { Deadline, pause, silentLogger, systemClock, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
@@ -135,9 +135,7 @@ export class EmbeddedConnector implements IpfsConnector {
     for (;;) {
       const leftMs = Math.max(startedAt, this.#lastServedAt) + QUIET_MS - clock.monotonic()
       if (leftMs <= 0) return
-      const elapsed = Promise.withResolvers<void>()
-      const timer = clock.schedule(leftMs, elapsed.resolve)
-      await unlessAborted(elapsed.promise, signal).finally(() => timer.cancel())
+      await pause(clock, leftMs, signal)
     }
   }
 

@@ -1,4 +1,5 @@
 import { type AbortOptions, type Clock, ClusterError, type Logger, type Random } from '@cluster/interface'
+import { keepRunning } from '@cluster/runtime'
 import { coreConfig, type RaftConfig } from '../config.ts'
 import { RaftCore } from '../core/raft-core.ts'
 import type {
@@ -46,6 +47,8 @@ const QUEUED_BYTES_MAX = 64 << 20
  * Connects the Raft core to disk, network and state machine. Event handlers only enqueue inputs. Each iteration feeds
  * inputs to the core and processes its output: send messages, write to disk, send the messages that depend on the
  * write, apply entries, resolve callers. Writing, sending and applying run concurrently.
+ *
+ * Ticks do not keep the process alive, so every method that a caller awaits does.
  */
 export class Loop {
   readonly #deps: LoopDeps
@@ -115,7 +118,7 @@ export class Loop {
 
   stop(): Promise<void> {
     this.#end(new ClusterError('STOPPED', {}))
-    this.#shuttingDown ??= this.#shutDown()
+    this.#shuttingDown ??= keepRunning(this.#shutDown())
     return this.#shuttingDown
   }
 
@@ -125,13 +128,13 @@ export class Loop {
     // Wake the loop only if it accepts proposals now. While proposals are being collected into a batch, the loop wakes
     // itself when the batch is due.
     if (this.#acceptsProposals) this.#wake()
-    return proposal
+    return keepRunning(proposal)
   }
 
   read(options: AbortOptions): Promise<void> {
     const read = this.#reads.read(options)
     this.#wake()
-    return read
+    return keepRunning(read)
   }
 
   announce(to?: NodeId): void {
@@ -139,21 +142,21 @@ export class Loop {
   }
 
   until(index: Index, options: AbortOptions): Promise<void> {
-    return this.#reads.until(index, options)
+    return keepRunning(this.#reads.until(index, options))
   }
 
   freshen(): Promise<void> {
-    return this.#snapshots.freshen()
+    return keepRunning(this.#snapshots.freshen())
   }
 
   transfer(to: NodeId | undefined): Promise<void> {
     const transfer = this.#transfers.add(to)
     this.#wake()
-    return transfer
+    return keepRunning(transfer)
   }
 
   nextTick(): Promise<void> {
-    return this.#ticks.next()
+    return keepRunning(this.#ticks.next())
   }
 
   readonly log = (): RaftCore['log'] => this.#core.log

@@ -30,7 +30,8 @@ type StoredState = Omit<RaftInitialState, 'applied'>
 
 /**
  * One server of a Raft group. It can be started and stopped only once. All methods may be called at any time, also
- * concurrently. Failures are `ClusterError`s, with code STOPPED before `start` and after `stop`.
+ * concurrently. Failures are `ClusterError`s, with code STOPPED before `start` and after `stop`. A pending call keeps
+ * the process alive; an idle node does not.
  */
 export class RaftNode implements Startable {
   readonly id: NodeId
@@ -178,8 +179,7 @@ export class RaftNode implements Startable {
 
   /**
    * Resolves when this node is the leader; may be called before `start`. Rejects with STOPPED once `stop` is called,
-   * with the error of a fatal stop, or with the signal's reason. The wait keeps the process alive, unlike Raft's own
-   * timers.
+   * with the error of a fatal stop, or with the signal's reason.
    */
   async whenLeading({ signal }: AbortOptions = {}): Promise<void> {
     const ended = AbortSignal.any(signal ? [this.#ended.signal, signal] : [this.#ended.signal])
