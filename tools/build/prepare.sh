@@ -1,8 +1,16 @@
 # The `prepare` script: builds everything at the end of an install.
 case $npm_execpath in
   */npm-cli.js) ;;
-  *) exec turbo run build --output-logs=errors-only ;;
+  *)
+    # npx would run a `programs` directory that npm has left here, instead of this build.
+    rm -rf programs
+    exec turbo run build --output-logs=errors-only
+    ;;
 esac
+
+# Since package.json lists the programs, `npx ipfs-cluster-ctl` in a checkout first links the checkout into its cache,
+# which runs this script. Without `programs`, npx then finds the checkout's own build in node_modules/.bin.
+if [ "$npm_command" = exec ]; then exit 0; fi
 
 # npm runs this part when installing from a git URL. It does not understand the workspace, so pnpm does the install.
 # npm then packs the `programs` directory, which holds all programs and their dependencies.
