@@ -80,7 +80,7 @@ it('runs a three-peer cluster, even after an interrupted start, and resumes it',
   const first = start()
   await first.printed('Ctrl-C to stop all peers')
   const peers = tableOf(first.output)
-  expect(peers.map(({ role }) => role).toSorted(), first.output).toEqual(['follower', 'follower', 'leader'])
+  expect(peers.map(({ role }) => role).toSorted(), first.output).toEqual(['leader', 'voter', 'voter'])
   const ctl = new Program([CTL, '--host', `/ip4/127.0.0.1/tcp/${9094 + portOffset}`, 'peers', 'ls'])
   expect(await ctl.closed).toBe(0)
   expect(ctl.output.match(/Sees 2 other peers/g)).toHaveLength(3)

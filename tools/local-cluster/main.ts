@@ -14,6 +14,10 @@ const USAGE = `usage: pnpm start [--peers N] [--port-offset N] [--data DIR]
   --port-offset N   offset added to every port (default 0: REST API on 9094, 9194, 9294, ...)
   --data DIR        data directory (default .cluster); an existing cluster there is resumed`
 
+const ROOT = join(import.meta.dirname, '../..')
+
+const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
+
 function readOptions() {
   const values = parseFlags()
   if (values.help) fail(USAGE, 0)
@@ -26,7 +30,7 @@ function readOptions() {
   if (peers < known)
     fail(
       `--peers ${peers}: the cluster in ${data} has ${known} peers and needs a quorum of them.\n` +
-        'Omit --peers to start them all, or create a separate cluster: pnpm start --peers N --data .cluster-small',
+        `Omit --peers to start them all, or create a separate cluster: npx pnpm start --peers ${peers} --data .cluster-small`,
     )
   if (!Number.isInteger(portOffset) || portOffset < 0 || portOffset > 55_000)
     fail(`--port-offset ${values['port-offset']}: expected a number from 0 to 55000`)
@@ -74,8 +78,10 @@ async function describePeer(peer: PeerProcess): Promise<string[]> {
   const id = await readJson(`${peer.restUrl}/id`)
   const status = await readJson(`${peer.restUrl}/health/ready`)
   const ipfs = field(id, 'ipfs', 'id') ?? field(id, 'ipfs', 'error') ?? 'unknown'
+  // As in `peers ls`. The API uses raft's term, which here means a peer of `ipfs-cluster-follow`.
+  const role = field(status, 'role')?.replace('follower', 'voter') ?? ''
   const rest = `127.0.0.1:${peer.plan.rest}`
-  return [peer.plan.name, field(id, 'id') ?? '', field(status, 'role') ?? '', rest, `embedded ${ipfs}`]
+  return [peer.plan.name, field(id, 'id') ?? '', role, rest, `embedded ${ipfs}`]
 }
 
 const readJson = async (url: string): Promise<unknown> => (await fetch(url)).json()
@@ -107,7 +113,7 @@ async function main(): Promise<void> {
   if (taken)
     fail(
       `port ${taken.port} (${taken.what}) is already in use.\n` +
-        `Stop the program that uses it, or run a cluster on other ports: pnpm start --port-offset 1000 --data .cluster-1000`,
+        `Stop the program that uses it, or run a cluster on other ports: npx pnpm start --port-offset 1000 --data .cluster-1000`,
       1,
     )
   await mkdir(data, { recursive: true })
@@ -135,9 +141,11 @@ async function main(): Promise<void> {
 Dashboard: http://127.0.0.1:${9094 + portOffset}/ui/
 
 Try these in another terminal:
-  npx ipfs-cluster-ctl${host} peers ls
-  npx ipfs-cluster-ctl${host} add README.md
-  npx ipfs-cluster-ctl${host} status
+  export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"
+  ipfs-cluster-ctl${host} peers ls --table
+  ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}
+  ipfs-cluster-ctl${host} status --table
+  ipfs-cluster-ctl${host} health
 
 Press Ctrl-C to stop all peers. The next start resumes this cluster.`)
   for (const peer of processes)
