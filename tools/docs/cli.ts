@@ -12,7 +12,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
 
 export interface ProgramTexts {
   readonly root: string
-  /** Leaf commands only: a command group is replaced by its subcommands. */
+  /** A topic is replaced by its subcommands, unless it is a command too. */
   readonly commands: readonly { readonly words: readonly string[]; readonly text: string }[]
 }
 
@@ -20,13 +20,18 @@ export interface ProgramTexts {
 export function helpOf(program: string): ProgramTexts {
   const bin = PROGRAMS[program]
   if (bin === undefined) throw new Error(`unknown program ${program}`)
+  // With a terminal as stdout or stderr, the help would depend on its width.
+  const options = { encoding: 'utf8', stdio: 'pipe' } as const
   const help = (...words: readonly string[]): string =>
-    execFileSync(process.execPath, [join(ROOT, bin), ...words, '--help'], { encoding: 'utf8' }).trimEnd()
+    execFileSync(process.execPath, [join(ROOT, bin), ...words, '--help'], options).trimEnd()
   const root = help()
   const commands = commandsOf(root).flatMap((command) => {
     const text = help(command)
-    const subcommands = commandsOf(text).map((verb) => ({ words: [command, verb], text: help(command, verb) }))
-    return subcommands.length > 0 ? subcommands : [{ words: [command], text }]
+    const subcommands = commandsOf(text)
+      .map((verb) => [command, ...verb.split(' ')])
+      .map((words) => ({ words, text: help(...words) }))
+    const isOnlyTopic = text.includes(` ${command} command [command options]`)
+    return isOnlyTopic ? subcommands : [{ words: [command], text }, ...subcommands]
   })
   return { root, commands }
 }
@@ -45,6 +50,8 @@ export function cliPage(): string {
 /** Extracts the command names from the COMMANDS table of a help text. */
 function commandsOf(help: string): string[] {
   const [, table = ''] = help.split('\nCOMMANDS:\n')
-  const [rows = ''] = table.split('\n\n')
-  return [...rows.matchAll(/^ {3}([a-z]+) {2}/gm)].map((match) => match[1] ?? '').filter((name) => name !== 'help')
+  const [rows = ''] = table.split(/^\S/m)
+  return [...rows.matchAll(/^ {3,5}([a-z-]+(?: [a-z-]+)*) {2}/gm)]
+    .map((match) => match[1] ?? '')
+    .filter((name) => name !== 'help')
 }

@@ -55,14 +55,22 @@ const PROGRAM: Omit<Program, 'commands'> = {
     context: 'Manage named connections to clusters',
     ...PLUGINS_TOPIC,
   },
+  groups: {
+    'Add and read content': ['add', 'ls', 'cat', 'get'],
+    'Manage pins': ['pin', 'status', 'recover', 'verify'],
+    'Back up and undo': ['backup', 'restore', 'history', 'undo'],
+    'Operate the cluster': ['peers', 'rebalance', 'config', 'ipfs'],
+    'Monitor the cluster': ['health', 'dashboard', 'id', 'version', 'log'],
+    'Share the cluster': ['accounts', 'tokens', 'requests'],
+    'Set up this program': ['context', 'plugins', 'completion', 'help'],
+  },
   globals: BaseCommand.baseFlags,
 }
 
-/**
- * The advice to print when a user runs a command that no longer exists. Many scripts and guides still use these
- * commands.
- */
-const REMOVED_COMMANDS: Readonly<Record<string, string>> = {
+/** The advice for commands that another program has, or that no longer exist although scripts and guides use them. */
+const ADVICE: Readonly<Record<string, string>> = {
+  doctor:
+    'Run "ipfs-cluster-service doctor" on the machine of a peer. For a verdict on the whole cluster, run "ipfs-cluster-ctl health".',
   sync: 'Use "recover" instead: it queries IPFS again and retries failed operations.',
   'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',
 }
@@ -127,7 +135,7 @@ async function report(err: unknown, program: Program, topic: string | undefined)
     return EXIT.client
   }
   if (err instanceof UnknownCommand) {
-    const hint = REMOVED_COMMANDS[err.command] ?? (err.like === undefined ? undefined : `Did you mean "${err.like}"?`)
+    const hint = ADVICE[err.command] ?? (err.like === undefined ? undefined : `Did you mean "${err.like}"?`)
     process.stderr.write(`No help topic for '${err.word}'\n${hint === undefined ? '' : `${hint}\n`}`)
     return EXIT.unknownCommand
   }

@@ -128,7 +128,7 @@ const outlineOf = (help: string) => ({
   headings: [...help.matchAll(/^([A-Z][A-Z ]+):$/gm)]
     .map(([, heading]) => heading)
     .filter((heading) => heading !== 'DESCRIPTION'),
-  commands: [...(help.split('COMMANDS:\n')[1]?.split('\n\n')[0] ?? '').matchAll(/^ {3}(\S.*?) {2}/gm)].map(
+  commands: [...(help.split('COMMANDS:\n')[1]?.split(/^\S/m)[0] ?? '').matchAll(/^ {3,5}(\S.*?) {2}/gm)].map(
     ([, name]) => name,
   ),
   flags: [...help.matchAll(/^ {3}(--.*?) {2}/gm)].flatMap(([, names = '']) =>

@@ -61,6 +61,12 @@ export const PROGRAM: Program = {
     'state:crdt': 'CRDT-state commands',
     ...PLUGINS_TOPIC,
   },
+  groups: {
+    'Run a peer': ['init', 'daemon'],
+    'Check a peer': ['status', 'doctor', 'config', 'upgrade-check'],
+    'Back up and repair': ['state'],
+    'Set up this program': ['plugins', 'completion', 'version', 'help'],
+  },
   commands: COMMANDS,
   globals: BaseCommand.baseFlags,
 }

@@ -1,4 +1,4 @@
-const WIDTH = 110
+import { fill, type Row, table, WIDTH, wrap } from './layout.ts'
 
 interface FlagHelp {
   char?: string | undefined
@@ -37,33 +37,21 @@ export interface ProgramHelp {
   usage?: string
   about: string
   examples?: string
-  /** The description of each command group. The key is the first word of the commands in that group. */
+  /**
+   * The description of each topic, such as `pin` for `pin:add` and `pin:ls`. A topic can also be a command, which then
+   * takes no arguments.
+   */
   topics: Readonly<Record<string, string>>
+  /**
+   * The headings of the list of commands, each with its commands and topics, `help` included. All others are taken to
+   * come from plugins. By default the list has no headings.
+   */
+  groups?: Readonly<Record<string, readonly string[]>>
   commands: Readonly<Record<string, CommandHelp>>
   globals: Readonly<Record<string, FlagHelp>>
 }
 
-function table(rows: ReadonlyArray<readonly [string, string]>): string {
-  const width = Math.max(...rows.map(([name]) => name.length))
-  return rows
-    .map(([name, text]) => {
-      const lines = wrap(text, WIDTH - width - 5)
-      return lines.map((line, index) => `   ${(index === 0 ? name : '').padEnd(width)}  ${line}`.trimEnd()).join('\n')
-    })
-    .join('\n')
-}
-
-function wrap(text: string, width: number): readonly string[] {
-  const lines: string[] = ['']
-  for (const word of text.split(' ')) {
-    const line = lines.at(-1) ?? ''
-    if (line !== '' && line.length + 1 + word.length > width) lines.push(word)
-    else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`
-  }
-  return lines
-}
-
-function flagRow([name, flag]: readonly [string, FlagHelp]): readonly [string, string] {
+function flagRow([name, flag]: readonly [string, FlagHelp]): Row {
   const value = flag.type === 'boolean' ? '' : ` ${typeof flag.helpValue === 'string' ? flag.helpValue : 'value'}`
   const all = [name, ...(flag.char === undefined ? [] : [flag.char]), ...(flag.aliases ?? [])]
   const names = all.map((each) => `${each.length === 1 ? '-' : '--'}${each}${value}`)
@@ -79,72 +67,81 @@ function defaultOf({ default: value }: FlagHelp): string {
 
 const section = (title: string, body: string): string => `${title}:\n${body}\n\n`
 
-const flagTable = (
-  flags: Readonly<Record<string, FlagHelp>>,
-  ...more: ReadonlyArray<readonly [string, string]>
-): string =>
-  table([
-    ...Object.entries(flags)
-      .filter(([, flag]) => !flag.hidden)
-      .map(flagRow),
-    ['--help, -h', 'show help'],
-    ...more,
-  ])
+const flagTable = (flags: Readonly<Record<string, FlagHelp>>, width: number, ...more: readonly Row[]): string => {
+  const shown = Object.entries(flags).filter(([, flag]) => !flag.hidden)
+  return table([...shown.map(flagRow), ['--help, -h', 'show help'], ...more], width)
+}
 
-const commandsOf = ({ commands }: ProgramHelp, topic: string): ReadonlyArray<readonly [string, CommandHelp]> =>
-  Object.entries(commands).filter(([id, { hidden }]) => !hidden && (topic === '' || id.startsWith(`${topic}:`)))
+const head = (name: string, usage: string, width: number): string =>
+  section('NAME', wrap('   ', name, width, 5)) + section('USAGE', wrap('   ', usage, width, 5))
 
-function rootHelp(program: ProgramHelp): string {
-  const { name, title, version, about, examples, topics, globals } = program
-  const { usage = '[global options] command [command options] [arguments...]' } = program
-  const rows = new Map<string, string>()
-  for (const [id, command] of commandsOf(program, '')) {
-    const [first = '', ...rest] = id.split(':')
-    rows.set(first, rest.length === 0 ? (command.summary ?? '') : (topics[first] ?? ''))
+/** The visible commands below a topic, or all if it is empty, each with the words that follow the topic. */
+function commandsOf({ commands }: ProgramHelp, topic: string) {
+  const start = topic === '' ? '' : `${topic}:`
+  return Object.entries(commands)
+    .filter(([id, { hidden }]) => !hidden && id.startsWith(start))
+    .map(([id, { summary = '' }]) => ({ words: id.slice(start.length).split(':'), summary }))
+}
+
+/** The words that can follow a topic, or the program's name if it is empty, with their descriptions. */
+export function wordsAfter(program: ProgramHelp, topic: string): Map<string, string> {
+  const found = new Map<string, string>()
+  for (const { words, summary } of commandsOf(program, topic)) {
+    const [word = '', ...rest] = words
+    const ofTopic = rest.length === 0 ? undefined : program.topics[topic === '' ? word : `${topic}:${word}`]
+    found.set(word, ofTopic ?? (found.get(word) || (rest.length === 0 ? summary : '')))
   }
-  rows.set('help, h', 'Shows a list of commands or help for one command')
+  return found
+}
+
+function commandList(program: ProgramHelp, width: number): string {
+  const texts = wordsAfter(program, '').set('help', 'Shows a list of commands or help for one command')
+  const rowsOf = (names: readonly string[]) =>
+    names
+      .filter((name) => texts.has(name))
+      .map((name): Row => [name === 'help' ? 'help, h' : name, texts.get(name) ?? ''])
+  const all = [...texts.keys()]
+  if (program.groups === undefined) return table(rowsOf(all), width)
+  const grouped = Object.values(program.groups).flat()
+  return Object.entries({ ...program.groups, 'From plugins': all.filter((name) => !grouped.includes(name)) })
+    .filter(([, names]) => rowsOf(names).length > 0)
+    .map(([title, names]) => `   ${title}:\n${table(rowsOf(names), width, { indent: 5, aligned: rowsOf(all) })}`)
+    .join('\n\n')
+}
+
+function rootHelp(program: ProgramHelp, width: number): string {
+  const { name, title, version, about, examples, globals } = program
+  const { usage = '[global options] command [command options] [arguments...]' } = program
   return (
-    section('NAME', `   ${name} - ${title}`) +
-    section('USAGE', `   ${name} ${usage}`) +
+    head(`${name} - ${title}`, `${name} ${usage}`, width) +
     section('VERSION', `   ${version}`) +
-    section('DESCRIPTION', about) +
-    (examples === undefined ? '' : section('EXAMPLES', examples)) +
-    section('COMMANDS', table([...rows])) +
-    `GLOBAL OPTIONS:\n${flagTable(globals, ['--version, -v', 'print the version'])}\n`
+    section('DESCRIPTION', fill(about, width)) +
+    (examples === undefined ? '' : section('EXAMPLES', fill(examples, width))) +
+    section('COMMANDS', commandList(program, width)) +
+    `GLOBAL OPTIONS:\n${flagTable(globals, width, ['--version, -v', 'print the version'])}\n`
   )
 }
 
-function topicHelp(program: ProgramHelp, topic: string): string {
-  const words = topic.replaceAll(':', ' ')
-  const { name, topics } = program
-  const rows = commandsOf(program, topic).map(
-    ([id, command]) => [id.slice(topic.length + 1).replaceAll(':', ' '), command.summary ?? ''] as const,
-  )
-  return (
-    section('NAME', `   ${name} ${words} - ${topics[topic] ?? ''}`) +
-    section('USAGE', `   ${name} ${words} command [command options] [arguments...]`) +
-    section('COMMANDS', table(rows)) +
-    `OPTIONS:\n${flagTable({})}\n`
-  )
+function argumentsOf({ argsUsage, args = {} }: CommandHelp): readonly string[] {
+  return argsUsage === undefined ? Object.entries(args).map(([key, arg]) => `[${arg.name ?? key}]`) : [argsUsage]
 }
 
-function commandHelp(name: string, id: string, command: CommandHelp): string {
-  const words = [...(command.subject === undefined ? [] : [command.subject]), ...id.split(':')].join(' ')
-  const named = Object.entries(command.args ?? {}).map(([key, arg]) => ` [${arg.name ?? key}]`)
-  const args = command.argsUsage === undefined ? named.join('') : ` ${command.argsUsage}`
-  const description = command.description === undefined ? '' : section('DESCRIPTION', command.description.trim())
-  return (
-    section('NAME', `   ${name} ${words} - ${command.summary ?? ''}`) +
-    section('USAGE', `   ${name} ${words} [command options]${args}`) +
-    description +
-    `OPTIONS:\n${flagTable(command.flags ?? {})}\n`
-  )
-}
-
-/** Formats help in Go's layout. `topic` is a command id or the name of a group. */
-export function helpText(program: ProgramHelp, topic: string | undefined): string {
-  if (topic === undefined) return rootHelp(program)
+/** Formats help in Go's layout, within `width` columns. `topic` is a command id or the name of a topic. */
+export function helpText(program: ProgramHelp, topic: string | undefined, width = WIDTH): string {
+  if (topic === undefined) return rootHelp(program, width)
   const command = program.commands[topic]
-  if (command !== undefined) return commandHelp(program.name, topic, command)
-  return commandsOf(program, topic).length > 0 ? topicHelp(program, topic) : rootHelp(program)
+  const rows = commandsOf(program, topic).map(({ words, summary }): Row => [words.join(' '), summary])
+  if (command === undefined && rows.length === 0) return rootHelp(program, width)
+  const { subject, description, summary = program.topics[topic] ?? '', flags = {} } = command ?? {}
+  const path = [program.name, ...(subject === undefined ? [] : [subject]), ...topic.split(':')].join(' ')
+  const usage =
+    command === undefined
+      ? ['command [command options] [arguments...]']
+      : [...(rows.length === 0 ? [] : ['[command]']), '[command options]', ...argumentsOf(command)]
+  return (
+    head(`${path} - ${summary}`, [path, ...usage].join(' '), width) +
+    (description === undefined ? '' : section('DESCRIPTION', fill(description.trim(), width))) +
+    (rows.length === 0 ? '' : section('COMMANDS', table(rows, width))) +
+    `OPTIONS:\n${flagTable(flags, width)}\n`
+  )
 }

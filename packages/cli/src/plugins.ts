@@ -6,6 +6,7 @@ import { Config, Plugin } from '@oclif/core/config'
 import { CommandHelp, HelpFormatter } from '@oclif/core/help'
 import { toConfiguredId } from '@oclif/core/util/ids'
 import type { InstalledPlugin } from './installed.ts'
+import { helpWidth } from './layout.ts'
 import { loadOptions, type PluginCommand, type PluginHost, type Program, ProgramPlugin } from './program.ts'
 
 /**
@@ -13,9 +14,6 @@ import { loadOptions, type PluginCommand, type PluginHost, type Program, Program
  * commands, whose rollback theirs would bypass.
  */
 const BUILT_IN = ['@oclif/plugin-help', '@oclif/plugin-plugins']
-
-/** Maximum width of a help line. */
-const WIDTH = 110
 
 const registered = new Set<string>()
 
@@ -92,7 +90,7 @@ export async function loadPlugins(
 function commandOf(command: Command.Loadable, config: Config): PluginCommand {
   const { id, description = '', hidden, args, flags } = command
   const shown = { ...command, id: toConfiguredId(id, config) }
-  const help = new CommandHelp(shown, config, { maxWidth: WIDTH, stripAnsi: !process.stdout.isTTY })
+  const help = new CommandHelp(shown, config, { maxWidth: helpWidth(), stripAnsi: !process.stdout.isTTY })
   const [summary = ''] = help.render(command.summary ?? description).split('\n', 1)
   return { summary, hidden, args, flags, load: () => command.load(), help: () => `${summary}\n\n${help.generate()}\n` }
 }

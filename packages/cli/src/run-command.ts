@@ -2,6 +2,7 @@ import { run } from '@oclif/core/run'
 import { GoCommand } from './go-command.ts'
 import { flagWord } from './go-flags.ts'
 import { helpText } from './help.ts'
+import { helpWidth } from './layout.ts'
 import { type CommandClass, classOf, loadOptions, type PluginCommand, type Program, ProgramPlugin } from './program.ts'
 import { readGoSyntax } from './translate.ts'
 import { HelpRequested, PluginExit } from './usage-error.ts'
@@ -75,11 +76,14 @@ function exitOf(err: unknown): PluginExit | undefined {
   return new PluginExit(typeof code === 'number' ? code : 1, isQuiet ? '' : err.message, { cause: err })
 }
 
-/** Returns the help for a command, a command group or the whole program. Plain oclif commands use oclif's layout. */
+/**
+ * Returns the help for a command, a topic or the whole program, as wide as the terminal. Plain oclif commands use
+ * oclif's layout.
+ */
 export async function programHelp(program: Program, topic: string | undefined): Promise<string> {
   const command = topic === undefined ? undefined : program.commands[topic]
-  if (topic === undefined || command === undefined || !('load' in command)) return helpText(program, topic)
+  if (topic === undefined || command === undefined || !('load' in command)) return helpText(program, topic, helpWidth())
   const Class = await command.load()
   if (!(Class.prototype instanceof GoCommand)) return command.help()
-  return helpText({ ...program, commands: { [topic]: Class } }, topic)
+  return helpText({ ...program, commands: { ...program.commands, [topic]: Class } }, topic, helpWidth())
 }

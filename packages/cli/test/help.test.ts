@@ -1,3 +1,4 @@
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { closestMatch, helpText, type ProgramHelp } from '../src/index.ts'
 
@@ -76,6 +77,78 @@ OPTIONS:
     expect(text).not.toContain('secret')
     expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThanOrEqual(120)
     expect(helpText(program, 'pin:ls')).toContain('   probe pin ls [command options] [cid]\n')
+  })
+})
+
+describe('help with groups', () => {
+  it('lists the commands under their headings, and the others as those of plugins', () => {
+    const groups = { Pins: ['pin', 'secret'], Empty: ['absent'], Other: ['help'] }
+    expect(helpText({ ...program, groups }, undefined)).toContain(`COMMANDS:
+   Pins:
+     pin      About pins
+
+   Other:
+     help, h  Shows a list of commands or help for one command
+
+   From plugins:
+     id       Shows the id
+
+GLOBAL OPTIONS:`)
+  })
+})
+
+describe('help in a narrow terminal', () => {
+  const helpOf = (description: string, width: number) =>
+    helpText({ ...program, commands: { one: { description } } }, 'one', width).split(/DESCRIPTION:\n|\n\nOPTIONS:/)[1]
+
+  it('wraps paragraphs and lists, but no examples', () => {
+    const examples = `$ probe pin add --rmin 2 --mode direct \\
+--name a-long-name --host somewhere CID
+bash:  source <(probe completion bash)
+    an indented example that is long`
+    const description = `It adds a pin to the cluster and then
+waits.
+- an item that is too long for
+  one line
+  term   with a definition that
+         goes on
+
+Short
+lines stay.
+${examples}`
+    expect(helpOf(description, 24)).toBe(`It adds a pin to the
+cluster and then waits.
+- an item that is too
+  long for one line
+  term   with a
+         definition that
+         goes on
+
+Short
+lines stay.
+${examples}`)
+  })
+
+  it('puts the descriptions of flags below their names', () => {
+    expect(helpText(program, 'pin:add', 50)).toContain('-r value, --rm value\n       copies (default: 0)\n')
+  })
+
+  it('keeps every word, and only examples are wider than the terminal', () => {
+    const line = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { maxLength: 20 }).map((words) => words.join(' '))
+    const lines = fc.array(fc.tuple(fc.constantFrom('', '- ', '$ ', '  term  x '), line).map((parts) => parts.join('')))
+    fc.assert(
+      fc.property(lines, fc.integer({ min: 24, max: 110 }), (description, width) => {
+        const commands = { 'pin:add': { ...program.commands['pin:add'], description: `a\n${description.join('\n')}` } }
+        for (const topic of [undefined, 'pin', 'pin:add']) {
+          const at = (columns: number) => helpText({ ...program, commands }, topic, columns)
+          expect(at(width).split(/\s+/)).toEqual(at(1000).split(/\s+/))
+          const wide = at(width)
+            .split('\n')
+            .filter((each) => each.length > width && !each.startsWith('$ '))
+          expect(wide).toEqual([])
+        }
+      }),
+    )
   })
 })
 

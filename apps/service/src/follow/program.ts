@@ -38,6 +38,11 @@ const PROGRAM: Program = {
   about: ABOUT,
   examples: EXAMPLES,
   topics: {},
+  groups: {
+    'Follow a cluster': ['init', 'run'],
+    'Check a follower': ['info', 'list'],
+    'Set up this program': ['completion', 'help'],
+  },
   commands: {
     info: Info,
     init: Init,
