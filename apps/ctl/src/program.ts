@@ -104,7 +104,8 @@ async function readLine(words: readonly string[]): Promise<{ asked: Invocation; 
     const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
     return readProgramLine(words, program, () => withPlugins(program, host, warn))
   }
-  const asked = readCommandLine(words, { commands: Object.keys(COMMANDS), globals: PROGRAM.globals })
+  const grammar = { commands: Object.keys(COMMANDS), globals: PROGRAM.globals, topics: Object.keys(PROGRAM.topics) }
+  const asked = readCommandLine(words, grammar)
   return { asked, program: await loadProgram(asked.type === 'command' ? asked.id : undefined) }
 }
 

@@ -1,5 +1,5 @@
 import { closestMatch } from './closest-match.ts'
-import { type FlagShapes, flagNames, flagWord, isFlag, readFlag } from './go-flags.ts'
+import { type FlagNames, type FlagShapes, flagNames, flagWord, isFlag, readFlag } from './go-flags.ts'
 import { UnknownCommand } from './usage-error.ts'
 
 export type Invocation =
@@ -18,6 +18,8 @@ export interface Grammar {
   readonly commands: readonly string[]
   /** The flags that are allowed before the command. */
   readonly globals: FlagShapes
+  /** If one of these topics is a command too, it takes no arguments: the next word must name a subcommand. */
+  readonly topics?: readonly string[]
 }
 
 const HELP = ['help', 'h']
@@ -46,7 +48,8 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
     if (word === '--') continue
     names.push(word)
     const id = names.join(':')
-    if (grammar.commands.includes(id)) {
+    const leadsOn = grammar.topics?.includes(id) && hasNextWord(words.slice(index), known)
+    if (grammar.commands.includes(id) && !leadsOn) {
       const more = subcommandOf(id, words.slice(index), grammar)
       const rest = words.slice(index + more.length)
       return { type: 'command', id: [id, ...more].join(':'), words: [...globals, ...rest] }
@@ -55,6 +58,17 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
     if (!isTopic(id, grammar)) throw unknownCommand(names, grammar)
   }
   return { type: 'help', topic: topicOf(names), asked: names.length > 0 }
+}
+
+/** Whether `words` start with a word, apart from global flags. Any other flag belongs to a command. */
+function hasNextWord(words: readonly string[], globals: FlagNames): boolean {
+  let index = 0
+  try {
+    while (isFlag(words[index] ?? '')) index = words[index] === '--' ? index + 1 : readFlag(words, index, globals).next
+  } catch {
+    return false
+  }
+  return index < words.length
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { CommandHelp, ProgramHelp } from './help.ts'
+import { type CommandHelp, type ProgramHelp, wordsAfter } from './help.ts'
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
@@ -62,26 +62,20 @@ const everywhere = ({ globals }: ProgramHelp): readonly Word[] => [
  * Lists every place in a command line at which completions are offered: after the program name, after each command
  * group, and after each command.
  */
-const positionsOf = ({ commands, topics, globals }: ProgramHelp): readonly Position[] => {
+const positionsOf = (program: ProgramHelp): readonly Position[] => {
+  const { commands, globals } = program
   const shown = Object.entries(commands).filter(([, { hidden }]) => !hidden)
-  const below = (path: string): Word[] => {
-    const start = path === '' ? '' : `${path.replaceAll(' ', ':')}:`
-    const words = new Map<string, string>()
-    for (const [id, { summary = '' }] of shown) {
-      if (!id.startsWith(start)) continue
-      const [first = '', ...rest] = id.slice(start.length).split(':')
-      words.set(first, rest.length === 0 ? summary : (topics[start + first] ?? ''))
-    }
-    return [...words].map(([name, text]) => ({ name, text }))
-  }
-  const groups = new Set(shown.map(([id]) => id.split(':').slice(0, -1).join(' ')).filter((path) => path !== ''))
+  const below = (id: string): Word[] => [...wordsAfter(program, id)].map(([name, text]) => ({ name, text }))
+  const topics = new Set(shown.map(([id]) => id.split(':').slice(0, -1).join(':')))
+  // These have a position already.
+  for (const id of ['', ...shown.map(([each]) => each)]) topics.delete(id)
   return [
     { path: '', commands: [...below(''), { name: 'help', text: 'Show help' }], ...flagsOf({}, globals) },
-    ...[...groups].map((path) => ({ path, commands: below(path), ...flagsOf({}, globals) })),
+    ...[...topics].map((id) => ({ path: id.replaceAll(':', ' '), commands: below(id), ...flagsOf({}, globals) })),
     ...shown.map(([id, { flags = {}, argValues }]) => {
       const { choices, ...rest } = flagsOf(flags, globals)
       const ofArguments = argValues === undefined ? [] : [{ name: '', values: argValues }]
-      return { path: id.replaceAll(':', ' '), commands: [], choices: [...choices, ...ofArguments], ...rest }
+      return { path: id.replaceAll(':', ' '), commands: below(id), choices: [...choices, ...ofArguments], ...rest }
     }),
   ]
 }

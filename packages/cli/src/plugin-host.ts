@@ -50,7 +50,9 @@ export async function readProgramLine(
 ): Promise<{ asked: Invocation; program: Program }> {
   const program = await extend()
   try {
-    const asked = readCommandLine(words, { commands: Object.keys(program.commands), globals: program.globals })
+    // In oclif, a command with subcommands may take arguments, and plugins rely on that.
+    const topics = Object.keys(builtIn.topics).filter((topic) => topic in builtIn.commands)
+    const asked = readCommandLine(words, { commands: Object.keys(program.commands), globals: program.globals, topics })
     // Run the `plugins` commands without hooks, so that a plugin whose hook fails can be replaced or removed.
     const managesPlugins = asked.type === 'command' && asked.id.startsWith('plugins:') && asked.id in builtIn.commands
     if (managesPlugins) for (const plugin of program.config?.getPluginsList() ?? []) plugin.hooks = {}

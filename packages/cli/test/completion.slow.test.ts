@@ -13,6 +13,7 @@ const program: ProgramHelp = {
   topics: { pin: "it's for pins" },
   commands: {
     id: { summary: 'Who: it is' },
+    pin: { summary: 'Also a command', flags: { brief: { type: 'boolean' } } },
     'pin:add': {
       summary: 'Adds',
       flags: {
@@ -22,6 +23,7 @@ const program: ProgramHelp = {
       },
     },
     'pin:rm': { summary: 'Removes', argValues: ['oldest'] },
+    'state:export': {},
     secret: { hidden: true },
   },
   globals: {
@@ -71,13 +73,15 @@ describe.each(SHELLS)('the script for %s', (shell) => {
   test.for<[string[], string[]]>([
     [
       ['my-tool', ''],
-      ['help', 'id', 'pin'],
+      ['help', 'id', 'pin', 'state'],
     ],
     [['my-tool', 'p'], ['pin']],
+    [['my-tool', 'state', ''], ['export']],
     [
       ['my-tool', 'pin', ''],
       ['add', 'rm'],
     ],
+    [['my-tool', 'pin', '--b'], ['--brief']],
     [['my-tool', '--host', 'pin', 'p'], ['pin']],
     [['my-tool', '-f', 'pin', 'r'], ['rm']],
     [['my-tool', '-l', 'x', 'pin', 'a'], ['add']],

@@ -78,9 +78,9 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
 /** The commands that list all others. */
 const LISTING = ['completion', 'commands']
 
-/** Loads what is needed to run the command `only`. By default, loads all commands. */
+/** Loads what is needed to run the command `only`, and to list its subcommands. By default, loads all commands. */
 export async function loadCommands(only?: string): Promise<Program['commands']> {
   const needsAll = only === undefined || LISTING.includes(only)
-  const needed = Object.entries(COMMANDS).filter(([id]) => needsAll || id === only)
+  const needed = Object.entries(COMMANDS).filter(([id]) => needsAll || `${id}:`.startsWith(`${only}:`))
   return Object.fromEntries(await Promise.all(needed.map(async ([id, load]) => [id, await load()])))
 }
