@@ -48,6 +48,9 @@ describe('a plugin', () => {
     expect(code).toBe(0)
     expect(stderr).toContain(`installed ${NAME}: pin expiring\n`)
     expect((await run('plugins', 'ls')).stdout).toBe(`${NAME} 0.1.0: pin expiring\n`)
+    const listed = JSON.parse((await run('plugins', 'ls', '--json')).stdout)
+    expect(listed).toEqual({ name: NAME, version: '0.1.0', commands: ['pin expiring'] })
+    expect(JSON.parse((await run('--json', 'plugins', 'inspect', NAME)).stdout)).toMatchObject([{ name: NAME }])
   })
 
   it("can use the program's connection, client and output", async () => {
@@ -62,7 +65,7 @@ describe('a plugin', () => {
     const text = await run('--host', host, 'pin', 'expiring')
     expect(text).toMatchObject({ code: 0, stderr: '' })
     expect(text.stdout.split('\n').map((line) => line.split(' | ')[1])).toEqual(['first', 'second', undefined])
-    const json = await run('pin', 'expiring', '--within=2h', '--enc=json', '-l', host)
+    const json = await run('pin', 'expiring', '--within=2h', '--json', '-l', host)
     expect(JSON.parse(json.stdout)).toMatchObject({ name: 'first' })
     expect(await run('pin', 'expiring', '--within', 'soon')).toMatchObject({
       code: 1,

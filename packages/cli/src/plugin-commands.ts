@@ -11,14 +11,21 @@ import { UsageError } from './usage-error.ts'
 
 /**
  * Creates a program's `plugins` commands. `baseFlags` are the flags shared by all its commands. Except for `ls`, they
- * run the commands of `@oclif/plugin-plugins`, which is only loaded then.
+ * run the commands of `@oclif/plugin-plugins`, which is only loaded then. `isJson` tells from the flags whether `ls`
+ * and `inspect` print JSON.
  */
 export function pluginCommands(
   host: () => PluginHost,
   baseFlags: Interfaces.FlagInput,
+  isJson?: (flags: Record<string, unknown>, isGiven: (flag: string) => boolean) => boolean,
 ): Readonly<Record<`plugins:${'ls' | Action}`, CommandClass & CommandHelp>> {
   abstract class Base extends GoCommand {
     static override baseFlags = baseFlags
+
+    protected async printsJson(): Promise<boolean> {
+      const { flags } = await this.parse()
+      return isJson?.(flags, (flag) => this.isGiven(flag)) ?? false
+    }
 
     /** Returns the arguments. Throws UsageError if there are none. */
     protected async required(what: string): Promise<string[]> {
@@ -32,16 +39,21 @@ export function pluginCommands(
     static override summary = 'List the installed plugins and their commands'
 
     async run(): Promise<void> {
-      await this.parse(Ls)
+      const printsJson = await this.printsJson()
       const { folder, api } = host()
       registerApi(api)
       for (const each of installed(folder)) {
-        const link = each.link === undefined ? '' : ` (linked to ${each.link})`
-        const line = await loadPlugin(folder, each).then(
-          (plugin) => `${each.name} ${plugin.version}${link}: ${commandsOf(plugin)}`,
-          (err: unknown) => `${each.name}${link}: cannot be loaded: ${errorText(err)}`,
+        const { name, link } = each
+        const linked = link === undefined ? '' : ` (linked to ${link})`
+        const { line, ...facts } = await loadPlugin(folder, each).then(
+          (plugin) => ({
+            line: `${name} ${plugin.version}${linked}: ${commandsOf(plugin)}`,
+            version: plugin.version,
+            commands: plugin.commands.map(({ id }) => id.replaceAll(':', ' ')),
+          }),
+          (err: unknown) => ({ line: `${name}${linked}: cannot be loaded: ${errorText(err)}`, error: errorText(err) }),
         )
-        process.stdout.write(`${line}\n`)
+        process.stdout.write(`${printsJson ? JSON.stringify({ name, link, ...facts }, undefined, 4) : line}\n`)
       }
     }
   }
@@ -92,7 +104,8 @@ If the new version cannot be loaded, the installed one stays.`
     static override argsUsage = '<package>'
 
     async run(): Promise<void> {
-      await managePlugins(this.config, host(), 'inspect', await this.required('a plugin name from `plugins ls`'))
+      const names = await this.required('a plugin name from `plugins ls`')
+      await managePlugins(this.config, host(), 'inspect', (await this.printsJson()) ? ['--json', ...names] : names)
     }
   }
 

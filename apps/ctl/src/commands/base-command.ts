@@ -8,6 +8,7 @@ import {
   RestError,
   type WhoAmI,
 } from '@cluster/rest-api/client'
+import type { Interfaces } from '@oclif/core'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
 import { Contexts, DEFAULT_CONTEXT } from '../contexts.ts'
 import { CREDENTIAL_VARIABLES, type CredentialFlags, credentialsOf } from '../credentials.ts'
@@ -41,6 +42,8 @@ export interface GlobalFlags {
   'force-http': boolean
 }
 
+type Parsed = Record<string, unknown>
+
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
 const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
@@ -53,6 +56,8 @@ const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
 ])
 const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/
 const CA_HINT = 'For a private CA, set NODE_EXTRA_CA_CERTS to the absolute path of its certificate.'
+
+const JSON_FLAG = Flags.boolean({ description: 'print JSON, like --enc json' })
 
 export abstract class BaseCommand extends GoCommand {
   static override baseFlags = {
@@ -78,6 +83,7 @@ export abstract class BaseCommand extends GoCommand {
       helpValue: ['text', 'json'],
       description: 'output format encoding [text, json]',
     }),
+    json: JSON_FLAG,
     timeout: Flags.integer({
       char: 't',
       default: 0,
@@ -107,6 +113,21 @@ export abstract class BaseCommand extends GoCommand {
   #libp2p: Libp2pConnections | undefined
   /** True if https is in use only because credentials were given, and not because of the --https flag. */
   #isHttpsForPassword = false
+
+  /** Also turns --json into `encoding`, which is all that commands and plugins read. Throws ClientError. */
+  protected override async parse<F extends Parsed, B extends Parsed, A extends Parsed>(
+    options?: Interfaces.Input<F, B, A>,
+    words?: readonly string[],
+  ): Promise<Interfaces.ParserOutput<F, B, A>> {
+    const result = await super.parse(options, words)
+    const { flags, baseFlags, enableJsonFlag } = options ?? this.ctor
+    const declared: Parsed = { ...baseFlags, ...flags }
+    // A plugin's command may have a --json of its own.
+    const isGlobal = declared.json === JSON_FLAG && !enableJsonFlag
+    if (isGlobal && result.flags.json)
+      Object.assign(result.flags, { encoding: encodingOf(result.flags, this.isGiven('encoding')) })
+    return result
+  }
 
   /** Creates the session for the global flags. Throws ClientError. */
   protected async session(parsed: GlobalFlags): Promise<Session> {
@@ -231,6 +252,14 @@ export abstract class BaseCommand extends GoCommand {
 
 /** Removes the user and password from the URLs in a list of hosts. */
 export const withoutCredentials = (hosts: string): string => hosts.split(',').map(publicUrl).join(',')
+
+/** The encoding that --enc and --json select. `isGiven` is about --enc. Throws ClientError if they conflict. */
+export function encodingOf({ encoding, json }: Parsed, isGiven: boolean): string {
+  const name = String(encoding).toLowerCase()
+  if (json && isGiven && name !== 'json')
+    throw new ClientError('', `--json and --enc ${escapeError(name)} cannot be combined. Fix: omit one of them`)
+  return json ? 'json' : name
+}
 
 export function outputOf(encoding: string): Output {
   const name = encoding.toLowerCase()

@@ -9,7 +9,7 @@ dashboard URL of the contacted peer.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Dashboard)
-    const { client } = await this.session(flags)
+    const { client, out } = await this.session(flags)
     const [{ id }, { peers }] = await Promise.all([client.id(), client.overview()])
     const [url] = peers.find(({ peer }) => peer === id)?.dashboards ?? []
     if (url === undefined)
@@ -17,6 +17,7 @@ dashboard URL of the contacted peer.`
         'dashboard',
         'the contacted peer does not serve a dashboard: enable api.restapi.dashboard in its service.json',
       )
-    this.log(url)
+    if (out.isJson) out.json(JSON.stringify({ url }))
+    else this.log(url)
   }
 }

@@ -1,9 +1,15 @@
 import { type CommandClass, completionCommand, type Program, pluginCommands } from '@cluster/cli'
 import { pluginHost } from '../plugin-host.ts'
-import { BaseCommand } from './base-command.ts'
+import { BaseCommand, encodingOf } from './base-command.ts'
 import type { Commands } from './commands.ts'
 
-const PLUGIN_COMMANDS = Object.entries(pluginCommands(pluginHost, BaseCommand.baseFlags))
+const PLUGIN_COMMANDS = Object.entries(
+  pluginCommands(
+    pluginHost,
+    BaseCommand.baseFlags,
+    (flags, isGiven) => encodingOf(flags, isGiven('encoding')) === 'json',
+  ),
+)
 
 /** Another name for a command, which the help does not list. */
 const alias = (command: CommandClass): CommandClass =>
