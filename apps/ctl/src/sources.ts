@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { type AddSource, decodeFileName, encodeFileName, errorText, publicUrl } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
 import type { Ignores } from './ignore-rules.ts'
 
 /**
@@ -16,11 +17,13 @@ export interface SourceOptions {
   recursive: boolean
   hidden: boolean
   ignores: Ignores
+  /** Called for each entry that is left out only because it is hidden. A directory counts once. */
+  onHidden?: () => void
 }
 
 export const isUrl = (path: string): boolean => /^https?:\/\//.test(path)
 
-const isStdin = (path: string): boolean => ['-', '/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'].includes(path)
+export const isStdin = (path: string): boolean => ['-', '/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'].includes(path)
 
 /**
  * Whether an argument names a stream: the standard input, a named pipe, or a file descriptor, as the shell passes for
@@ -73,16 +76,21 @@ async function* walk(path: string, name: string, below: string, options: SourceO
     yield { type: 'symlink', path: name, target: decodeFileName(await readlink(nativePath(path), 'buffer')) }
   else if (found.isDirectory()) {
     yield { type: 'directory', path: name }
-    const { hidden, ignores } = options
+    const { hidden, ignores, onHidden } = options
     const entries = (await readdir(nativePath(path), { withFileTypes: true, encoding: 'buffer' }))
       .map((entry) => ({ name: decodeFileName(entry.name), isDirectory: entry.isDirectory() }))
-      .filter((entry) => hidden || !entry.name.startsWith('.'))
       .filter((entry) => !ignores(`${below}${entry.name}${entry.isDirectory ? '/' : ''}`))
       .map((entry) => entry.name)
-    for (const entry of entries.sort()) yield* walk(join(path, entry), `${name}/${entry}`, `${below}${entry}/`, options)
+    for (const entry of entries.sort()) {
+      if (entry.startsWith('.') && !hidden) onHidden?.()
+      else yield* walk(join(path, entry), `${name}/${entry}`, `${below}${entry}/`, options)
+    }
   } else if (found.isFile())
     yield { type: 'file', path: name, content: found.size <= READ_BYTES ? readWhole(path) : readLarge(path) }
-  else throw new ClientError('', `${path} is neither a file, a directory nor a symbolic link`)
+  else {
+    const fix = below === '' ? '' : '. Fix: leave it out with --ignore'
+    throw new ClientError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
+  }
 }
 
 /** Reads a file, a stream or a URL. */

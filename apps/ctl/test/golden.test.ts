@@ -96,12 +96,20 @@ const HINT = /^(?:No peer is listening at |The peer at \S+ uses TLS\.|The peer's
 /** The row "`--wait` for a pin that fails" of docs/compatibility.md. */
 const CAUSE = /^Cause: .*\n/m
 
+/** The row "`add -r` with hidden entries" of docs/compatibility.md. */
+const SKIPPED = /^skipped 1 hidden entry; use --hidden\n/m
+
 const NO_ADDRESS = /(lookup [a-z.]+).*/
 
 const comparable = ({ code, stdout, stderr }: RunResult): RunResult => ({
   code,
   stdout: (stdout.includes('"peer_map"') ? stdout.replace(EMPTY_FORMS, ': empty') : stdout).replace(NO_RESPONSE, '$1…'),
-  stderr: stderr.replace(LOG_LINES, '').replace(HINT, '').replace(CAUSE, '').replace(NO_ADDRESS, '$1…'),
+  stderr: stderr
+    .replace(LOG_LINES, '')
+    .replace(HINT, '')
+    .replace(CAUSE, '')
+    .replace(SKIPPED, '')
+    .replace(NO_ADDRESS, '$1…'),
 })
 
 const isHelp = ({ name, stdout }: Recording) => /^NAME:$/m.test(stdout) && !DIFFERENCES.has(name)

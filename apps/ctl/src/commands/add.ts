@@ -41,6 +41,10 @@ a Cluster Pin operation on success. It takes elements from local paths as
 well as from web URLs (accessed with a GET request), pipes and standard input
 ("-"). Several arguments are wrapped in a directory, as with --wrap-with-directory.
 
+Hidden entries of directories are skipped unless you use --hidden; their number
+is printed on standard error. A socket, pipe or device in a directory is an
+error.
+
 The options for DAG layout, chunker and hash function are those of "ipfs add".
 CAR files with a single root are added with --format car; they are imported
 unchanged.
@@ -121,12 +125,16 @@ content.`
     const hinted = { ...options, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
+    let skipped = 0
+    const onHidden = () => skipped++
     const added =
       options.format === 'car'
         ? client.addCar(progress.content(contentOf(first), first), hinted, { fileName: nameOf(first) })
-        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores })), hinted)
+        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden })), hinted)
     try {
       const last = await printAdded(added, out, line, flags)
+      if (skipped > 0)
+        process.stderr.write(`skipped ${skipped} hidden ${skipped === 1 ? 'entry' : 'entries'}; use --hidden\n`)
       if (flags.wait && !flags['no-pin'] && last?.cid !== undefined) await this.#wait(client, last.cid, flags)
     } finally {
       line.clear()

@@ -1,0 +1,45 @@
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+async function setUp(...files: string[]) {
+  const root = mkdtempSync(join(tmpdir(), 'add-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  for (const file of files) {
+    mkdirSync(dirname(join(root, file)), { recursive: true })
+    writeFileSync(join(root, file), 'content')
+  }
+  const { api, host } = await startCluster()
+  return { api, root, add: (...flags: string[]) => runProgram(['-l', host, 'add', '-r', ...flags, root]) }
+}
+
+describe('add -r', () => {
+  it.each([[[]], [['-q']], [['-Q']], [['--json']]])(
+    'with %j says how many hidden entries it skipped',
+    async (flags) => {
+      const { add } = await setUp('a', '.originals/b', '.originals/.c', 'sub/.d')
+      const { stdout, stderr } = await add('--ignore', '.*', ...flags)
+      expect(stderr).toBe('')
+      expect(await add(...flags)).toEqual({ code: 0, stdout, stderr: 'skipped 2 hidden entries; use --hidden\n' })
+    },
+  )
+
+  it('does not count entries that are ignored or added', async () => {
+    const { add } = await setUp('.git/a', '.b', 'build/.c')
+    expect((await add('--ignore', '.git', '--ignore', 'build')).stderr).toBe('skipped 1 hidden entry; use --hidden\n')
+    expect(await add('--hidden')).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  it('fails at an entry that IPFS cannot store, and says how to leave it out', async () => {
+    const { add, root } = await setUp('a')
+    execFileSync('mkfifo', [join(root, 'pipe')])
+    const { code, stderr } = await add()
+    expect(code).toBe(1)
+    expect(stderr).toContain('pipe is neither a file, a directory nor a symbolic link. Fix: leave it out with --ignore')
+    expect(await add('--ignore', 'pipe')).toMatchObject({ code: 0, stderr: '' })
+  })
+})
