@@ -43,3 +43,9 @@ describe('add -r', () => {
     expect(await add('--ignore', 'pipe')).toMatchObject({ code: 0, stderr: '' })
   })
 })
+
+it('add --replication sets both factors and overrides them, as in pin add', async () => {
+  const { api, add } = await setUp('a')
+  await add('--replication', '2', '--rmin', '1')
+  expect(api.adds[0]?.options).toMatchObject({ replicationFactorMin: 2, replicationFactorMax: 2, recursive: true })
+})

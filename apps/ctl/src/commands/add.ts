@@ -4,7 +4,7 @@ import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { addWaitFlags, pinOptionFlags } from '../flags.ts'
+import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
 import type { Output } from '../output.ts'
@@ -54,10 +54,9 @@ contacted peer), and is pinned once all of it has arrived. With --local it is
 sent only to the contacted peer's IPFS daemon, and the allocated peers fetch it
 from there when they pin it.
 
-Optional replication-min and replication-max factors can be provided: -1 means
-"pin everywhere" and 0 means use cluster's default setting (i.e., replication
-factor set in config). Positive values indicate how many peers should pin this
-content.`
+--replication, or --rmin and --rmax, set how many peers pin the content: -1 means
+every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
+--recursive.`
   static override argsUsage = '<path>...'
 
   static override flags = {
@@ -68,6 +67,8 @@ content.`
     local: Flags.boolean({
       description: 'Send blocks only to the contacted peer; the allocated peers fetch them from there',
     }),
+    // Without the short name that it has in `pin add`: here -r means --recursive.
+    replication: Flags.integer({ default: 0, description: pinByCidFlags.replication.description ?? '' }),
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     ...addWaitFlags,
@@ -135,25 +136,21 @@ content.`
       const last = await printAdded(added, out, line, flags)
       if (skipped > 0)
         process.stderr.write(`skipped ${skipped} hidden ${skipped === 1 ? 'entry' : 'entries'}; use --hidden\n`)
-      if (flags.wait && !flags['no-pin'] && last?.cid !== undefined) await this.#wait(client, last.cid, flags)
+      if (flags.wait && !flags['no-pin'] && last?.cid !== undefined)
+        await this.#wait(client, last.cid, options.replicationFactorMin, flags['wait-timeout'])
     } finally {
       line.clear()
     }
   }
 
-  async #wait(client: RestClient, cid: CidText, flags: { 'replication-min': number; 'wait-timeout': number }) {
-    const limit = await client.allocation(cid).then(pinnedLimit, () => flags['replication-min'])
-    await waitWithProgress(client, {
-      cid,
-      mode: 'recursive',
-      target: 'pinned',
-      limit,
-      timeoutMs: flags['wait-timeout'],
-    })
+  async #wait(client: RestClient, cid: CidText, minimum: number, timeoutMs: number) {
+    const limit = await client.allocation(cid).then(pinnedLimit, () => minimum)
+    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs })
   }
 }
 
 interface AddFlags {
+  replication: number
   'replication-min': number
   'replication-max': number
   name: string
@@ -183,8 +180,8 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
   const version = flags.hash === DEFAULT_HASH ? (flags['cid-version'] ?? profile.cidVersion) : 1
   return {
     ...profile,
-    replicationFactorMin: flags['replication-min'],
-    replicationFactorMax: flags['replication-max'],
+    replicationFactorMin: flags.replication || flags['replication-min'],
+    replicationFactorMax: flags.replication || flags['replication-max'],
     name: flags.name,
     userAllocations: allocationsArgument(flags.allocations),
     expireAt: expireArgument(flags['expire-in'], nowMs),
