@@ -1,5 +1,15 @@
 import { escapeForTerminal } from './format/escape.ts'
 
+/** Cuts a text to `columns`. Every character that may be wide, as in Chinese or an emoji, counts twice. */
+function truncate(text: string, columns: number): string {
+  let used = 0
+  const fits = (char: string) => {
+    used += char < '\u1100' ? 1 : 2
+    return used <= columns
+  }
+  return [...text].filter(fits).join('')
+}
+
 /** A line on a terminal that is updated in place. If the output is not a terminal, nothing is written. */
 export class StatusLine {
   readonly #terminal: Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>
@@ -13,9 +23,14 @@ export class StatusLine {
     return this.#terminal.isTTY
   }
 
+  /** The last column stays free, because writing to it starts a new line in some terminals. */
+  get width(): number {
+    return (this.#terminal.columns || 80) - 1
+  }
+
   show(text: string): void {
     if (!this.isVisible) return
-    this.#terminal.write(`\r${escapeForTerminal(text).slice(0, (this.#terminal.columns || 80) - 1)}\x1b[K`)
+    this.#terminal.write(`\r${truncate(escapeForTerminal(text), this.width)}\x1b[K`)
     this.#isShown = true
   }
 

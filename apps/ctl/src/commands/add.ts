@@ -12,7 +12,7 @@ import { allocationsArgument } from '../peer-arguments.ts'
 import { checkSources, contentOf, isUrl, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
-import { sizeHintOf } from '../upload-size.ts'
+import { sizeHintOf, totalSizeOf } from '../upload-size.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
@@ -126,6 +126,11 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     const hinted = { ...options, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
+    const ended = new AbortController()
+    if (line.isVisible)
+      void totalSizeOf(paths, { ...flags, ignores }, ended.signal).then((total) => {
+        progress.total = total
+      })
     let skipped = 0
     const onHidden = () => skipped++
     const added =
@@ -139,6 +144,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       if (flags.wait && !flags['no-pin'] && last?.cid !== undefined)
         await this.#wait(client, last.cid, options.replicationFactorMin, flags['wait-timeout'])
     } finally {
+      ended.abort()
       line.clear()
     }
   }
