@@ -638,6 +638,7 @@ it('commands lists all commands', async () => {
       'peers admin-state',
       'peers upkeep',
       'add',
+      'ls',
       'cat',
       'get',
       'pin',

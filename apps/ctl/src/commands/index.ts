@@ -27,6 +27,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'peers:admin-state': async () => (await import('./peers/admin-state.ts')).PeersAdminState,
   'peers:upkeep': async () => (await import('./peers/upkeep.ts')).PeersUpkeep,
   add: async () => (await import('./add.ts')).Add,
+  ls: async () => (await import('./ls.ts')).Ls,
   cat: async () => (await import('./cat.ts')).Cat,
   get: async () => (await import('./get.ts')).Get,
   'pin:add': async () => (await import('./pin/add.ts')).PinAdd,

@@ -1,0 +1,34 @@
+import { Args } from '@cluster/cli'
+import type { ContentEntry } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { filePathArgument, requiredArgument } from '../arguments.ts'
+import { humanBytes } from '../format/human.ts'
+import { requireRoute } from '../unknown-route.ts'
+import { BaseCommand } from './base-command.ts'
+
+export class Ls extends BaseCommand {
+  static override summary = 'List the entries of a directory'
+  static override description = `
+This command prints the type, size, CID and name of each entry. A file lists
+itself. The size of a directory includes everything below it. With --json, sizes
+are in bytes.
+
+To list the pins of the cluster, use "pin ls".`
+  static override argsUsage = '<CID|Path>'
+  static override args = { path: Args.string() }
+  static override strict = true
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Ls)
+    const path = filePathArgument(requiredArgument(args.path, 'a CID or a path. To list the pins, use "pin ls"'))
+    const { client, out } = await this.session(flags)
+    await requireRoute(
+      'cannot list directories',
+      out.stream(client.folder(path), ROUTES.folder.answer.codec, entryText),
+    )
+  }
+}
+
+/** The columns have fixed widths and the name comes last, so that each entry can be printed as it arrives. */
+const entryText = ({ isFolder, size, cid, name }: ContentEntry): string =>
+  `${isFolder ? 'dir ' : 'file'}  ${humanBytes(size).padStart(7)}  ${cid}  ${name}`
