@@ -23,7 +23,10 @@ export function helpOf(program: string): ProgramTexts {
   // With a terminal as stdout or stderr, the help would depend on its width.
   const options = { encoding: 'utf8', stdio: 'pipe' } as const
   const help = (...words: readonly string[]): string =>
-    execFileSync(process.execPath, [join(ROOT, bin), ...words, '--help'], options).trimEnd()
+    execFileSync(process.execPath, [join(ROOT, bin), ...words, '--help'], options)
+      .trimEnd()
+      // The man pages read these sections as one line.
+      .replace(/^((?:NAME|USAGE):\n.*)\n {5}/gm, '$1 ')
   const root = help()
   const commands = commandsOf(root).flatMap((command) => {
     const text = help(command)
