@@ -50,7 +50,7 @@ export class UploadProgress {
     return at - first.at < RATE_FROM_MS ? 0 : ((this.#bytes - first.bytes) * 1000) / (at - first.at)
   }
 
-  /** If the terminal is too narrow, the name is cut off, and then the least useful figures are left out. */
+  /** If the terminal is too narrow, the name is cut off, and then the least useful parts are left out. */
   #text(rate: number, name: string): string {
     const sent = bytesText(this.#bytes)
     const speed = rate > 0 ? `${bytesText(rate)}/s` : ''
@@ -64,8 +64,8 @@ export class UploadProgress {
       choices.unshift([share, sizes, speed, left], [share, sizes, left], [share, left], [share])
     }
     const texts = choices.map((parts) => parts.filter(Boolean).join(SEPARATOR))
-    const figures = texts.find((text) => text.length <= this.#line.width) ?? sent
-    const hasRoom = name !== '' && figures === texts[0] && figures.length + SEPARATOR.length < this.#line.width
-    return hasRoom ? figures + SEPARATOR + name : figures
+    const numbers = texts.find((text) => text.length <= this.#line.width) ?? sent
+    const hasRoom = name !== '' && numbers === texts[0] && numbers.length + SEPARATOR.length < this.#line.width
+    return hasRoom ? numbers + SEPARATOR + name : numbers
   }
 }
