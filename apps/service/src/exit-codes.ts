@@ -52,6 +52,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   NOT_ENOUGH_PEERS: EXIT.refused,
   UNAUTHORIZED: EXIT.refused,
   BAD_REQUEST: EXIT.config,
+  PEER_AMBIGUOUS: EXIT.config,
   PEER_UNREACHABLE: EXIT.network,
   SECRET_MISMATCH: EXIT.config,
   NOT_A_MEMBER: EXIT.refused,

@@ -59,6 +59,7 @@ export const ERROR_DATA = {
   }),
   SECRET_MISMATCH: z.object({ ours: z.string(), theirs: z.string() }),
   NOT_A_MEMBER: z.object({ peer: z.string() }),
+  PEER_AMBIGUOUS: z.object({ text: z.string(), candidates: z.string() }),
   JOIN_REFUSED: z.object({ address: z.string(), why: z.string() }),
   TOKEN_REFUSED: z.object({ reason: z.enum(['malformed', 'unknown', 'expired', 'used', 'revoked']), why: z.string() }),
   INVITER_UNREACHABLE: z.object({

@@ -216,6 +216,10 @@ export const ERRORS: ErrorTable = {
     text: ({ peer }) => `${peer} is not a member of this cluster`,
     fix: 'to add the missing peer, start that peer with `daemon --bootstrap` and the address of a member',
   },
+  PEER_AMBIGUOUS: {
+    text: ({ text, candidates }) => `${text} may mean several peers: ${candidates}. Use the ID of one`,
+    fix: "use the peer's ID, or give each peer its own `cluster.peername`",
+  },
   JOIN_REFUSED: {
     text: ({ address, why }) => `${address} rejected the join request: ${why}`,
     fix: 'fix the cause, then restart this peer with --bootstrap. The failed join did not change the state of this peer',

@@ -138,6 +138,7 @@ export {
   type RepoGc,
   type RepoStat,
 } from './peer.ts'
+export { findPeer, hasPeerIdForm, type NamedPeer, namedPeerText } from './peer-names.ts'
 export type { PeerNetwork } from './peer-network.ts'
 export {
   type PeerStatus,

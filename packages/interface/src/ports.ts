@@ -19,6 +19,7 @@ import type {
   RepoGc,
   RepoStat,
 } from './peer.ts'
+import type { NamedPeer } from './peer-names.ts'
 import type { PeerStatus, StateAge } from './peer-status.ts'
 import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin, UnixNanos } from './pin.ts'
 import type { ReplicaApi } from './replicas.ts'
@@ -386,6 +387,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   readBarrier(options?: AbortOptions): Promise<void>
   /** Every member, this one included; unreachable ones carry `error`. */
   peers(options?: AbortOptions): AsyncIterable<PeerInfo>
+  /** The peers that a name or an ID prefix can refer to, without calling them. If absent, the APIs take only IDs. */
+  peerNames?(): readonly NamedPeer[]
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo>
   peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void>
   /**
