@@ -91,6 +91,8 @@ export type { ConsensusContext, ConsensusFactory, PeerOptions } from './node/pee
 export { requestLogStatus, rpcHandlers } from './node/raft-rpc.ts'
 export type { Peer } from './node/start-peer.ts'
 export { adminStateFile } from './peers/admin-state-file.ts'
+export type { PeerNameRecord, PeerNameStore } from './peers/peer-names.ts'
+export { storedPeerNames } from './peers/peer-names-file.ts'
 export { trustedTimeFile } from './pins/expiry/trusted-time-file.ts'
 export { allocatorSection } from './placement/allocator/section.ts'
 export { type PeerMethods, peerMethods } from './rpc/methods.ts'

@@ -71,6 +71,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const { adminStates, steadyClock, changes, capacity, ungatedTracker: tracker, holds, links, monitor } = components
   presentPeers = (name) => monitor.present(name)
   await adminStates.load()
+  await components.peerNames.load()
   await steadyClock.load()
   const services = servicesOf(components)
   const cluster = new Cluster(services, new Tasks(components, services))

@@ -24,6 +24,7 @@ import type {
   InviteOptions,
   Metric,
   MetricHistory,
+  NamedPeer,
   NewInvitation,
   PeerAdminState,
   PeerCheck,
@@ -126,6 +127,10 @@ export class Cluster implements ClusterApi, Startable {
 
   peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
     return this.#services.peers.list(options)
+  }
+
+  peerNames(): readonly NamedPeer[] {
+    return this.#services.peers.names()
   }
 
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {

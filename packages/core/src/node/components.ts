@@ -27,6 +27,7 @@ import { AdminStates } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import { hasEmbeddedNode, OwnIdentity } from '../peers/identity.ts'
 import { pingLifetimeMs } from '../peers/liveness.ts'
+import { PeerNames } from '../peers/peer-names.ts'
 import { replicaSourceOf } from '../peers/replica-source.ts'
 import { sourcesOf } from '../peers/sources.ts'
 import { SwarmLinks } from '../peers/swarms.ts'
@@ -101,6 +102,7 @@ export class Components {
   readonly intake: BlockIntake
   readonly informers: readonly Informer[]
   readonly monitor: PubSubMonitor
+  readonly peerNames: PeerNames
   readonly links: SwarmLinks
   readonly replicas: ReplicaObserver
   readonly allocator: Allocator
@@ -174,6 +176,7 @@ export class Components {
 
     this.informers = informersOf(settings, { ...adapters, tracker, onSpace: (space) => this.capacity.measured(space) })
     this.monitor = this.#monitor(adapters, settings)
+    this.peerNames = this.#peerNames(adapters)
     this.links = this.#links(adapters, settings)
     this.replicas = new ReplicaObserver({
       ...adapters,
@@ -265,6 +268,10 @@ export class Components {
       open: isLeaderless(this) ? this.peerSet : undefined,
       logger: adapters.logger.child('monitor'),
     })
+  }
+
+  #peerNames({ peerNames: store }: PeerPorts): PeerNames {
+    return new PeerNames({ ...this, store, ownName: this.settings.peername, isOpen: isLeaderless(this) })
   }
 
   #links(adapters: PeerPorts, settings: PeerSettings): SwarmLinks {

@@ -18,6 +18,7 @@ import type { MetricCodec } from '../monitor/monitor.ts'
 import type { PubSub } from '../monitor/pubsub.ts'
 import type { AdminStateStore } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
+import type { PeerNameStore } from '../peers/peer-names.ts'
 import type { TrustedTimeStore } from '../pins/expiry/steady-clock.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../rpc/supplied.ts'
@@ -51,6 +52,8 @@ export interface PeerAdapters extends RaftAdapters {
   adminStates?: AdminStateStore
   /** @deprecated Use `adminStates`. */
   upkeep?: AdminStateStore
+  /** Persists the names of the peers. If this store is omitted, a restart forgets the names of those that are down. */
+  peerNames?: PeerNameStore
   /**
    * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
    * that its clock was set ahead.

@@ -3,12 +3,16 @@ import { adoptionStore } from '../adoption/folder-store.ts'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
 import { levelHistoryStores } from '../history/stores.ts'
 import { adminStateFile } from '../peers/admin-state-file.ts'
+import { peerNamesFile } from '../peers/peer-names-file.ts'
 import { trustedTimeFile } from '../pins/expiry/trusted-time-file.ts'
 import { LevelLedger } from '../tracker/level-ledger.ts'
 import { MemoryLedger } from '../tracker/memory-ledger.ts'
 import type { PeerAdapters } from './peer-adapters.ts'
 
-type Stores = Pick<PeerAdapters, 'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates'>
+type Stores = Pick<
+  PeerAdapters,
+  'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates' | 'peerNames'
+>
 
 /** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
 export function storesIn(folder: DataFolder | undefined, { clock, logger }: { clock: Clock; logger: Logger }): Stores {
@@ -21,5 +25,6 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     adoption: adoptionStore(folder, tracker),
     trustedTime: trustedTimeFile(folder.path),
     adminStates: adminStateFile(folder.path),
+    peerNames: peerNamesFile(folder.path),
   }
 }

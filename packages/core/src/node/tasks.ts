@@ -18,6 +18,7 @@ export interface TasksDeps {
   readonly peerSet: Pick<PeerSet, 'isTrusted'>
   readonly consensus: Mode
   readonly adminStates: AdminStates
+  readonly peerNames: Startable
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
   readonly capacity: Capacity
   readonly monitor: Pick<Monitor, 'onMetric'>
@@ -58,6 +59,7 @@ export class Tasks implements Startable {
       timed('expiry', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
     ]
     this.#all = [
+      deps.peerNames,
       replicas.reporter,
       this.#push,
       monitoring.relay,

@@ -16,6 +16,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { AdminStates } from './admin-states.ts'
 import type { OwnIdentity } from './identity.ts'
+import type { PeerNames } from './peer-names.ts'
 
 /** What the cluster logic needs from the libp2p host. */
 export interface HostInfo {
@@ -42,6 +43,7 @@ export interface PeersDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync'>
   readonly adminStates: AdminStates
+  readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>
   readonly host: HostInfo

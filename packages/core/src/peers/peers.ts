@@ -4,6 +4,7 @@ import {
   divergedError,
   errorText,
   isClusterError,
+  millisOf,
   type PeerId,
   type PeerInfo,
   type PeerSet,
@@ -33,26 +34,27 @@ export async function ownInfo(deps: PeersDeps, options: AbortOptions = {}): Prom
   }
 }
 
-/** Yields all members in the order they reply. For an unreachable peer, only the ID and the error are set. */
+/** Yields all members in the order they reply. For an unreachable peer, only the ID, name and error are set. */
 export async function* allPeers(deps: PeersDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
   const { self, peerSet, remote, clock } = deps
   const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.info(peer, to))
   for await (const reply of callAll(peerSet.storagePeers(), call, { clock, ...options })) {
-    yield 'value' in reply ? reply.value : unreachablePeer(reply.peer, reply.error, hintFor(deps, reply))
+    yield 'value' in reply ? reply.value : unreachablePeer(deps, reply.peer, reply.error, hintFor(deps, reply))
   }
 }
 
 /**
- * Returns a hint for a peer that is unreachable although its last ping is still valid. Probably the peer is behind a
- * NAT that changes its port. It may also have just exited, since a ping stays valid for 30 seconds.
+ * Returns a hint for a peer that is unreachable although its last ping is still valid. Either it has stopped since, or
+ * it is behind a NAT that changes its port. Only the next ping can tell, so the hint claims neither.
  */
-function hintFor({ monitor }: PeersDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
-  const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)
-  if (!hasPing || !isClusterError(error, 'PEER_UNREACHABLE')) return ''
-  return '. Pings from that peer still arrive: if it is running, set its cluster.announce_multiaddress to an address that other peers can reach'
+function hintFor({ monitor, clock }: PeersDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
+  const ping = monitor.latest('ping').find((metric) => metric.peer === peer)
+  if (ping === undefined || !isClusterError(error, 'PEER_UNREACHABLE')) return ''
+  const seconds = Math.max(0, Math.round((clock.now() - millisOf(ping.receivedAt)) / 1_000))
+  return `. Its last ping was ${seconds}s ago, and it may have stopped since. If it is running, set its cluster.announce_multiaddress to an address that other peers can reach`
 }
 
-const unreachablePeer = (peer: PeerId, err: unknown, hint = ''): PeerInfo => ({
+const unreachablePeer = ({ peerNames }: PeersDeps, peer: PeerId, err: unknown, hint = ''): PeerInfo => ({
   id: peer,
   addresses: [],
   clusterPeers: [],
@@ -62,7 +64,7 @@ const unreachablePeer = (peer: PeerId, err: unknown, hint = ''): PeerInfo => ({
   rpcProtocolVersion: '',
   error: `${errorText(err)}${hint}`,
   ipfs: { id: undefined, addresses: [], error: '' },
-  peername: '',
+  peername: peerNames.nameOf(peer) ?? '',
 })
 
 /**
@@ -80,7 +82,7 @@ export async function addPeer(deps: PeersDeps, peer: PeerId, options: AbortOptio
     return { ...info, clusterPeers }
   } catch (err) {
     options.signal?.throwIfAborted()
-    return unreachablePeer(peer, err)
+    return unreachablePeer(deps, peer, err)
   }
 }
 

@@ -5,6 +5,7 @@ import {
   ClusterError,
   type ConfigValue,
   type ConnectGraph,
+  type NamedPeer,
   type PeerAdminState,
   type PeerId,
   type PeerInfo,
@@ -34,6 +35,10 @@ export class PeerService {
 
   list(options?: AbortOptions): AsyncIterable<PeerInfo> {
     return allPeers(this.#deps, options)
+  }
+
+  names(): readonly NamedPeer[] {
+    return this.#deps.peerNames.list()
   }
 
   graph(options?: AbortOptions): Promise<ConnectGraph> {

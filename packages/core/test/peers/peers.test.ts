@@ -71,13 +71,15 @@ describe('peers', () => {
     )
   })
 
-  it('suggests announce_multiaddress for an unreachable peer whose pings still arrive', async () => {
+  it('suggests announce_multiaddress for an unreachable peer with a valid ping, and says how old that is', async () => {
     world = await World.start(2)
     world.crash(1)
     const errorOf = async () =>
       (await Array.fromAsync(world.first.cluster.peers())).find(({ id }) => id === PEERS[1])?.error
     expect(await errorOf()).toContain('cluster.announce_multiaddress')
-    await world.clock.advance(60_000)
+    await world.clock.advance(25_000)
+    expect(await errorOf()).toContain('Its last ping was 25s ago, and it may have stopped since')
+    await world.clock.advance(35_000)
     expect(await errorOf()).not.toContain('cluster.announce_multiaddress')
   })
 

@@ -1,0 +1,80 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { PeerNames, type PeerNamesDeps } from '../../src/peers/peer-names.ts'
+import { peerNamesFile, storedPeerNames } from '../../src/peers/peer-names-file.ts'
+import { PEERS, World } from '../support/world.ts'
+
+const DAY_MS = 24 * 3_600_000
+const FIRST = { id: PEERS[0], peername: 'peer0', isRemoved: false }
+const SECOND = { id: PEERS[1], peername: 'peer1', isRemoved: false }
+const NO_PINGS = { latestOf: () => undefined, onMetric: () => () => {} }
+
+async function setUp() {
+  const world = await World.start(2)
+  const folder = await mkdtemp(join(tmpdir(), 'peer-names-'))
+  onTestFinished(async () => {
+    await world.stop()
+    await rm(folder, { recursive: true })
+  })
+  /** Starts and stops the names of the first peer, on the same file each time. */
+  const run = async (deps: Partial<PeerNamesDeps> = {}) => {
+    const store = peerNamesFile(folder)
+    const names = new PeerNames({ ...world.first.deps, ownName: 'peer0', isOpen: false, store, ...deps })
+    await names.load()
+    await names.start()
+    await names.stop()
+    return names.list()
+  }
+  const alone = (isTrusted = true) => ({ storagePeers: () => [PEERS[0]], isTrusted: () => isTrusted })
+  return { world, folder, run, alone }
+}
+
+it('lists a dead peer with its name', async () => {
+  const { world } = await setUp()
+  world.crash(1)
+  await world.clock.advance(120_000)
+  const { cluster } = world.first
+  expect(cluster.peerNames()).toEqual([FIRST, SECOND])
+  expect(await Array.fromAsync(cluster.peers())).toContainEqual(
+    expect.objectContaining({ peername: 'peer1', error: expect.stringContaining('cannot reach') }),
+  )
+})
+
+it('knows the name of a dead peer after a restart, and while stopped', async () => {
+  const { run, folder } = await setUp()
+  await run()
+  expect(await run({ monitor: NO_PINGS })).toEqual([FIRST, SECOND])
+  expect(await storedPeerNames(folder)).toEqual([FIRST, SECOND])
+})
+
+it('starts with a damaged file, and leaves the names unknown', async () => {
+  const { run, folder } = await setUp()
+  await writeFile(join(folder, 'peer-names.json'), '{"peers":')
+  expect(await run({ monitor: NO_PINGS })).toEqual([FIRST, { ...SECOND, peername: undefined }])
+})
+
+it('remembers a removed peer for a day', async () => {
+  const { world, run, alone } = await setUp()
+  await run()
+  expect(await run({ peerSet: alone() })).toEqual([FIRST, { ...SECOND, isRemoved: true }])
+  world.setAheadMs = DAY_MS
+  expect(await run({ peerSet: alone() })).toEqual([FIRST])
+})
+
+it('without a membership, remembers an offline peer for a day, or while it is drained', async () => {
+  const { world, run, alone } = await setUp()
+  await run({ isOpen: true })
+  const offline = { isOpen: true, peerSet: alone(), monitor: NO_PINGS }
+  expect(await run(offline)).toEqual([FIRST, SECOND])
+  world.setAheadMs = DAY_MS
+  expect(await run({ ...offline, adminStates: { isExcused: () => true } })).toEqual([FIRST, SECOND])
+  expect(await run(offline)).toEqual([FIRST])
+})
+
+it('without a membership, forgets an untrusted peer when it goes offline', async () => {
+  const { run, alone } = await setUp()
+  await run({ isOpen: true })
+  expect(await run({ isOpen: true, peerSet: alone(false) })).toEqual([FIRST])
+})
