@@ -205,6 +205,10 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     peerCheck: async () => PEER_CHECK,
     async peerUndrain() {},
     async peerMaintenance() {},
+    peerNames: () => [
+      { id: OTHER, peername: 'two', isRemoved: true },
+      { id: FAKE_PEER_ID, peername: undefined, isRemoved: false },
+    ],
     adminStates: () => [
       { peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined },
       { peer: OTHER, isDrained: false, maintenanceUntil: 2_051_319_845_000 },

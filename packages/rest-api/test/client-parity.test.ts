@@ -47,7 +47,7 @@ type Access = Omit<
   | ('peerLog' | 'peerConfig')
   | ('folder' | 'cat' | 'download')
   | 'metricHistory'
-  | ('peerCheck' | 'replicaHealth')
+  | ('peerCheck' | 'peerNames' | 'replicaHealth')
   | ('logLevels' | 'setLogLevels')
   | (
       | 'peerDrain'

@@ -1,5 +1,6 @@
 import { type AddOptions, type Clock, ClusterError, DEFAULT_SHARD_SIZE } from '@cluster/interface'
 import { booleanIn } from '../http/booleans.ts'
+import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
@@ -58,12 +59,12 @@ const lateErrorOf = (version: number, options: AddOptions): ClusterError | undef
  * Parses the parameters of `POST /add` (docs/go/rest.md#parameters-of-an-add). Throws BAD_REQUEST with Go's message,
  * followed by the allowed values.
  */
-export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
+export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers): ParsedAdd => {
   const format = choiceOf(query, 'format', ['unixfs', 'car'])
   const layout = choiceOf(query, 'layout', ['balanced', 'trickle'])
   const is = (name: string, fallback = false) => booleanIn(query, name) ?? fallback
   const version = versionOf(query)
-  const pinOptions = parsePinOptions(query, clock)
+  const pinOptions = parsePinOptions(query, clock, peers)
   const shard = is('shard')
   const chunker = query.get('chunker') || 'default'
   const options: AddOptions = {

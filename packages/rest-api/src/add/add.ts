@@ -88,7 +88,7 @@ export const createAdd = ({ api, clock }: AddDeps) => {
   return async (request: RestRequest, reply: FastifyReply): Promise<void> => {
     const boundary = boundaryOf(request.header('content-type'))
     const names = withoutKuboNames(request.query)
-    const parsed = parseAddOptions(names, clock)
+    const parsed = parseAddOptions(names, clock, request.knownPeers)
     await respondToAdd({ api, clock, responder }, { request, res: hijackReply(reply), boundary, parsed })
   }
 }

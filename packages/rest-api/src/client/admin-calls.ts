@@ -1,5 +1,6 @@
 import type {
   DrainOptions,
+  NamedPeer,
   PeerAdminState,
   PeerCheck,
   PeerDrain,
@@ -9,6 +10,7 @@ import type {
   ReplicaHealth,
 } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
+import { peerNames } from './allocation-names.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { queryText } from './to-query.ts'
 
@@ -18,6 +20,11 @@ import { queryText } from './to-query.ts'
  * the call to resume watching its progress.
  */
 export interface AdminCalls {
+  /**
+   * The peers that a name or an ID prefix can refer to, for `findPeer`. Does not wait for unreachable peers. Rejects
+   * with status 501 if the contacted peer is a Go peer or an earlier release.
+   */
+  peerNames(options?: CallOptions): Promise<readonly NamedPeer[]>
   /**
    * Removes `peer` from the cluster. Resolves once its pins are replicated on other peers and the removal is complete.
    */
@@ -69,6 +76,7 @@ const adminStates = (exchange: Exchange, { signal }: CallOptions = {}): AsyncIte
   exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal })
 
 export const adminCalls = (exchange: Exchange): AdminCalls => ({
+  peerNames: (o) => peerNames(exchange, o),
   peerRemove: (peer, o) => exchange.one('peerRemove', { ...o, params: { peer } }),
   peerRemoval: (peer, { isForced, signal } = {}) =>
     exchange.stream('removal', ROUTES.removal.answer.codec, {

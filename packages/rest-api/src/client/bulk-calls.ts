@@ -2,6 +2,7 @@ import { type BulkChange, type BulkOptions, ClusterError, type RestoredPin } fro
 import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/history-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
+import { AllocationNames, hasOnlyIds } from './allocation-names.ts'
 import { coalesced } from './coalesce.ts'
 import { pathParams } from './content-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
@@ -55,7 +56,8 @@ export function bulkCalls(exchange: Exchange): BulkCalls {
       // Ask first, because `changes` can be read only once.
       if (performance.now() >= probed.validUntil)
         probed = { hasRoute: await hasRoute(exchange, options), validUntil: performance.now() + PROBE_VALID_MS }
-      yield* (probed.hasRoute ? streamed : oneByOne)(exchange, checked(changes), options)
+      const names = new AllocationNames(exchange, options)
+      yield* (probed.hasRoute ? streamed : oneByOne)(exchange, checked(changes, names), options)
     },
   }
 }
@@ -71,16 +73,20 @@ async function hasRoute(exchange: Exchange, { signal }: CallOptions): Promise<bo
   }
 }
 
-/** Throws TypeError for a change that would not be applied as written. */
-async function* checked(changes: Changes): AsyncGenerator<Change> {
+/** Throws TypeError for a change that would not be applied as written. Yields each with full peer IDs. */
+async function* checked(changes: Changes, names: AllocationNames): AsyncGenerator<Change> {
   for await (const change of changes) {
     if (change.type !== 'pin' && change.type !== 'unpin')
       throw new TypeError(`the type of a change must be pin or unpin: ${JSON.stringify(change)}`)
-    if (change.type === 'pin') {
-      if ('path' in change) rejectUnknownPinOptions(change.options ?? {}, 'pin')
-      else assertPlainPin(change.pin)
+    if (change.type === 'unpin') yield change
+    else if ('path' in change) {
+      const { options = {} } = change
+      rejectUnknownPinOptions(options, 'pin')
+      yield hasOnlyIds(options) ? change : { ...change, options: await names.resolve(options) }
+    } else {
+      assertPlainPin(change.pin)
+      yield hasOnlyIds(change.pin) ? change : { ...change, pin: await names.resolve(change.pin) }
     }
-    yield change
   }
 }
 

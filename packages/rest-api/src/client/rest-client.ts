@@ -33,6 +33,7 @@ import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
 import { type AdminCalls, adminCalls } from './admin-calls.ts'
+import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
@@ -288,6 +289,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const { codec: contentEntry } = ROUTES.folder.answer
   const { codec: pinsetCheck } = ROUTES.verify.answer
   const { codec: globalPinInfo } = ROUTES.statusAll.answer
+  const names = (call: CallOptions | undefined) => new AllocationNames(exchange, call)
   return withDryRunCheck<RestClient>({
     ...operatorCalls(exchange),
     ...adminCalls(exchange),
@@ -301,13 +303,17 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     peers: (o) => exchange.stream('peers', peerInfo, o),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
     add: (sources, add = {}, o) =>
-      exchange.added(addedOutput, { ...o, query: queryText(addOptionEntries(add)), ...multipart(sources) }),
+      names(o).stream(add, (resolved) =>
+        exchange.added(addedOutput, { ...o, query: queryText(addOptionEntries(resolved)), ...multipart(sources) }),
+      ),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
-      exchange.added(addedOutput, {
-        ...o,
-        query: queryText(addOptionEntries({ ...add, format: 'car' })),
-        ...multipart([{ type: 'file', path: fileName, content }]),
-      }),
+      names(o).stream(add, (resolved) =>
+        exchange.added(addedOutput, {
+          ...o,
+          query: queryText(addOptionEntries({ ...resolved, format: 'car' })),
+          ...multipart([{ type: 'file', path: fileName, content }]),
+        }),
+      ),
     allocations: (filter, o = {}) =>
       exchange.stream('allocations', storedPin, {
         ...callOf(o),
@@ -346,20 +352,24 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     recover: (hash, o = {}) => exchange.one('recover', { ...signalOf(o), params: { hash }, query: localQuery(o) }),
     recoverAll: (o = {}) => exchange.stream('recoverAll', globalPinInfo, { ...signalOf(o), query: localQuery(o) }),
     pin: async (hash, pin = {}, o) =>
-      exchange.one('pin', { ...o, params: { hash }, query: queryText(pinOptionEntries(pin)) }),
+      exchange.one('pin', { ...o, params: { hash }, query: queryText(pinOptionEntries(await names(o).resolve(pin))) }),
     pinPath: async (path, pin = {}, o) =>
-      exchange.one('pinPath', { ...o, params: pathParams(path), query: queryText(pinOptionEntries(pin)) }),
+      exchange.one('pinPath', {
+        ...o,
+        params: pathParams(path),
+        query: queryText(pinOptionEntries(await names(o).resolve(pin))),
+      }),
     pinDryRun: async (hash, pin = {}, o = {}) =>
       exchange.one('plan', {
         ...callOf(o),
         params: { hash },
-        query: queryText([...pinOptionEntries(pin), ...readEntries(o)]),
+        query: queryText([...pinOptionEntries(await names(o).resolve(pin)), ...readEntries(o)]),
       }),
     pinPathDryRun: async (path, pin = {}, o = {}) =>
       exchange.one('planPath', {
         ...callOf(o),
         params: pathParams(path),
-        query: queryText([...pinOptionEntries(pin), ...readEntries(o)]),
+        query: queryText([...pinOptionEntries(await names(o).resolve(pin)), ...readEntries(o)]),
       }),
     explain: (hash, o = {}) =>
       exchange.one('explain', { ...callOf(o), params: { hash }, query: queryText(readEntries(o)) }),

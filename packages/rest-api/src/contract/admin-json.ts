@@ -1,4 +1,4 @@
-import type { GcProgress, PeerAdminState, PeerDrain, PeerShare, Rebalance } from '@cluster/interface'
+import type { GcProgress, NamedPeer, PeerAdminState, PeerDrain, PeerShare, Rebalance } from '@cluster/interface'
 import { jsonList, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asBoolean, asList, asNumber, asObject, asString, optionalField } from './json-values.ts'
@@ -79,4 +79,20 @@ export const gcProgress: Codec<GcProgress> = {
       left: asNumber(o.left),
     }
   },
+}
+
+export const peerNames: Codec<readonly NamedPeer[]> = {
+  name: 'PeerNames',
+  encode: (peers) =>
+    JSON.stringify(
+      peers.map(({ id, peername, isRemoved }) => ({ id, peername: peername ?? null, removed: isRemoved })),
+    ),
+  decode: (json) =>
+    asList(json)
+      .map(asObject)
+      .map(({ id, peername, removed }) => ({
+        id: asString(id),
+        peername: typeof peername === 'string' ? peername : undefined,
+        isRemoved: removed === true,
+      })),
 }

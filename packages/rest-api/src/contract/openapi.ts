@@ -28,7 +28,7 @@ const queryParameter = (parameter: Parameter): Json => {
 
 const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
-  peer: { description: 'peer id', schema: { type: 'string' } },
+  peer: { description: "a peer's ID, its name, or a unique prefix of its ID", schema: { type: 'string' } },
   account: { description: 'account name', schema: { type: 'string' } },
   name: { description: 'name of the metric or pin', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },

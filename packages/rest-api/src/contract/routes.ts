@@ -11,7 +11,7 @@ import {
   requestPage,
   whoAmI,
 } from './account-json.ts'
-import { gcProgress, peerAdminState, peerDrain, rebalanceProgress } from './admin-json.ts'
+import { gcProgress, peerAdminState, peerDrain, peerNames, rebalanceProgress } from './admin-json.ts'
 import { stateChange } from './change-json.ts'
 import { anyJson, type Codec } from './codec.ts'
 import { configReload, configValues } from './config-json.ts'
@@ -275,6 +275,12 @@ export const ROUTES = {
     'Put a peer in maintenance: it may be offline without its pins being reallocated or alerts being raised.',
     nothing,
     { query: [FOR] },
+  ),
+  peerNames: route(
+    'GET /peers/names',
+    'admin',
+    'List the peers that a name or an ID prefix can refer to. Calls no other peer.',
+    one(peerNames),
   ),
   adminStates: route(
     'GET /peers/admin-state',

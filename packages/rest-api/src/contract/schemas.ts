@@ -321,6 +321,13 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Metric,
   Alerts: z.array(Alert),
   Alert,
+  PeerNames: z.array(
+    z.strictObject({
+      id: peerId,
+      peername: z.string().nullable().describe('null if the contacted peer has never received a ping from this one'),
+      removed: z.boolean().describe('removed from the cluster within the last 24 hours'),
+    }),
+  ),
   MetricNames: z.array(z.string()),
   LogLines: z.array(z.string()),
   Version: z.strictObject({ version: z.string() }),

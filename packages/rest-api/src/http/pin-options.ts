@@ -9,10 +9,10 @@ import {
   parseGoDuration,
   parseTime,
 } from '@cluster/interface'
-import { parsePeerId } from '@cluster/interface/forms'
 import { booleanIn } from './booleans.ts'
 import { parseCidText, parseOrigin } from './ids.ts'
 import { isTypoOf } from './parameter-names.ts'
+import { NO_KNOWN_PEERS, parseAllocations } from './peer-parameters.ts'
 import type { Query } from './query.ts'
 
 const fail = (why: string): never => {
@@ -77,24 +77,6 @@ const updateOf = (query: Query): CidText | undefined => {
 }
 
 /**
- * Parses `user-allocations`. Invalid peer ids are ignored, because old clients rely on that
- * (docs/go/rest.md#pin-options). Throws if no id is valid, since the user then probably passed something else, such as
- * peer names.
- */
-const peersOf = (texts: readonly string[]): readonly string[] => {
-  const peers = texts.flatMap((text) => {
-    try {
-      return [parsePeerId(text)]
-    } catch {
-      return []
-    }
-  })
-  if (texts.length > 0 && peers.length === 0)
-    fail(`parameter user-allocations: ${JSON.stringify(texts.join())} is not a peer ID, such as 12D3KooW…`)
-  return peers
-}
-
-/**
  * Parses the pin mode. As in Go, an unknown mode means recursive. Two exceptions avoid pinning a whole DAG by accident:
  * a misspelling of "direct" is rejected, and Kubo's `recursive=false` selects direct mode.
  */
@@ -110,7 +92,7 @@ const modeOf = (query: Query): PinMode => {
  * Parses pin options from a query (docs/go/rest.md#pin-options). Throws BAD_REQUEST with Go's message, followed by the
  * expected format.
  */
-export const parsePinOptions = (query: Query, clock: Clock): PinOptions => {
+export const parsePinOptions = (query: Query, clock: Clock, peers = NO_KNOWN_PEERS): PinOptions => {
   if (query.size === 0) return defaultPinOptions()
   const both = query.get('replication')
   const factor = (name: string): number => {
@@ -124,7 +106,7 @@ export const parsePinOptions = (query: Query, clock: Clock): PinOptions => {
     replicationFactorMin: factor('replication-min'),
     replicationFactorMax: factor('replication-max'),
     shardSize: shardSize ? bytesIn(shardSize) : 0n,
-    userAllocations: peersOf(listOf(query, 'user-allocations')),
+    userAllocations: parseAllocations(listOf(query, 'user-allocations'), peers),
     expireAt: expireAtOf(query, clock),
     metadata: metadataOf(query),
     pinUpdate: updateOf(query),

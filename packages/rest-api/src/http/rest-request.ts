@@ -3,7 +3,8 @@ import { type AccessToken, type AccountView, type ChangeOptions, type Clock, Clu
 import type { FastifyReply } from 'fastify'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
-import { parseQuery, type Query } from './query.ts'
+import { type KnownPeers, NO_KNOWN_PEERS, parsePeer } from './peer-parameters.ts'
+import { copyOf, parseQuery, type Query } from './query.ts'
 import type { WriteParameters } from './write-parameters.ts'
 
 /** Timeout for reading a request body, except for uploads. */
@@ -14,6 +15,7 @@ export interface RouteContext {
   readonly params?: Readonly<Record<string, string | undefined>>
   readonly caller?: Caller | undefined
   readonly reply?: FastifyReply
+  readonly knownPeers?: KnownPeers
 }
 
 /** The request as the handlers see it. All properties are computed lazily. */
@@ -24,6 +26,7 @@ export class RestRequest implements Caller {
   readonly token: AccessToken | undefined
   readonly view: AccountView | undefined
   readonly revoked: AbortSignal | undefined
+  readonly knownPeers: KnownPeers
   readonly #reply: FastifyReply | undefined
   readonly #raw: IncomingMessage
   readonly #res: ServerResponse
@@ -32,12 +35,13 @@ export class RestRequest implements Caller {
   #query: Query | undefined
   #chunks: BodyChunks | undefined
 
-  constructor(res: ServerResponse, clock: Clock, { params = {}, caller, reply }: RouteContext = {}) {
+  constructor(res: ServerResponse, clock: Clock, { params = {}, caller, reply, knownPeers }: RouteContext = {}) {
     this.params = params
     this.user = caller?.user
     this.token = caller?.token
     this.view = caller?.view
     this.revoked = caller?.revoked
+    this.knownPeers = knownPeers ?? NO_KNOWN_PEERS
     this.#reply = reply
     this.#raw = res.req
     this.#res = res
@@ -60,6 +64,13 @@ export class RestRequest implements Caller {
   /** Validates the query and replaces it with its canonical form. Throws BAD_REQUEST. */
   checkQuery(parameters: WriteParameters): void {
     this.#query = parameters.read(this.query)
+  }
+
+  /** Replaces the peer in a query parameter with its full ID. Throws BAD_REQUEST, PEER_AMBIGUOUS. */
+  resolvePeerIn(parameter: string): void {
+    const text = this.query.get(parameter)
+    if (!text) return
+    this.#query = copyOf(this.query).set(parameter, parsePeer(`parameter ${parameter} invalid`, text, this.knownPeers))
   }
 
   /** Sets a response header. The header is also sent if the request fails. */

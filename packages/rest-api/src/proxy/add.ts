@@ -118,7 +118,8 @@ export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise
   const request = new RestRequest(res, clock, { caller: exchange.requester })
   const boundary = withErrorPrefix('error reading request: ', () => boundaryOf(request.header('content-type')))
   const query = toClusterQuery(parameters, await importDefaultsOf(exchange, deps))
-  const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock))
+  const knownPeers = () => deps.api.peerNames?.()
+  const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock, knownPeers))
   const api = addsOf(parameters, deps)
   await respondToAdd({ api, clock, responder: formatOf(exchange) }, { request, res, boundary, parsed })
 }

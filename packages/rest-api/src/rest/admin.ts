@@ -16,6 +16,7 @@ type AdminHandlers = Pick<
   | 'undrain'
   | 'maintenance'
   | 'endMaintenance'
+  | 'peerNames'
   | 'adminStates'
   | 'upkeep'
   | 'rebalance'
@@ -63,6 +64,7 @@ export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =>
     maintenance: (request) =>
       supported(api.peerMaintenance?.bind(api))(peerOf(request), durationOf(request), request.write),
     endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, request.write),
+    peerNames: () => supported(api.peerNames?.bind(api))(),
     adminStates,
     upkeep: adminStates,
     repoGcWithProgress: ({ signal }) => supported(api.repoGcWithProgress?.bind(api))({ signal }),

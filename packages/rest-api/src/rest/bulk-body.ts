@@ -11,6 +11,7 @@ import {
 import { encodeBulkEnd } from '../contract/history-json.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
+import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 
 const NEWLINE = 10
@@ -23,6 +24,7 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 
 export interface BodyDeps {
   readonly clock: Clock
+  readonly knownPeers?: KnownPeers
   resolve(path: string): Promise<CidText>
 }
 
@@ -83,7 +85,7 @@ function cidOf(cid: unknown, path: unknown, { resolve }: BodyDeps): CidText | Pr
 
 async function changeOf({ type, cid, path, ...others }: Json, deps: BodyDeps): Promise<BulkLine> {
   if (type === 'pin') {
-    const options = parsePinOptions(optionsOfJson(others), deps.clock)
+    const options = parsePinOptions(optionsOfJson(others), deps.clock, deps.knownPeers)
     return { type, pin: pinOf(await cidOf(cid, path, deps), options) }
   }
   if (type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)

@@ -157,7 +157,7 @@ export const createHandlers = (
   view?: AccountView,
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
   const { tokenFor, login, logout } = credentials
-  const optionsOf = ({ query }: RestRequest) => parsePinOptions(query, clock)
+  const optionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')
   /**
    * Returns the CID in the request path. Also validates the pin options in the query, although the route does not use
@@ -168,7 +168,7 @@ export const createHandlers = (
     if (request.query.size > 0) optionsOf(request)
     return cid
   }
-  const peerOf = ({ params }: RestRequest) => parsed('error decoding Peer ID', () => parsePeerId(params.peer ?? ''))
+  const peerOf = ({ params }: RestRequest) => params.peer ?? ''
   const reads = createStateReads(api, clock)
   const verified = (wanted: VerifyOptions, { signal }: RestRequest) => {
     if (api.verify === undefined) throw badRequest('this peer does not support verifying pins')

@@ -33,5 +33,5 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
     ofViews.set(view, handlers)
     return handlers
   }
-  addRoutes(app, { handlersOf, clock, logger, ended: ending.signal })
+  addRoutes(app, { handlersOf, api, clock, logger, ended: ending.signal })
 }

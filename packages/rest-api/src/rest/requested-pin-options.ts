@@ -37,9 +37,9 @@ async function optionsOfBody(request: RestRequest): Promise<Query> {
 /** Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are invalid or conflict. */
 export async function requestedPinOptions(request: RestRequest, clock: Clock): Promise<PinOptions> {
   const query = withCanonicalNames(request.query, PIN_NAMES)
-  if (!request.hasBody) return parsePinOptions(query, clock)
+  if (!request.hasBody) return parsePinOptions(query, clock, request.knownPeers)
   const body = await optionsOfBody(request)
   const all = new Map(query)
   for (const [name, value] of body) addTo(all, name, value)
-  return parsePinOptions(all, clock)
+  return parsePinOptions(all, clock, request.knownPeers)
 }

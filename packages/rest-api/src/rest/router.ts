@@ -1,9 +1,10 @@
-import type { AccountView, Clock, Logger, StateChange } from '@cluster/interface'
+import type { AccountView, Clock, ClusterApi, Logger, StateChange } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Route } from '../contract/route.ts'
 import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
 import { sendJson, sendNothing } from '../http/api-scope.ts'
 import { IN_BAND } from '../http/list-format.ts'
+import { parsePeer } from '../http/peer-parameters.ts'
 import { hijackReply } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { sendStream, sendText } from '../http/stream.ts'
@@ -17,6 +18,7 @@ export type AllHandlers = Handlers & { readonly add: Responder }
 export interface RouteDeps {
   /** The handlers for an account's view or, without one, for the whole cluster. */
   readonly handlersOf: (view: AccountView | undefined) => AllHandlers
+  readonly api: Pick<ClusterApi, 'peerNames'>
   readonly clock: Clock
   readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
@@ -143,15 +145,25 @@ const withValidation = (route: Route, respond: Responder): Responder => {
   }
 }
 
-const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, fixed?: Params): RestRequest => {
-  // Path parameters and wildcards are always strings.
-  const params = request.params as Params
-  const context = {
-    params: fixed === undefined ? params : { ...params, ...fixed },
-    caller: request.clusterCaller,
-    reply,
+const REMOVE_PEER: ReadonlySet<Route> = new Set([ROUTES.peerRemove, ROUTES.removal])
+
+/** Creates the requests of a route. Their `:peer` and `holder` are full IDs, however the client wrote them. */
+const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => {
+  const hasHolder = route.query.some(({ name }) => name === 'holder')
+  const isRemoval = REMOVE_PEER.has(route)
+  return (request: FastifyRequest, reply: FastifyReply): RestRequest => {
+    const caller = request.clusterCaller
+    // An account's view has no peers, so that no error can reveal one.
+    const knownPeers = () => (caller?.view ?? api).peerNames?.()
+    // Path parameters and wildcards are always strings.
+    let params = request.params as Params
+    if (fixed !== undefined) params = { ...params, ...fixed }
+    if (params.peer !== undefined)
+      params = { ...params, peer: parsePeer('error decoding Peer ID', params.peer, knownPeers, { isRemoval }) }
+    const parsed = new RestRequest(reply.raw, clock, { params, caller, reply, knownPeers })
+    if (hasHolder) parsed.resolvePeerIn('holder')
+    return parsed
   }
-  return new RestRequest(reply.raw, clock, context)
 }
 
 /** Registers all routes of `ROUTES` with fastify. */
@@ -163,6 +175,7 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
     const respond = withValidation(route, responderOf(route, handler, deps))
     const managesAccounts = MANAGE_ACCOUNTS.has(route)
     for (const [url, fixed] of patternsOf(route)) {
+      const requestOf = requestsOf(route, deps, fixed)
       app.route({
         method: route.method,
         url,
@@ -172,7 +185,7 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
           managesAccounts,
           ...(PRIVATE.has(route) && { isPrivate: true }),
         },
-        handler: (request, reply) => respond(requestOf(request, reply, deps.clock, fixed), reply),
+        handler: (request, reply) => respond(requestOf(request, reply), reply),
       })
     }
   }
