@@ -1,7 +1,7 @@
 import { CID_BASES, parseCid } from '@cluster/interface/forms'
 import { describe, expect, it } from 'vitest'
 import { cidArgument, expireArgument, metadataArgument, modeArgument, pathArgument } from '../src/arguments.ts'
-import { allocationsArgument, peerArgument } from '../src/peer-arguments.ts'
+import { peerArgument } from '../src/peer-arguments.ts'
 
 const V0 = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const V1 = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
@@ -68,10 +68,8 @@ describe('a path', () => {
 
 it('validates peer IDs', () => {
   expect(peerArgument(PEER)).toBe(PEER)
-  expect(allocationsArgument(` ${PEER} ,,${V0}`)).toEqual([PEER, V0])
-  expect(allocationsArgument('')).toEqual([])
+  expect(peerArgument(` ${V0} `)).toBe(V0)
   expect(() => peerArgument('x')).toThrow('failed to parse peer ID: invalid cid: cid too short')
-  expect(() => allocationsArgument(`${PEER},x`)).toThrow('some peer IDs could not be decoded: x. ')
 })
 
 it('metadata are split at the first =', () => {

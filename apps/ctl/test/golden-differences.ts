@@ -15,6 +15,9 @@ const notClusterApi: Difference = {
   stderr: 'error : the response is not a pin status: does --host point to the REST API of a cluster?\n',
 }
 
+/** What is not a peer ID may be a name, so the command asks the peer, which in these recordings is not running. */
+const looksUpName: Difference = { row: 'Commands and values that are refused', stdout: noResponse, stderr: '' }
+
 const withHint = (stderr: string): Difference => ({ row: 'Commands and values that are refused', stderr })
 
 /**
@@ -31,10 +34,8 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
     'ctl-add-bad-expire',
     withHint('error parsing expire-in: time: invalid duration "soon": write it as 30m, 12h or 90d\n'),
   ],
-  [
-    'ctl-pin-add-bad-allocations',
-    withHint('error decoding allocations: some peer IDs could not be decoded: bad. `peers ls` lists the valid IDs\n'),
-  ],
+  ['ctl-peers-rm-bad', looksUpName],
+  ['ctl-pin-add-bad-allocations', looksUpName],
   [
     'ctl-sync-gone',
     withHint(

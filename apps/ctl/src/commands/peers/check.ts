@@ -2,7 +2,7 @@ import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { peerCheckText } from '../../format/replicas.ts'
-import { peerArgument } from '../../peer-arguments.ts'
+import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { requireReplicaCounts } from '../../unknown-route.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -16,19 +16,21 @@ its pins. Both verdicts are printed, with reasons and examples of the blocking p
 
 The exit code is 0 if the peer is safe to stop (with --wipe: safe to wipe), and 4 if not.
 Exit codes 1 and 2 mean that the check itself failed. A verdict applies to one peer at
-this moment only: wait until that peer is back before checking the next one.`
-  static override argsUsage = '<peer ID>'
+this moment only: wait until that peer is back before checking the next one.
+
+${PEER_HELP}`
+  static override argsUsage = '<peer>'
   static override args = { peer: Args.string() }
   static override flags = {
     wipe: Flags.boolean({ description: 'base the exit code on whether the disk is safe to wipe' }),
   }
 
   async run(): Promise<void> {
-    const { args, argv, flags } = await this.parse(PeersCheck)
+    const { argv, flags } = await this.parse(PeersCheck)
     // Accept only one peer: two peers that are each safe to stop may not be safe to stop at the same time.
     if (argv.length > 1) throw new ClientError('', `check one peer at a time, not ${argv.length}`)
-    const peer = peerArgument(args.peer)
     const { client, out } = await this.session(flags)
+    const [peer = ''] = await peersArgument(client, argv)
     const check = await requireReplicaCounts(client.peerCheck(peer))
     out.value(check, ROUTES.peerCheck.answer.codec, peerCheckText)
     if (!(flags.wipe ? check.wipe : check.stop).isSafe) throw new SilentExit(EXIT.unsafe)

@@ -1,12 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerDrain } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { eachArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { stuckText } from '../../format/replicas.ts'
-import { peerArgument } from '../../peer-arguments.ts'
+import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -17,8 +16,10 @@ This command marks a peer as draining, and waits until other peers hold its pins
 peer stays in the cluster, and gets no new pins until --undo. Pins with replication
 factor -1 stay on it.
 
+${PEER_HELP}
+
 ${WATCH_HELP}`
-  static override argsUsage = '<peer ID> [peer ID 2]...'
+  static override argsUsage = '<peer> [peer 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
     undo: Flags.boolean({ description: 'allow new allocations to the peer again; also cancels a pending "peers rm"' }),
@@ -32,8 +33,8 @@ ${WATCH_HELP}`
     const { argv, flags } = await this.parse(PeersDrain)
     const { undo, force: isForced, 'dry-run': isDryRun } = flags
     if (undo && isDryRun) throw new ClientError('', '--undo has no dry run')
-    const peers = eachArgument(argv, peerArgument)
     const { client, out } = await this.session(flags)
+    const peers = await peersArgument(client, argv)
     await this.forEach(peers, async (peer) => {
       if (undo) return client.peerUndrain(peer)
       const progress = client.peerDrain(peer, { isForced, isDryRun })

@@ -1,11 +1,10 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerId, PeerRemoval } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
-import { eachArgument } from '../../arguments.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { lastReplicasText, stuckText } from '../../format/replicas.ts'
-import { peerArgument } from '../../peer-arguments.ts'
+import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { isUnknownRoute } from '../../unknown-route.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -27,8 +26,10 @@ command prints a warning and succeeds.
 A crdt cluster has no membership, so this command fails. Use "peers drain", and then stop
 the peer.
 
+${PEER_HELP}
+
 ${WATCH_HELP}`
-  static override argsUsage = '<peer ID> [peer ID 2]...'
+  static override argsUsage = '<peer> [peer 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
     force: Flags.boolean({ description: 'remove the peer immediately, even if pins lose their last replica' }),
@@ -36,8 +37,8 @@ ${WATCH_HELP}`
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PeersRm)
-    const peers = eachArgument(argv, peerArgument)
     const { client } = await this.session(flags)
+    const peers = await peersArgument(client, argv, { isRemoval: true })
     await this.forEach(peers, (peer) => remove(client, peer, flags.force))
   }
 }

@@ -3,7 +3,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, pathArgument, pinOptionsArgument, readsList } from '../../arguments.ts'
 import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
-import { allocationsArgument } from '../../peer-arguments.ts'
+import { allocationsArgument, PEER_HELP } from '../../peer-arguments.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
@@ -23,9 +23,10 @@ means use cluster's default setting (i.e., replication factor set in config).
 Positive values indicate how many peers should pin this content.
 
 An optional allocations argument can be provided, allocations should be a
-comma-separated list of peer IDs on which we want to pin. Peers in allocations
+comma-separated list of peers on which we want to pin. Peers in allocations
 are prioritized over automatically-determined ones, but replication factors
 would still be respected.
+${PEER_HELP}
 
 With --dry-run nothing is pinned: the command prints the resulting pin with its
 allocations, or the error that the request would fail with.
@@ -46,12 +47,9 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
     const { argv, flags } = await this.parse(PinAdd)
     const isList = readsList(argv, flags)
     const paths = isList ? [] : eachArgument(argv, pathArgument)
-    const options = {
-      ...pinOptionsArgument(flags, this.now()),
-      name: flags.name,
-      userAllocations: allocationsArgument(flags.allocations),
-    }
+    const given = { ...pinOptionsArgument(flags, this.now()), name: flags.name }
     const session = await this.session(flags)
+    const options = { ...given, userAllocations: await allocationsArgument(session.client, flags.allocations) }
     if (flags.wait) await requireReadScope(session, '--wait')
     if (isList) {
       const { pinList } = await import('../../pin-list.ts')
