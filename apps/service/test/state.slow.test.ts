@@ -263,6 +263,15 @@ describe('state recover', () => {
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
   })
 
+  it('takes the name of a peer that the stopped peer knew', async () => {
+    await run(['import', '-f'], line(A, 'na'))
+    writeFileSync(at('raft/peer-names.json'), JSON.stringify({ peers: [{ id: OTHER, peername: 'garage' }] }))
+    const { code, stderr } = await run(['recover', '-f', '--readmit', 'garage'])
+    expect(code).toBe(0)
+    expect(stderr).toContain(`using peer ${OTHER} ("garage")`)
+    expect(stderr).toContain(`${OTHER} will rejoin automatically`)
+  })
+
   it('rejects a peer that is both surviving and readmitted, and an invalid peer id', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const both = await run(['recover', '-f', '--readmit', SELF])

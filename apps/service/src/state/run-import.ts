@@ -16,7 +16,7 @@ export interface ImportCommand {
   file: string | undefined
   replicationFactorMin: number
   replicationFactorMax: number
-  /** Comma-separated peer ids. */
+  /** Comma-separated peers. */
   allocations: string
   allowEmpty: boolean
   say(text: string): void
@@ -26,21 +26,25 @@ export interface ImportCommand {
 
 export async function runImport(command: ImportCommand): Promise<void> {
   const { session, file, allowEmpty, say, output } = command
-  const overrides = {
-    replicationFactorMin: command.replicationFactorMin,
-    replicationFactorMax: command.replicationFactorMax,
-    allocations: peerIdsIn(command.allocations, (item) => `Incorrect Usage: --allocations: "${item}" is not a peer id`),
-  }
   const prompt = new Prompt(command.input, output)
   try {
     await withStoppedPeer(session, say, async (peer) => {
+      const { logger } = session
+      const overrides = {
+        replicationFactorMin: command.replicationFactorMin,
+        replicationFactorMax: command.replicationFactorMax,
+        allocations: await peerIdsIn(
+          command.allocations,
+          { config: peer.config, logger },
+          (item, err) => `Incorrect Usage: --allocations: "${item}" is not a peer id: ${errorText(err)}`,
+        ),
+      }
       const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
       if (!session.force && !(await prompt.confirm(question))) return
       const opened = file === undefined ? undefined : await during('reading import file', () => openFile(file))
       const input = opened ?? prompt.rest()
       if (file === undefined) output.write('reading from stdin, Ctrl-D to finish\n')
       const name = file ?? 'stdin'
-      const { logger } = session
       const request = { peer, input, name, overrides, allowEmpty, logger }
       const count = await during('importing state', () => importState(request)).finally(() => opened?.destroy())
       logger.info(`${count} pins read from ${name}`)

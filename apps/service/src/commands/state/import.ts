@@ -35,7 +35,7 @@ and run "state cleanup" on them.`
     allocations: Flags.string({
       aliases: ['allocs'],
       default: '',
-      description: 'Overwrite allocations for all pins on import. Comma-separated list of peer IDs',
+      description: 'Overwrite allocations for all pins on import. Comma-separated list of peer names or IDs',
     }),
     'allow-empty': Flags.boolean({ description: 'accept a file without pins, which empties the pinset' }),
   }

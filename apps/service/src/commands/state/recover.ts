@@ -16,8 +16,10 @@ old data is not readmitted: run "state cleanup" on it, then start it with
 --bootstrap. Pins that only the lost peers had are lost.`
 
   static override flags = {
-    peers: Flags.string({ description: 'comma-separated ids of the other surviving peers' }),
-    readmit: Flags.string({ description: 'comma-separated ids of peers that lost their data and should rejoin' }),
+    peers: Flags.string({ description: 'comma-separated names or IDs of the other surviving peers' }),
+    readmit: Flags.string({
+      description: 'comma-separated names or IDs of peers that lost their data and should rejoin',
+    }),
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
   }
   static override strict = true
@@ -30,10 +32,10 @@ old data is not readmitted: run "state cleanup" on it, then start it with
     const { Prompt } = await import('../../prompt.ts')
     const { parsePeerIds, recoverPeerset } = await import('../../state/raft/recover.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
-    const survivors = parsePeerIds(flags.peers ?? '')
-    const readmitted = parsePeerIds(flags.readmit ?? '', '--readmit')
     await withStoppedPeer(session, this.say, async (peer) => {
       raftOf(peer.config, 'just start it: a crdt cluster needs no quorum, and any peer can pin on its own')
+      const survivors = await parsePeerIds(flags.peers ?? '', '--peers', peer, session.logger)
+      const readmitted = await parsePeerIds(flags.readmit ?? '', '--readmit', peer, session.logger)
       const prompt = new Prompt(process.stdin, process.stdout)
       const question =
         'Peers not listed in --peers or --readmit will be removed from the cluster. Pins that only they had will be lost. Continue? [y/n]:'

@@ -7,12 +7,8 @@ import type { LoadedPeer } from '../../daemon/load-peer.ts'
 import { rejectNewerData } from '../../upgrade/format-marker.ts'
 import { peerIdsIn } from '../peer-ids.ts'
 
-export const parsePeerIds = (text: string, flag = '--peers'): readonly PeerId[] =>
-  peerIdsIn(
-    text,
-    (item, err) =>
-      `error parsing ${flag} item "${item}": ${errorText(err)}. Fix: pass a comma-separated list of peer ids`,
-  )
+export const parsePeerIds = (text: string, flag: string, { config }: LoadedPeer, logger: Logger) =>
+  peerIdsIn(text, { config, logger }, (item, err) => `error parsing ${flag} item "${item}": ${errorText(err)}`)
 
 /** The new peerset, excluding this peer. */
 export interface Recovery {
