@@ -48,6 +48,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   PEER_UNREACHABLE: 'a connection to a peer could not be opened',
   SECRET_MISMATCH: 'two peers have different cluster secrets',
   NOT_A_MEMBER: 'the peer is not in the peerset',
+  PEER_AMBIGUOUS: 'a name or an ID prefix may refer to more than one peer',
   JOIN_REFUSED: "the cluster rejected this peer's request to join",
   TOKEN_REFUSED: 'the join token is malformed, unknown, expired, used or revoked',
   INVITER_UNREACHABLE: 'the peer that created the join token cannot be reached',

@@ -78,7 +78,7 @@ export const pinOptionFlags = {
   allocations: Flags.string({
     aliases: ['allocs'],
     default: '',
-    description: 'Optional comma-separated list of peer IDs',
+    description: 'Optional comma-separated list of peers: names, IDs or ID prefixes',
   }),
   name: Flags.string({ char: 'n', default: '', description: 'Sets a name for this pin' }),
   'expire-in': Flags.string({

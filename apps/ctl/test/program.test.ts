@@ -505,7 +505,6 @@ describe('add', () => {
     ['--format car x y', 1, 'only a single CAR file can be added and wrap-with-directory is not supported'],
     ['--format car -w x', 1, 'only a single CAR file'],
     ['--nocopy http://127.0.0.1:1/x', 1, 'nocopy is not supported'],
-    ['--allocations bad x', 1, 'some peer IDs could not be decoded'],
   ])('rejects %s', async (line, code, text) => {
     const result = await runProgram(['-l', CLOSED, 'add', ...line.split(' ')])
     expect(result.code).toBe(code)

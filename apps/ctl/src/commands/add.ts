@@ -123,7 +123,8 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
     await checkSources(paths, flags)
     if (flags.wait) await requireReadScope(session, '--wait')
-    const hinted = { ...options, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
+    const userAllocations = await allocationsArgument(client, flags.allocations)
+    const hinted = { ...options, userAllocations, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const ended = new AbortController()
@@ -160,7 +161,6 @@ interface AddFlags {
   'replication-min': number
   'replication-max': number
   name: string
-  allocations: string
   'expire-in': string
   metadata: string[]
   local: boolean
@@ -189,7 +189,6 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
     replicationFactorMin: flags.replication || flags['replication-min'],
     replicationFactorMax: flags.replication || flags['replication-max'],
     name: flags.name,
-    userAllocations: allocationsArgument(flags.allocations),
     expireAt: expireArgument(flags['expire-in'], nowMs),
     metadata: metadataArgument(flags.metadata),
     local: flags.local,

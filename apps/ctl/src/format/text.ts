@@ -32,7 +32,8 @@ import { localTime, rfc3339 } from './time.ts'
  */
 
 export function peerText(peer: PeerInfo): string {
-  if (peer.error !== '') return `${peer.id} | ERROR: ${peer.error}`
+  // The name is on a line of its own, because scripts match Go's `ID | ERROR:`.
+  if (peer.error !== '') return `${peer.id} | ERROR: ${peer.error}${peer.peername && `\n  > Name: ${peer.peername}`}`
   const lines = [`${peer.id} | ${peer.peername} | Sees ${peer.clusterPeers.length - 1} other peers`, '  > Addresses:']
   for (const address of [...peer.addresses].sort()) lines.push(`    - ${address}`)
   if (peer.ipfs.error !== '') lines.push(`  > IPFS ERROR: ${peer.ipfs.error}`)

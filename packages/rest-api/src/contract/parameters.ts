@@ -73,7 +73,7 @@ export const SELECTION: readonly Parameter[] = [
   ),
   string('name', 'only pins with this name'),
   string('search', 'only pins with this text in their name, CID or metadata (case-insensitive)'),
-  string('holder', 'only pins that are allocated to this peer'),
+  string('holder', 'only pins that are allocated to this peer: its ID, name or ID prefix'),
   string('after', 'only pins created at or after this RFC 3339 time'),
   string('before', 'only pins created at or before this RFC 3339 time'),
 ]
@@ -93,7 +93,7 @@ export const PIN_OPTIONS: readonly Parameter[] = [
   integer('replication-min', 'minimum replication factor; 0 for the cluster default, -1 for all peers'),
   integer('replication-max', 'maximum replication factor; 0 for the cluster default, -1 for all peers'),
   integer('shard-size', 'shard size in bytes; only used when adding'),
-  list('user-allocations', 'peers to prefer when allocating the pin'),
+  list('user-allocations', 'peers to prefer when allocating the pin: IDs, names or ID prefixes'),
   string('expire-at', 'RFC 3339 time at which the pin is removed'),
   string('expire-in', 'duration after which the pin is removed, such as 1h30m; at least 1s'),
   string('pin-update', 'CID of an existing pin whose options and allocations are copied'),

@@ -88,12 +88,12 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
       }),
     bulk: (request) =>
       upload(request, async function* () {
-        const { query, signal, stream } = request
+        const { query, signal, stream, knownPeers } = request
         // Status 501 makes the typed client fall back to single requests.
         if (api.bulk === undefined)
           throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'apply a bulk change', capability: 'bulk writes' })
         const options = { ...commandOf(query), ...bulkOptionsOf(query), signal, by: request }
-        const lines = bulkLinesOf(stream, { clock, resolve: (path) => api.resolve(path, { signal }) })
+        const lines = bulkLinesOf(stream, { clock, knownPeers, resolve: (path) => api.resolve(path, { signal }) })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
         for await (const results of api.bulk(lines, options)) {
           end.changes += results.length
