@@ -131,6 +131,25 @@ const parseStrict = (text: string): UnixNanos | 'zero' | undefined => {
   return nanos === ZERO_NANOS ? 'zero' : nanos
 }
 
+const PLAIN_TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d)?)?$/
+
+/**
+ * Parses a time that a person has typed: what `parseTime` accepts, or `2026-12-01`, `2026-12-01 15:04` or
+ * `2026-12-01 15:04:05` in `zone`. A date is the start of that day. A time that the clocks skip is invalid, and one
+ * that they repeat is the earlier.
+ */
+export function parseTypedTime(text: string, zone: 'utc' | 'local'): UnixNanos | 'zero' | undefined {
+  const [, date, clock, seconds = ':00'] = PLAIN_TIME.exec(text) ?? []
+  if (date === undefined) return parseTime(text)
+  const plain = `${date}T${clock ?? '00:00'}${seconds}`
+  const inUtc = parseStrict(`${plain}Z`)
+  if (zone === 'utc' || inUtc === undefined) return inUtc
+  const local = new Date(plain)
+  const shown = `${TWO_DIGITS[local.getHours()]}:${TWO_DIGITS[local.getMinutes()]}`
+  // Where the clocks skip midnight, the day still has a start.
+  return clock === undefined || clock === shown ? parseStrict(local.toISOString()) : undefined
+}
+
 /** Converts unix milliseconds to nanoseconds. A fraction of a millisecond is dropped. */
 export const nanosOf = (ms: number): UnixNanos => BigInt(Math.trunc(ms)) * 1_000_000n
 

@@ -7,6 +7,8 @@ const string = parameter('string')
 const integer = parameter('integer')
 const boolean = parameter('boolean')
 const list = parameter('list')
+const time = (name: string, text: string): Parameter =>
+  string(name, `${text}: RFC 3339, or in UTC 2026-12-01 15:04 or 2026-12-01, which is the start of that day`)
 
 export const LOCAL = boolean('local', 'limit the request to the contacted peer')
 export const FORCE = boolean(
@@ -71,11 +73,11 @@ export const SELECTION: readonly Parameter[] = [
     'cursor',
     'CID of the last item on the previous page; when `limit` or `cursor` is set, pins are listed in a stable order',
   ),
-  string('name', 'only pins with this name'),
+  string('name', 'only pins with this name, and the versions of the named pin of this name'),
   string('search', 'only pins with this text in their name, CID or metadata (case-insensitive)'),
   string('holder', 'only pins that are allocated to this peer: its ID, name or ID prefix'),
-  string('after', 'only pins created at or after this RFC 3339 time'),
-  string('before', 'only pins created at or before this RFC 3339 time'),
+  time('after', 'only pins created at or after this time'),
+  time('before', 'only pins created at or before this time'),
 ]
 
 export const SKIP = integer('skip', 'number of pins to skip before filters apply; skipping is cheap')
@@ -83,7 +85,7 @@ export const NEWEST = boolean(
   'newest',
   'sort newest first; for the next page, set `cursor` and `before` to the CID and time of the last pin',
 )
-export const EXPIRES_BEFORE = string('expires-before', 'only pins that expire at or before this RFC 3339 time')
+export const EXPIRES_BEFORE = time('expires-before', 'only pins that expire at or before this time')
 
 /** The options of a pin (docs/go/rest.md#pin-options). Metadata has the form `meta-KEY=value`. */
 export const PIN_OPTIONS: readonly Parameter[] = [
@@ -154,8 +156,8 @@ export const REQUEST_QUERY: readonly Parameter[] = [
   string('name', 'only requests with this name'),
   string('match', 'how `name` is compared: exact (default), iexact, partial or ipartial'),
   list('status', 'statuses to list: queued, pinning, pinned, failed'),
-  string('before', 'only requests created before this RFC 3339 time'),
-  string('after', 'only requests created after this RFC 3339 time'),
+  time('before', 'only requests created before this time'),
+  time('after', 'only requests created after this time'),
   string('cursor', 'the `next` of the previous page'),
   integer('limit', 'maximum number of requests, up to 1000; the default is 100'),
   boolean('count', 'also count the matches after the cursor'),

@@ -2,7 +2,7 @@ import {
   ClusterError,
   millisOf,
   NAME_MATCHES,
-  parseTime,
+  parseTypedTime,
   REQUEST_STATUSES,
   type RequestQuery,
 } from '@cluster/interface'
@@ -24,7 +24,9 @@ const oneOf = <T extends string>(name: string, text: string, values: readonly T[
   values.find((value) => value === text) ?? invalid(name, text, `one of ${values.join(', ')}`)
 
 function timeOf(name: string, text: string): number {
-  const time = parseTime(text) ?? invalid(name, text, 'a time such as 2030-12-31T23:59:59Z')
+  const time =
+    parseTypedTime(text, 'utc') ??
+    invalid(name, text, 'a time such as 2030-12-31T23:59:59Z, 2030-12-31 23:59 or 2030-12-31')
   return time === 'zero' ? 0 : millisOf(time)
 }
 
