@@ -23,7 +23,7 @@ import { targetOf } from './target.ts'
 import type { PinUpdate, Transaction } from './transaction.ts'
 
 /** How many requesters and requested origins a pin lists. */
-const REQUESTERS_MAX = 5
+export const REQUESTERS_MAX = 5
 const ORIGINS_MAX = 20
 
 /** The higher of two replication factors or depths, where -1 is the highest. */

@@ -48,3 +48,4 @@ export {
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'
 export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'
+export { adminVersionCids, mayBeAdminVersion, versionNames } from './versions.ts'

@@ -62,22 +62,25 @@ export async function* expiredRequests(
     yield chunk.flatMap(([key]) => tables.requestAt(key.split(' ')[2] ?? '', createdAtOf(key)) ?? [])
 }
 
-/** One listed request for each CID of an account, the newest, in the order of the CIDs' text. */
+/**
+ * One listed request for each CID of an account, the newest, in the order of the CIDs' text. `isOnly` is set if the
+ * account is known to have no other request for the CID.
+ */
 export async function* requestsByCid(
   rows: Rows,
   account: string,
   { after, ...options }: { readonly after?: string | undefined } & AbortOptions,
-): AsyncGenerator<readonly StoredRequest[]> {
+): AsyncGenerator<readonly (StoredRequest & { readonly isOnly: boolean })[]> {
   const tables = new Tables(rows)
   const start = after === undefined ? {} : { gt: rangeOf(KEYS.cid(account, after)).lt }
   let last: string | undefined
   for await (const chunk of rows.scan({ ...rangeOf(KEYS.cids(account)), ...start, ...options })) {
-    const found: StoredRequest[] = []
-    for (const [key] of chunk) {
+    const found = []
+    for (const [i, [key]] of chunk.entries()) {
       const request = tables.requestAt(account, createdAtOf(key))
       if (request === undefined || request.cid === last) continue
       last = request.cid
-      found.push(request)
+      found.push({ ...request, isOnly: chunk[i + 1]?.[0].startsWith(KEYS.cid(account, last)) === false })
     }
     if (found.length > 0) yield found
   }

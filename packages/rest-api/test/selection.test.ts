@@ -246,3 +246,12 @@ test('the client fails if the peer ignores the selection', async () => {
   expect(await Array.fromAsync(client.allocations(PinType.all))).toHaveLength(1)
   await expect(Array.fromAsync(client.allocations(PinType.all, { name: 'x' }))).rejects.toMatchObject({ status: 501 })
 })
+
+test('plain dates are in UTC, and must exist', async () => {
+  const { port } = await setUp()
+  const get = (query: string) => fetch(`http://127.0.0.1:${port}/allocations?${query}`)
+  const cidsIn = async (query: string) => (await (await get(query)).text()).match(/bafk\w+/g) ?? []
+  expect(await cidsIn('before=2026-01-01')).toEqual([cidOf(0)])
+  expect(await cidsIn('after=2026-01-01&before=2026-01-01+00:01')).toHaveLength(19)
+  expect((await get('after=2026-02-30')).status).toBe(400)
+})

@@ -19,6 +19,7 @@ import {
   requestersOf,
   type SizedPin,
   type SyncStatus,
+  withoutNamedPins,
   withoutRequesters,
 } from '@cluster/interface'
 import { countOf, humanBytes, relativeTime } from './human.ts'
@@ -44,9 +45,12 @@ export function peerText(peer: PeerInfo): string {
   return lines.join('\n')
 }
 
+export const roleOf = (id: PeerId, { leader }: PeerStatus, { voters }: QuorumStatus): string =>
+  id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'non-voter'
+
 /** The role of a peer, on a line of its own, so that the other lines stay identical to the Go program's. */
-export const roleText = (id: PeerId, { leader }: PeerStatus, { voters }: QuorumStatus): string =>
-  `  > Role: ${id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'non-voter'}`
+export const roleText = (id: PeerId, status: PeerStatus, quorum: QuorumStatus): string =>
+  `  > Role: ${roleOf(id, status, quorum)}`
 
 export const unsyncedText = ({ state, missingNodes }: SyncStatus): string =>
   `The contacted peer is not synced: it is ${state === 'waiting' ? 'waiting for a trusted peer' : `fetching ${Math.max(1, missingNodes)} or more nodes`}.`
@@ -94,7 +98,7 @@ export function pinText(pin: SizedPin): string {
   const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
-    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(withoutRequesters(pin).metadata).length > 0 ? 'yes' : 'no'} | ` +
+    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(withoutNamedPins(withoutRequesters(pin)).metadata).length > 0 ? 'yes' : 'no'} | ` +
     `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}${requestersText(pin)}`
   )
 }

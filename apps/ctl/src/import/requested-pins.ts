@@ -1,11 +1,12 @@
-import { ownPinOf, type Pin, requestersOf, withoutRequesters } from '@cluster/interface'
+import { ownPinOf, type Pin, requestersOf, withoutNamedPins, withoutRequesters } from '@cluster/interface'
 
 /**
  * Selects what an import compares: the source's pin (`theirs`) and the cluster's (`ours`). An import changes only the
  * administrator's own pin. So if accounts request the CID in the cluster, the own pins are compared, and the result is
  * undefined if the source has none. Otherwise the whole pin is imported, so that requested content is not lost.
  */
-export function comparable(source: Pin, known: Pin | undefined): { theirs: Pin; ours: Pin | undefined } | undefined {
+export function comparable(listed: Pin, found: Pin | undefined): { theirs: Pin; ours: Pin | undefined } | undefined {
+  const [source, known] = [withoutNamedPins(listed), found && withoutNamedPins(found)]
   if (known === undefined || requestersOf(known).length === 0) return { theirs: withoutRequesters(source), ours: known }
   const theirs = ownPinOf(source)
   return theirs && { theirs, ours: ownPinOf(known) }

@@ -23,6 +23,7 @@ import {
   pinOf,
   type Quota,
   type WantedPin,
+  withoutNamedPins,
 } from '@cluster/interface'
 import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/interface/forms'
 import { isPast } from '../common/time.ts'
@@ -59,7 +60,7 @@ export function checkKeep(keep: number): number {
 export function checkedPin(deps: AccountDeps, account: string, { cid, ...options }: WantedPin): Pin {
   deps.store.writableLog()
   const { quota } = deps.store.account(account)
-  const given = pinOf(cid, options)
+  const given = withoutNamedPins(pinOf(cid, options))
   if (given.userAllocations.length > 0)
     throw badRequest('an account cannot choose the peers of a pin: omit the allocations')
   if (given.pinUpdate !== undefined)

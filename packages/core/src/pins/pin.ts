@@ -14,6 +14,7 @@ import {
   requestersOf,
   successorOf,
   type WriteOptions,
+  withoutNamedPins,
   withoutRequesters,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
@@ -69,7 +70,8 @@ export async function planPin(
   // Shards would take the place of the replicas that accounts have asked for.
   if (stored?.type === PinType.data && request.type !== PinType.data && requestersOf(stored).length > 0)
     throw new ClusterError('PIN_REQUESTED', { cid: stored.cid, accounts: [...requestersOf(stored)] })
-  const wanted = from === undefined ? withoutRequesters(request) : await updatedPin(deps, from, request, existing)
+  const given = withoutNamedPins(request)
+  const wanted = from === undefined ? withoutRequesters(given) : await updatedPin(deps, from, given, existing)
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)

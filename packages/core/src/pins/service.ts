@@ -16,6 +16,7 @@ import {
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
+import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
 import type { StatusService } from '../status/index.ts'
 import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
 import { applyChanges } from './bulk/changes.ts'
@@ -48,13 +49,14 @@ export class PinService {
   async get(cid: CidText): Promise<SizedPin> {
     const pin = await this.#deps.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-    return this.#deps.capacity.sizes.ofPin(pin)
+    return showNames(this.#deps, await this.#deps.capacity.sizes.ofPin(pin))
   }
 
   async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
-    const { status, state, capacity } = this.#deps
+    const { status, capacity } = this.#deps
     const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
-    for await (const chunk of isUnhealthyOnly ? status.health.list(options) : state.list(options)) {
+    const chunks = isUnhealthyOnly ? status.health.list(options) : listWithVersions(this.#deps, options)
+    for await (const chunk of showAllNames(this.#deps, chunks, options)) {
       const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
       if (matching.length > 0) yield await capacity.sizes.ofPins(matching)
     }

@@ -20,6 +20,7 @@ import {
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import { isUntrusted } from '../common/consensus.ts'
+import { showAllNames, showNames } from '../common/named-pins.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
@@ -34,7 +35,7 @@ export type StatusDeps = ExplainDeps &
   OverviewDeps &
   HealthDeps &
   PinCountDeps & {
-    readonly consensus: Pick<ConsensusSession, 'status' | 'stateAge' | 'alerts'>
+    readonly consensus: Pick<ConsensusSession, 'status' | 'stateAge' | 'alerts' | 'accountLog'>
     readonly peerSet: Pick<PeerSet, 'isTrusted'>
     readonly capacity: Pick<Capacity, 'sizes' | 'members'>
     readonly monitoring: Pick<MonitorService, 'alerts'>
@@ -65,12 +66,14 @@ export class StatusService {
   }
 
   async ofPin(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    const info = await this.#deps.capacity.sizes.ofStatus(await statusOfCid(this.#deps, cid, options))
+    const named = await showNames(this.#deps, await statusOfCid(this.#deps, cid, options), options)
+    const info = await this.#deps.capacity.sizes.ofStatus(named)
     return options.local ? info : withReplicas(this.#deps, this.health, info, options)
   }
 
   ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    const lists = this.#deps.capacity.sizes.ofStatuses(statusAll(this.#deps, filter, options))
+    const named = showAllNames(this.#deps, statusAll(this.#deps, filter, options), options)
+    const lists = this.#deps.capacity.sizes.ofStatuses(named)
     return options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
   }
 
@@ -95,8 +98,10 @@ export class StatusService {
     yield* recoverAll(this.#deps, options)
   }
 
-  explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
-    return explainPin(this.#deps, cid, options)
+  async explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
+    const explanation = await explainPin(this.#deps, cid, options)
+    const { pin } = explanation
+    return pin === undefined ? explanation : { ...explanation, pin: await showNames(this.#deps, pin, options) }
   }
 
   explainHere(cid: CidText, options?: AbortOptions): Promise<LocalExplanation> {

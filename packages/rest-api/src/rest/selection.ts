@@ -4,7 +4,9 @@ import {
   errorText,
   type PeerId,
   type PinCriteria,
-  parseTime,
+  parseTypedTime,
+  pinHasName,
+  pinHasText,
   type UnixNanos,
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
@@ -83,8 +85,11 @@ const cursorOf = (query: Query): CidText | undefined => {
 const timeOf = (query: Query, name: string): UnixNanos | undefined => {
   const text = query.get(name)
   if (!text) return undefined
-  const time = parseTime(text)
-  if (time === undefined) throw badRequest(`parameter ${name} invalid: ${JSON.stringify(text)} is not an RFC 3339 time`)
+  const time = parseTypedTime(text, 'utc')
+  if (time === undefined)
+    throw badRequest(
+      `parameter ${name} invalid: ${JSON.stringify(text)} is not an RFC 3339 time, nor a date such as 2026-12-01 or 2026-12-01 15:04`,
+    )
   return time === 'zero' ? undefined : time
 }
 
@@ -96,8 +101,6 @@ export const parseSelection = (query: Query): Selection => {
   const search = query.get('search')?.toLowerCase() || undefined
   const holder = holderOf(query)
   const expiresBefore = timeOf(query, EXPIRES_BEFORE.name)
-  const hasText = ({ cid, name, metadata }: Selectable, text: string): boolean =>
-    [name, cid, ...Object.entries(metadata).flat()].some((each) => each.toLowerCase().includes(text))
   const isInTime = (created: UnixNanos | undefined): boolean =>
     (after === undefined && before === undefined) ||
     (created !== undefined && (after === undefined || created >= after) && (before === undefined || created <= before))
@@ -109,10 +112,10 @@ export const parseSelection = (query: Query): Selection => {
     isNarrow:
       metadata.length > 0 || [name, search, holder, after, before, expiresBefore].some((each) => each !== undefined),
     matches: (item) =>
-      (name === undefined || item.name === name) &&
+      (name === undefined || pinHasName(item, name)) &&
       metadata.every(([key, value]) => Object.hasOwn(item.metadata, key) && item.metadata[key] === value) &&
       isInTime(item.created) &&
-      (search === undefined || hasText(item, search)) &&
+      (search === undefined || pinHasText(item, search)) &&
       (holder === undefined || item.allocations.length === 0 || item.allocations.includes(holder)) &&
       (expiresBefore === undefined || (item.expireAt !== undefined && item.expireAt <= expiresBefore)),
   }

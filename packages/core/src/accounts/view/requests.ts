@@ -1,10 +1,12 @@
 import {
   type Command,
+  isHolding,
   isListed,
   queryRequests,
   type RequestRecord,
   type StoredRequest,
   targetOf,
+  versionNames,
 } from '@cluster/accounts'
 import {
   type AbortOptions,
@@ -160,6 +162,16 @@ export class AccountRequests implements RequestApi {
   async shownFor(cid: CidText, options: AbortOptions): Promise<StoredRequest | undefined> {
     const newest = () => queryRequests(this.deps.store.rows, [this.name], { cids: [cid], limit: 1 }, options)
     return this.plain(cid) ?? (await newest()).requests[0]
+  }
+
+  /** The account's named pins that have the request's CID as a version, unless it is the only request for the CID. */
+  async namesOf(request: StoredRequest | undefined, options: AbortOptions): Promise<readonly string[]> {
+    if (request === undefined) return []
+    const { rows, tables } = this.deps.store
+    // A lookup is much cheaper than a scan, and most CIDs have one request.
+    const needs = tables.needs(targetOf(request).cid).filter(([account]) => account === this.name)
+    const others = needs.reduce((sum, need) => sum + need[4], isHolding(request) ? -1 : 0)
+    return others > 0 ? versionNames(rows, this.name, request.cid, options) : []
   }
 
   plain(cid: CidText): StoredRequest | undefined {

@@ -11,6 +11,7 @@ import {
   type PinListOptions,
   PinType,
   pinOf,
+  withNamedPins,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { catchUp } from '../../common/consensus.ts'
@@ -99,14 +100,22 @@ export function accountView(
   }
 }
 
+/** The request that stands for a CID, and the named pins that have the CID as a version. */
+type Shown = { readonly request: StoredRequest; readonly names: readonly string[] }
+
 function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 'status' | 'statusAll'> {
   const { deps, name } = requests
-  async function* listed({ after, skip = 0, signal }: PinListOptions): AsyncGenerator<readonly StoredRequest[]> {
+  async function* listed({ after, skip = 0, signal }: PinListOptions): AsyncGenerator<readonly Shown[]> {
     const options = signal ? { signal } : {}
     await requests.begin(['read'], options)
     let left = skip
     for await (const chunk of requestsByCid(deps.store.rows, name, { after, ...options })) {
-      if (left < chunk.length) yield chunk.slice(left).map((newest) => requests.plain(newest.cid) ?? newest)
+      const shown: Shown[] = []
+      for (const newest of chunk.slice(left)) {
+        const request = newest.isOnly ? newest : (requests.plain(newest.cid) ?? newest)
+        shown.push({ request, names: newest.isOnly ? [] : await requests.namesOf(request, options) })
+      }
+      if (shown.length > 0) yield shown
       left = Math.max(0, left - chunk.length)
     }
   }
@@ -115,11 +124,13 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
       // Replica counts describe the combined pin, which others may have a share in.
       if (options.isUnderReplicated || options.isUnavailable || options.isScarce) adminOnly()
       for await (const chunk of listed(options))
-        if (filter === 0 || (filter & PinType.data) !== 0) yield chunk.map(pinOfRequest)
+        if (filter === 0 || (filter & PinType.data) !== 0)
+          yield chunk.map(({ request, names }) => withNamedPins(pinOfRequest(request), names))
     },
     async pinGet(cid, options = {}) {
       await requests.begin(['read'], options)
-      return pinOfRequest(await own(requests, cid, options))
+      const request = await own(requests, cid, options)
+      return withNamedPins(pinOfRequest(request), await requests.namesOf(request, options))
     },
     async status(cid, options = {}) {
       await requests.begin(['read'], options)
@@ -128,12 +139,15 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
         mode === undefined
           ? await requests.shownFor(cid, options)
           : (requests.inMode(cid, mode) ?? (await requests.allFor(cid, options)).find((each) => each.mode === mode))
-      return statusOfRequest(deps.self, cid, request)
+      return withNamedPins(statusOfRequest(deps.self, cid, request), await requests.namesOf(request, options))
     },
     async *statusAll(filter, options = {}) {
       for await (const chunk of listed(options)) {
-        const matching = chunk.filter(({ status }) => matchesFilter(TRACKER_STATUSES[status], filter))
-        if (matching.length > 0) yield matching.map((request) => statusOfRequest(deps.self, request.cid, request))
+        const matching = chunk.filter(({ request }) => matchesFilter(TRACKER_STATUSES[request.status], filter))
+        if (matching.length > 0)
+          yield matching.map(({ request, names }) =>
+            withNamedPins(statusOfRequest(deps.self, request.cid, request), names),
+          )
       }
     },
   }

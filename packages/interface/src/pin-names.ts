@@ -1,0 +1,48 @@
+import type { Pin } from './pin.ts'
+
+/**
+ * The names of named pins are not in the pinset, so the APIs add them to the pins and statuses that they return, in
+ * these metadata keys. The first lists the names, as JSON. The second repeats the name that an unnamed pin has borrowed.
+ */
+const NAMED_PINS = 'pin-named-pins'
+const BORROWED_NAME = 'pin-borrowed-name'
+
+type Named = Pick<Pin, 'name' | 'metadata'>
+
+/** Adds the names of the named pins that have the CID as a version. An unnamed pin shows the first. */
+export function withNamedPins<T extends Named>(pin: T, names: readonly string[]): T {
+  const [first] = names
+  if (first === undefined || names.every((name) => name === pin.name)) return pin
+  const metadata = { ...pin.metadata, [NAMED_PINS]: JSON.stringify(names) }
+  if (pin.name !== '') return { ...pin, metadata }
+  return { ...pin, name: first, metadata: { ...metadata, [BORROWED_NAME]: first } }
+}
+
+/** Reverts `withNamedPins`. Call it before storing a pin that an API has returned. A name that was changed since stays. */
+export function withoutNamedPins<T extends Named>(pin: T): T {
+  if (pin.metadata[NAMED_PINS] === undefined) return pin
+  const { [NAMED_PINS]: _, [BORROWED_NAME]: borrowed, ...metadata } = pin.metadata
+  return { ...pin, name: pin.name === borrowed ? '' : pin.name, metadata }
+}
+
+function namedPinsOf({ metadata }: Named): readonly string[] {
+  const text = metadata[NAMED_PINS]
+  if (text === undefined) return []
+  try {
+    const names: unknown = JSON.parse(text)
+    return Array.isArray(names) ? names.filter((name) => typeof name === 'string') : []
+  } catch {
+    // Go peers and earlier releases let a user store anything under the key.
+    return []
+  }
+}
+
+/** Whether the pin, or one of its named pins, has exactly this name. */
+export const pinHasName = (pin: Named, name: string): boolean => pin.name === name || namedPinsOf(pin).includes(name)
+
+/** Whether the text is part of a name, the CID, or a metadata key or value, in any case. */
+export function pinHasText(pin: Named & Pick<Pin, 'cid'>, text: string): boolean {
+  const part = text.toLowerCase()
+  const texts = [pin.name, pin.cid, ...namedPinsOf(pin), ...Object.entries(withoutNamedPins(pin).metadata).flat()]
+  return texts.some((each) => each.toLowerCase().includes(part))
+}
