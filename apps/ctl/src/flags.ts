@@ -22,16 +22,42 @@ export const consistentFlag = {
   }),
 }
 
+/** The descriptions of `--after` and `--before`. */
+export const TIME_HELP = {
+  after: 'TIME is 2026-12-01 or "2026-12-01 15:04" in local time, or RFC 3339',
+  before: 'A date means the start of that day, so the day is left out',
+}
+
+export const tableFlag = {
+  table: Flags.boolean({ description: 'Print a table with one row per item. Its columns may change between releases' }),
+}
+
 /** Flags that filter a pin listing. */
 export const selectionFlags = {
-  name: Flags.string({ char: 'n', default: '', description: 'Only pins with this name' }),
+  name: Flags.string({
+    char: 'n',
+    default: '',
+    description: 'Only pins with exactly this name, from --name or "pin set"',
+  }),
+  search: Flags.string({
+    helpValue: 'TEXT',
+    description: 'Only pins with this text in a name, the CID or the metadata, in any case',
+  }),
   metadata: Flags.string({
     multiple: true,
     default: [],
     description: 'Only pins with this key=value. Can be repeated',
   }),
-  after: Flags.string({ default: '', description: 'Only pins created at this RFC 3339 time or later' }),
-  before: Flags.string({ default: '', description: 'Only pins created at this RFC 3339 time or earlier' }),
+  after: Flags.string({
+    default: '',
+    helpValue: 'TIME',
+    description: `Only pins created at this time or later. ${TIME_HELP.after}`,
+  }),
+  before: Flags.string({
+    default: '',
+    helpValue: 'TIME',
+    description: `Only pins created up to this time. ${TIME_HELP.before}`,
+  }),
   limit: Flags.integer({ default: 0, description: 'Maximum number of pins to show. Default: all' }),
   cursor: Flags.string({ default: '', description: 'Start after this CID (the last one of the previous page)' }),
 }

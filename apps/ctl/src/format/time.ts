@@ -12,3 +12,9 @@ export function localTime(time: UnixNanos): string {
   const date = `${at.getUTCFullYear()}-${two(at.getUTCMonth() + 1)}-${two(at.getUTCDate())}`
   return `${date} ${two(at.getUTCHours())}:${two(at.getUTCMinutes())}:${two(at.getUTCSeconds())}`
 }
+
+/** A date such as `2006-01-02`, in the local time zone, in which `--after` and `--before` read it. */
+export function localDate(ms: number): string {
+  const at = new Date(ms)
+  return `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`
+}

@@ -1,4 +1,7 @@
 import { ROUTES } from '@cluster/rest-api/contract'
+import { tableFlag } from '../../flags.ts'
+import { peerColumns, peerNames } from '../../format/columns.ts'
+import { printList } from '../../format/table.ts'
 import { peerText, quorumText, roleText, unsyncedText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -10,19 +13,24 @@ cluster. A peer that cannot be reached is listed with the error. With raft,
 the text output also shows which peers vote, and how many more voters may
 fail. With crdt, it lists the peers that are online, and says if the
 contacted peer is not synced.`
+  static override flags = { ...tableFlag }
 
   async run(): Promise<void> {
     const { flags } = await this.parse(PeersLs)
     const { client, out } = await this.session(flags)
     // The roles are optional: Go peers have no such route, and any other failure also fails the listing itself.
     const asked = out.isJson ? undefined : client.ready().catch(() => undefined)
-    for await (const peer of client.peers()) {
-      const status = await asked
-      await out.item(peer, ROUTES.peers.answer.codec, peerText)
-      if (status?.quorum) out.line(roleText(peer.id, status, status.quorum))
-    }
+    const columns = flags.table ? peerColumns(await peerNames(client), await asked) : undefined
+    await printList(out, { codec: ROUTES.peers.answer.codec, text: peerText, columns }, async (print) => {
+      for await (const peer of client.peers()) {
+        const status = await asked
+        await print(peer)
+        if (status?.quorum && !flags.table) out.line(roleText(peer.id, status, status.quorum))
+      }
+    })
     const status = await asked
-    if (status?.quorum) out.line(quorumText(status.quorum))
-    if (status?.sync && !status.ready) out.line(unsyncedText(status.sync))
+    const note = (text: string) => (flags.table ? process.stderr.write(`${text}\n`) : out.line(text))
+    if (status?.quorum) note(quorumText(status.quorum))
+    if (status?.sync && !status.ready) note(unsyncedText(status.sync))
   }
 }
