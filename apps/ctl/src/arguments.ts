@@ -9,10 +9,10 @@ import {
   nanosOf,
   type PinMode,
   parseGoDuration,
+  parseTypedTime,
   type UnixNanos,
 } from '@cluster/interface'
 import type { SelectionOptions } from '@cluster/rest-api/client'
-import { parseTime } from '@cluster/rest-api/contract'
 import { isCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 
@@ -124,19 +124,20 @@ export function modeArgument(text: string): PinMode {
   throw new ClientError('parsing mode', `${JSON.stringify(text)}: did you mean direct?`)
 }
 
-/** Parses an RFC 3339 time. Returns undefined for an empty string. */
+/** Parses an RFC 3339 time, or a plain date in the local time zone. Returns undefined for an empty string. */
 export function timeArgument(flag: string, text: string): UnixNanos | undefined {
   if (text === '') return undefined
-  const time = parseTime(text)
+  const time = parseTypedTime(text, 'local')
   if (typeof time === 'bigint') return time
   throw new ClientError(
     `parsing ${flag}`,
-    `${JSON.stringify(text)} is not an RFC 3339 time, such as 2026-01-02T15:04:05Z`,
+    `${JSON.stringify(text)} is not a valid time: write it as 2026-01-02, "2026-01-02 15:04" or 2026-01-02T15:04:05Z`,
   )
 }
 
 export interface SelectionFlagValues {
   name: string
+  search?: string | undefined
   metadata: readonly string[]
   after: string
   before: string
@@ -150,6 +151,7 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
   if (flags.limit < 0) throw new ClientError('parsing limit', 'must be a positive number')
   return {
     ...(flags.name === '' ? {} : { name: flags.name }),
+    ...(flags.search ? { search: flags.search } : {}),
     metadata: metadataArgument(flags.metadata),
     ...(after === undefined ? {} : { after }),
     ...(before === undefined ? {} : { before }),

@@ -99,6 +99,9 @@ const CAUSE = /^Cause: .*\n/m
 /** The row "`add -r` with hidden entries" of docs/compatibility.md. */
 const SKIPPED = /^skipped 1 hidden entry; use --hidden\n/m
 
+/** The row "The name of a pin in place of a CID" of docs/compatibility.md. */
+const NO_NAME = /^(?:No pin has that name either\.|It could not be looked up as the name of a pin:).*\n/m
+
 const NO_ADDRESS = /(lookup [a-z.]+).*/
 
 const comparable = ({ code, stdout, stderr }: RunResult): RunResult => ({
@@ -109,6 +112,7 @@ const comparable = ({ code, stdout, stderr }: RunResult): RunResult => ({
     .replace(HINT, '')
     .replace(CAUSE, '')
     .replace(SKIPPED, '')
+    .replace(NO_NAME, '')
     .replace(NO_ADDRESS, '$1…'),
 })
 

@@ -152,3 +152,20 @@ it('removing an upload leaves the named pin that it was deployed as, and says so
   expect(await deployer('pin rm -', `${cid}\n`)).toContain('1 already unpinned')
   expect(await deployer('pin get site')).toBe(cid)
 })
+
+it.each(['', '--account deployer '])('"%spin set" prints how to leave an upload to its name', async (account) => {
+  const ctl = (line: string) => admin(`${account}${line}`)
+  /** Runs the commands that a command prints on stderr, and returns how many there were. */
+  const follow = async (line: string) => {
+    const commands = (await admin.run(`${account}${line}`)).stderr.match(/(?<=ipfs-cluster-ctl )[^&\n]+/g) ?? []
+    for (const command of commands) await admin(command.trim())
+    return commands.length
+  }
+  const cid = await upload(admin, `blog ${account}`, `--wait ${account}`.trim())
+  expect(await follow(`pin set blog ${cid}`)).toBeGreaterThan(0)
+  expect(await follow(`pin set blog ${cid}`)).toBe(0)
+  expect(await ctl('cat blog')).toBe(`blog ${account}`.trim())
+  expect(await ctl('pin ls --name blog')).toMatch(new RegExp(`^${cid} \\| blog \\| PIN`))
+  expect(await follow('pin rm blog')).toBe(1)
+  expect(await ctl('pin ls')).not.toContain(cid)
+})

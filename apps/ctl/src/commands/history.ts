@@ -1,11 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import type { HistoryFilter } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument } from '../arguments.ts'
 import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { entryText, operationText, purgedText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
+import { resolveCid } from '../pin-names.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 
@@ -19,7 +19,7 @@ options, newest first. With a CID or --operation it lists the affected pins, and
 Content that is unpinned in bulk is protected from garbage collection for a grace period.
 --purge ends the grace period now, for one operation or for all. On a terminal it asks
 for confirmation. Its exit code is 0 only if every peer has confirmed the purge.`
-  static override argsUsage = '[CID]'
+  static override argsUsage = '[CID|Name]'
   static override args = { cid: Args.string() }
   static override flags = {
     operation: Flags.string({ description: 'List only the pins of this operation' }),
@@ -43,8 +43,8 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
       )
     if (argv.length > 1) throw new ClientError('', 'need at most one CID')
     const doing = 'parsing cid (for an operation, use --operation)'
-    const cid = args.cid === undefined ? undefined : cidArgument(args.cid, doing)
     const session = await this.session(flags)
+    const cid = args.cid === undefined ? undefined : await resolveCid(session, args.cid, doing)
     if (flags.purge) return requireRoute(NO_HISTORY, purge(session, operation, flags.yes))
     const isFiltered = cid !== undefined || operation !== undefined
     await requireRoute(

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument } from '../arguments.ts'
 import { statusText } from '../format/text.ts'
+import { resolveCids } from '../pin-names.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Recover extends BaseCommand {
@@ -15,14 +15,15 @@ of the item upon completion. Note that, when running on the full sets of tracked
 CIDs (without argument), it may take a considerable long time.
 
 With --local, only the contacted peer recovers its items.`
-  static override argsUsage = '[CID1] [CID2]...'
+  static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = { local: Flags.boolean({ description: 'recover only on the contacted peer' }) }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Recover)
-    const cids = argv.map((cid) => cidArgument(String(cid)))
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const cids = argv.length === 0 ? [] : await resolveCids(session, argv)
     const { codec } = ROUTES.recoverAll.answer
     const local = { local: flags.local }
     if (cids.length === 0) await out.stream(client.recoverAll(local), codec, statusText)

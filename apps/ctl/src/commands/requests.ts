@@ -3,15 +3,17 @@ import { millisOf, NAME_MATCHES, REQUEST_STATUSES, type RequestQuery } from '@cl
 import { ROUTES } from '@cluster/rest-api/contract'
 import {
   choicesArgument,
-  cidArgument,
   eachArgument,
   listArgument,
   metadataArgument,
   requiredArgument,
   timeArgument,
 } from '../arguments.ts'
+import { TIME_HELP } from '../flags.ts'
 import { requestText } from '../format/accounts.ts'
 import { escapeForTerminal } from '../format/escape.ts'
+import { resolveCids } from '../pin-names.ts'
+import { hintAtSearch } from '../pin-search.ts'
 import { allRequests } from '../request-pages.ts'
 import { requireAccounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
@@ -30,7 +32,7 @@ This command lists your account's requests, newest first. An administrator gets
 those of all accounts, or of one with --account. A request must match all filters.
 
 $ ipfs-cluster-ctl requests ls --status queued,failed
-$ ipfs-cluster-ctl --account alice requests ls --name photo --match ipartial`
+$ ipfs-cluster-ctl --account alice requests ls --search photo`
   static override strict = true
   static override flags = {
     cid: Flags.string({ multiple: true, description: 'Only requests for these comma-separated CIDs' }),
@@ -39,13 +41,24 @@ $ ipfs-cluster-ctl --account alice requests ls --name photo --match ipartial`
       dependsOn: ['name'],
       description: 'How to match --name: exact (the default) or partial; iexact and ipartial ignore case',
     }),
+    search: Flags.string({
+      helpValue: 'TEXT',
+      exclusive: ['name', 'match'],
+      description: 'Only requests with this text in their name, in any case',
+    }),
     status: Flags.string({
       helpValue: [...REQUEST_STATUSES],
       description: `Comma-separated list of statuses: ${REQUEST_STATUSES.join(', ')}`,
     }),
     metadata: Flags.string({ multiple: true, description: 'Only requests with this key=value. Can be repeated' }),
-    after: Flags.string({ description: 'Only requests created after this RFC 3339 time' }),
-    before: Flags.string({ description: 'Only requests created before this RFC 3339 time' }),
+    after: Flags.string({
+      helpValue: 'TIME',
+      description: `Only requests created after this time. ${TIME_HELP.after}`,
+    }),
+    before: Flags.string({
+      helpValue: 'TIME',
+      description: `Only requests created before this time. ${TIME_HELP.before}`,
+    }),
     limit: Flags.integer({ min: 1, description: 'Maximum number of requests to show. Default: all' }),
     cursor: Flags.string({ description: 'Continue a listing that --limit has ended, at the cursor that it printed' }),
     count: Flags.boolean({ description: 'Print only the number of matching requests' }),
@@ -53,23 +66,26 @@ $ ipfs-cluster-ctl --account alice requests ls --name photo --match ipartial`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(RequestsLs)
-    const { cid = [], name, match, status, cursor, limit } = flags
+    const { cid = [], name, match, search, status, cursor, limit } = flags
+    const session = await this.session(flags)
+    const { client, out } = session
     const query: RequestQuery = {
-      ...{ name, match, cursor, limit },
-      cids: cid.length === 0 ? undefined : eachArgument(listArgument(cid.join()), cidArgument),
+      ...(search === undefined ? { name, match } : { name: search, match: 'ipartial' }),
+      ...{ cursor, limit },
+      cids: cid.length === 0 ? undefined : await resolveCids(session, listArgument(cid.join())),
       statuses: status === undefined ? undefined : choicesArgument('status', status, REQUEST_STATUSES),
       metadata: metadataArgument(flags.metadata ?? []),
       after: millisArgument('after', flags.after),
       before: millisArgument('before', flags.before),
     }
-    const { client, out } = await this.session(flags)
     if (flags.count) {
       const { count = 0 } = await requireAccounts(client.requests({ ...query, limit: 0, withCount: true }))
       return out.isJson ? out.json(JSON.stringify({ count })) : out.line(String(count))
     }
     const onMore = (next: string) =>
       process.stderr.write(`There are more requests: continue with --cursor ${escapeForTerminal(next)}\n`)
-    await out.stream(allRequests(client, query, onMore), codec, requestText)
+    const requests = allRequests(client, query, onMore)
+    await out.stream(match === undefined ? hintAtSearch(requests, flags) : requests, codec, requestText)
   }
 }
 

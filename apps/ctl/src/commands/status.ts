@@ -2,10 +2,14 @@ import { Flags } from '@cluster/cli'
 import type { GlobalPinInfo, PeerStatus } from '@cluster/interface'
 import type { RestClient, StatusSelection } from '@cluster/rest-api/client'
 import { filterBitsOf, ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument, selectionArgument } from '../arguments.ts'
+import { selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { addWaitFlags, consistentFlag, selectionFlags } from '../flags.ts'
+import { addWaitFlags, consistentFlag, selectionFlags, tableFlag } from '../flags.ts'
+import { statusColumns } from '../format/columns.ts'
+import { printList } from '../format/table.ts'
 import { statusText } from '../format/text.ts'
+import { resolveCids } from '../pin-names.ts'
+import { checkSearch, hintAtSearch, refuseSearch } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
@@ -44,7 +48,7 @@ replicas if it is under-replicated.
 
 With --wait, the command first waits until the given CIDs are pinned. If one
 fails, it prints the cause, and the exit code is 1.`
-  static override argsUsage = '[CID1] [CID2]...'
+  static override argsUsage = '[CID|Name]...'
 
   static override flags = {
     local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
@@ -59,20 +63,23 @@ fails, it prints the cause, and the exit code is 1.`
     ...selectionFlags,
     ...consistentFlag,
     ...addWaitFlags,
+    ...tableFlag,
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Status)
-    const cids = argv.map((cid) => cidArgument(String(cid)))
+    refuseSearch(flags, argv)
     const filter = filterOf(flags.filter)
     const needsCounts = flags['under-replicated'] || flags.unavailable
-    if (needsCounts && cids.length > 0)
+    if (needsCounts && argv.length > 0)
       throw new ClientError(
         '',
         '--under-replicated and --unavailable filter the whole pinset and cannot be combined with CIDs',
       )
-    if (flags.wait && cids.length === 0) throw new ClientError('', '--wait needs the CIDs to wait for')
-    const { client, out } = await this.session(flags)
+    if (flags.wait && argv.length === 0) throw new ClientError('', '--wait needs the CIDs to wait for')
+    const session = await this.session(flags)
+    const { client, out } = session
+    const cids = argv.length === 0 ? [] : await resolveCids(session, argv)
     if (flags.wait) for (const cid of cids) await waitUntilPinned(client, cid, flags['wait-timeout'])
     const { local, consistent, unavailable: isUnavailable } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
@@ -80,7 +87,11 @@ fails, it prints the cause, and the exit code is 1.`
     // Fail if the contacted peer does not support replica counts. Such a peer would not apply the replica filters
     // correctly, and an empty result would wrongly suggest that all pins are healthy.
     if (needsCounts) await requireReplicaCounts(client.replicaHealth())
-    await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
+    const infos = hintAtSearch(checkSearch(checked(statuses(client, cids, filter, options)), flags), flags)
+    const columns = flags.table ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
+    await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
+      for await (const info of infos) await print(info)
+    })
     if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
   }
 }

@@ -2,9 +2,9 @@ import { Args, Flags } from '@cluster/cli'
 import type { CidText } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument } from '../arguments.ts'
 import { EXIT, SilentExit } from '../client-error.ts'
 import { checkText, isClean, replicaShortage, replicaShortages } from '../format/check.ts'
+import { resolveCid } from '../pin-names.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Verify extends BaseCommand {
@@ -22,7 +22,7 @@ Unless --local is given, it then reports pins that are under-replicated or unava
 The exit code is 1 if a fault was found, a pin is under-replicated, or something could
 not be checked: a peer was unreachable, a pin is still being pinned, or its codec or hash
 function is not supported.`
-  static override argsUsage = '[CID]'
+  static override argsUsage = '[CID|Name]'
   static override args = { cid: Args.string() }
   static override flags = {
     full: Flags.boolean({ description: 'read every block of every item' }),
@@ -32,8 +32,9 @@ function is not supported.`
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Verify)
-    const cid = args.cid === undefined ? undefined : cidArgument(args.cid)
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const cid = args.cid === undefined ? undefined : await resolveCid(session, args.cid)
     const options = { isWhole: flags.full, local: flags.local, ...(cid !== undefined && { cid }) }
     let isOk = true
     for await (const check of client.verify(options)) {

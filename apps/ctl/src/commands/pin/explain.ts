@@ -1,8 +1,8 @@
 import { Args } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument, eachArgument } from '../../arguments.ts'
 import { consistentFlag } from '../../flags.ts'
 import { explanationText } from '../../format/explanation.ts'
+import { resolveCids } from '../../pin-names.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinExplain extends BaseCommand {
@@ -12,14 +12,15 @@ For every peer, this command shows whether and why the item is allocated to it, 
 status, whether it is in that peer's pinset, how it is pinned in IPFS, and the
 progress of pinning (queue position, attempts, blocks, last error, next attempt).
 If something is wrong, it also shows the most likely cause and a fix.`
-  static override argsUsage = '<CID> [CID2]...'
+  static override argsUsage = '<CID|Name>...'
   static override args = { cid: Args.string() }
   static override flags = { ...consistentFlag }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinExplain)
-    const cids = eachArgument(argv, cidArgument)
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const cids = await resolveCids(session, argv)
     const { codec } = ROUTES.explain.answer
     const now = this.now()
     await this.forEach(cids, async (cid) =>

@@ -1,10 +1,14 @@
 import { Args, Flags } from '@cluster/cli'
 import { PinType } from '@cluster/interface'
 import { pinTypeOf, ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument, eachArgument, selectionArgument } from '../../arguments.ts'
+import { selectionArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
-import { consistentFlag, selectionFlags } from '../../flags.ts'
+import { consistentFlag, selectionFlags, tableFlag } from '../../flags.ts'
+import { peerNames, pinColumns } from '../../format/columns.ts'
+import { printList } from '../../format/table.ts'
 import { pinText } from '../../format/text.ts'
+import { resolveCids } from '../../pin-names.ts'
+import { checkSearch, hintAtSearch, refuseSearch } from '../../pin-search.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinLs extends BaseCommand {
@@ -15,7 +19,7 @@ peers they are currently allocated. This list does not include any monitoring
 information about the IPFS status of the CIDs, it merely represents the list of
 pins which are part of the shared state of the cluster. For IPFS-status
 information about the pins, use "status".`
-  static override argsUsage = '[CID1] [CID2]...'
+  static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = {
     filter: Flags.string({
@@ -25,21 +29,23 @@ information about the pins, use "status".`
     }),
     ...selectionFlags,
     ...consistentFlag,
+    ...tableFlag,
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinLs)
     const { codec } = ROUTES.allocations.answer
     const read = { consistent: flags.consistent }
-    if (argv.length > 0) {
-      const cids = eachArgument(argv, cidArgument)
-      const { client, out } = await this.session(flags)
-      return this.forEach(cids, async (cid) => out.value(await client.allocation(cid, read), codec, pinText))
-    }
-    const filter = filterOf(flags.filter)
-    const selection = selectionArgument(flags)
-    const { client, out } = await this.session(flags)
-    await out.stream(client.allocations(filter, { ...read, ...selection }), codec, pinText)
+    refuseSearch(flags, argv)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const columns = flags.table ? pinColumns(await peerNames(client)) : undefined
+    await printList(out, { codec, text: pinText, columns }, async (print) => {
+      if (argv.length > 0)
+        return this.forEach(await resolveCids(session, argv), async (cid) => print(await client.allocation(cid, read)))
+      const pins = client.allocations(filterOf(flags.filter), { ...read, ...selectionArgument(flags) })
+      for await (const pin of hintAtSearch(checkSearch(pins, flags), flags)) await print(pin)
+    })
   }
 }
 

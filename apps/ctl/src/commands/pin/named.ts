@@ -1,14 +1,15 @@
 import { Args, Flags } from '@cluster/cli'
-import { ADMIN_ACCOUNT, type PinRequest } from '@cluster/interface'
+import type { PinRequest } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
 import { requestText } from '../../format/accounts.ts'
-import { allRequests } from '../../request-pages.ts'
+import { currentVersion, requestsNamed, resolveName } from '../../pin-names.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForRequest } from '../../wait.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
+import { commandPrefix, otherPinHint } from './advice.ts'
 import { requireReadScope } from './status-after.ts'
 
 const { codec } = ROUTES.request.answer
@@ -23,8 +24,12 @@ a website. An older version is released only once --keep newer ones are pinned.
 To roll back, set the name to an older CID. Each account has its own names, and
 the administrators share theirs. Named pins need raft.
 
+An upload has a pin of its own, which --keep does not release. Let that pin
+expire, so that only the name holds the content:
+
+$ CID=$(ipfs-cluster-ctl add -r -Q --expire-in 1h site)
 $ ipfs-cluster-ctl pin set website $CID --keep 3 --wait
-$ ipfs-cluster-ctl pin get website
+$ ipfs-cluster-ctl cat website/index.html
 $ ipfs-cluster-ctl pin versions website`
   static override argsUsage = '<name> <CID|Path>'
   static override args = { name: Args.string(), path: Args.string() }
@@ -40,31 +45,31 @@ $ ipfs-cluster-ctl pin versions website`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinSet)
     const name = nameOf(args.name)
-    const path = pathArgument(args.path)
     const options = pinOptionsArgument(flags, this.now())
     const session = await this.session(flags)
     const { client, out } = session
+    const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
     const version = await requireAccounts(client.setNamedPin(name, path, options, { keep: flags.keep }))
-    out.value(flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version, codec, requestText)
+    const latest = flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version
+    out.value(latest, codec, requestText)
+    const hint = await otherPinHint(
+      session,
+      latest,
+      commandPrefix(flags, (flag) => this.isGiven(flag)),
+    )
+    if (hint !== undefined) process.stderr.write(`${hint}\n`)
   }
 }
 
-/** Yields the versions of a named pin, newest first. Throws ClientError if there are none. */
-async function* versionsOf({ client, caller }: Session, name: string): AsyncGenerator<PinRequest> {
-  // An administrator's search covers all accounts.
-  const account = (await caller())?.account?.name ?? ADMIN_ACCOUNT
-  let isEmpty = true
-  for await (const request of allRequests(client, { name })) {
-    if (request.account !== account || request.keep === undefined) continue
-    isEmpty = false
-    yield request
-  }
-  if (isEmpty)
-    throw new ClientError(
-      '',
-      `account "${account}" has no named pin ${JSON.stringify(name)}. Fix: create it with "pin set"`,
-    )
+/** The versions of a named pin, newest first. Throws ClientError if there are none. */
+async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
+  const { account, versions } = await requestsNamed(session, name)
+  if (versions.length > 0) return versions
+  throw new ClientError(
+    '',
+    `account "${account}" has no named pin ${JSON.stringify(name)}. Fix: create it with "pin set"`,
+  )
 }
 
 abstract class NameCommand extends BaseCommand {
@@ -82,6 +87,12 @@ This command prints the CID of the newest version that has not failed. With
 $ CID=$(ipfs-cluster-ctl pin get --pinned website)`
   static override flags = {
     pinned: Flags.boolean({ description: 'Also skip the versions that are not pinned yet' }),
+    ...addWaitFlags,
+    wait: Flags.boolean({
+      char: 'w',
+      exclusive: ['pinned'],
+      description: 'Wait until the newest version is pinned, and fail if it fails',
+    }),
   }
   protected override readonly printsValue = true
 
@@ -89,10 +100,13 @@ $ CID=$(ipfs-cluster-ctl pin get --pinned website)`
     const { args, flags } = await this.parse(PinGet)
     const name = nameOf(args.name)
     const session = await this.session(flags)
-    for await (const version of versionsOf(session, name))
-      if (flags.pinned ? version.status === 'pinned' : version.status !== 'failed')
-        return session.out.value(version, codec, ({ cid }) => cid)
-    throw new ClientError('', `no version of ${JSON.stringify(name)} is pinned: "pin versions" shows why`)
+    const versions = await requireVersions(session, name)
+    const [newest] = versions
+    const version =
+      flags.wait && newest !== undefined
+        ? await waitForRequest(session.client, newest, flags['wait-timeout'])
+        : currentVersion(name, flags.pinned ? versions.filter(({ status }) => status === 'pinned') : versions)
+    session.out.value(version, codec, ({ cid }) => cid)
   }
 }
 
@@ -105,6 +119,7 @@ export class PinVersions extends NameCommand {
     const { args, flags } = await this.parse(PinVersions)
     const name = nameOf(args.name)
     const session = await this.session(flags)
-    await session.out.stream(versionsOf(session, name), codec, flags.quiet ? ({ cid }) => cid : requestText)
+    for (const version of await requireVersions(session, name))
+      await session.out.item(version, codec, flags.quiet ? ({ cid }) => cid : requestText)
   }
 }

@@ -1,11 +1,13 @@
 import { Args, Flags } from '@cluster/cli'
 import { type Pin, requestersOf, VERSION_OF } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { eachArgument, pathArgument, readsList } from '../../arguments.ts'
+import { pathArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { statusFlags } from '../../flags.ts'
 import { escapeStrings } from '../../format/escape.ts'
+import { resolveEach, resolveName } from '../../pin-names.ts'
 import { BaseCommand } from '../base-command.ts'
+import { commandPrefix, removalAdvice } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 function stillPinnedNote(pin: Pin): string | undefined {
@@ -25,7 +27,8 @@ When the request has succeeded, the command returns the status of the CID in the
 cluster. The CID should disappear from the list offered by "pin ls", although
 unpinning operations in the cluster may take longer or fail. A CID that accounts
 request stays pinned for them, and so does a version of a named pin: "requests
-rm" removes those.
+rm" removes those. Given the name of a pin, this command removes nothing, and
+prints the commands that do.
 
 With - as the only argument, the command reads CIDs or paths from the standard
 input, one per line, and unpins them as one operation, which "undo" can revert.
@@ -53,8 +56,13 @@ if every line was unpinned, now or earlier according to "history".`
     const listFlag = (['dry-run', 'purge'] as const).find((name) => flags[name])
     if (listFlag !== undefined)
       throw new ClientError('', `--${listFlag} needs - as the argument, and the CIDs on the standard input`)
-    const paths = eachArgument(argv, pathArgument)
     const session = await this.session(flags)
+    const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
+    const paths = await resolveEach(argv, async (text) => {
+      const { path, named } = await resolveName(session, text, pathArgument, { isWhole: true })
+      if (named === undefined) return path
+      throw new ClientError('', await removalAdvice(session, named, ctl))
+    })
     if (flags.wait) await requireReadScope(session, '--wait')
     const { codec } = ROUTES.unpinPath.answer
     await this.forEach(paths, async (path) => {

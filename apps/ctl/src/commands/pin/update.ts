@@ -1,7 +1,8 @@
 import { Args } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { cidArgument, expireArgument, pathArgument } from '../../arguments.ts'
+import { expireArgument, pathArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
+import { resolveCid, resolveName } from '../../pin-names.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
@@ -27,10 +28,10 @@ depth, the later expiry and the higher replication factors of the two pins.
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinUpdate)
-    const pinUpdate = cidArgument(args.from, 'parsing from Cid')
-    const path = pathArgument(args.to)
     const expireAt = expireArgument(flags['expire-in'], this.now())
     const session = await this.session(flags)
+    const pinUpdate = await resolveCid(session, args.from ?? '', 'parsing from Cid')
+    const { path } = await resolveName(session, args.to ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
     const pin = await session.client.pinPath(path, { pinUpdate, name: flags.name, expireAt })
     await printAfter(session, pin, {

@@ -1,0 +1,50 @@
+import { type Pin, pinHasText } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
+import { ClientError } from './client-error.ts'
+import { shellWord } from './format/shell.ts'
+
+interface SearchFlags {
+  readonly name?: string | undefined
+  readonly search?: string | undefined
+  readonly cursor?: string | undefined
+}
+
+/** Throws ClientError if `--search` would have no effect. */
+export function refuseSearch({ search }: SearchFlags, args: readonly unknown[]): void {
+  if (search && args.length > 0)
+    throw new ClientError('', '--search filters the whole pinset and cannot be combined with CIDs or names')
+}
+
+/** Some earlier releases filter by name, but ignore `search`. That shows in the first item that does not match. */
+export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
+  items: AsyncIterable<T>,
+  { search }: SearchFlags,
+): AsyncIterable<T> {
+  if (!search) return items
+  return (async function* () {
+    for await (const item of items) {
+      if (!pinHasText(item, search))
+        throw new RestError(
+          501,
+          'the contacted peer ignores --search: it is an older release. Upgrade it, or select another peer with --host',
+        )
+      yield item
+    }
+  })()
+}
+
+/** Passes a listing through, and points to `--search` if `--name` has matched nothing. */
+export function hintAtSearch<T>(items: AsyncIterable<T>, { name, cursor }: SearchFlags): AsyncIterable<T> {
+  if (!name || cursor) return items
+  return (async function* () {
+    let isEmpty = true
+    for await (const item of items) {
+      isEmpty = false
+      yield item
+    }
+    if (isEmpty)
+      process.stderr.write(
+        `Nothing matches. --name takes a whole name: for a part of one, use --search ${shellWord(name)}\n`,
+      )
+  })()
+}

@@ -1,0 +1,109 @@
+import { execFileSync } from 'node:child_process'
+import { nanosOf, PinType, pinOf, withNamedPins } from '@cluster/interface'
+import { createClient } from '@cluster/rest-api/client'
+import { describe, expect, it } from 'vitest'
+import { shellWord } from '../src/format/shell.ts'
+import { comparable } from '../src/import/requested-pins.ts'
+import { resolvePath } from '../src/pin-names.ts'
+import { checkSearch } from '../src/pin-search.ts'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const B = 'QmbFMke1KXqnYyBBWxB74N4c5SBnJMVAiMNRcGu6x1AwQH'
+
+async function setUp(first: string, second: string) {
+  const { api, host } = await startCluster()
+  for (const [cid, name, day] of [
+    [A, first, 1],
+    [B, second, 2],
+  ] as const) {
+    const pin = await api.pin(pinOf(cid, { name }))
+    api.pinset.set(cid, { ...pin, timestamp: nanosOf(Date.UTC(2026, 11, day, 20)) })
+  }
+  const session = { client: createClient({ host }), caller: async () => undefined }
+  return { api, host, session, ctl: (line: string, env = {}) => runProgram(['--host', host, ...line.split(' ')], env) }
+}
+
+describe('a name in place of a CID', () => {
+  it.each([
+    ['site', `/ipfs/${A}`],
+    ['site/a b/c ', `/ipfs/${A}/a b/c `],
+    ['site/old/index.html', `/ipfs/${B}/index.html`],
+    [`${B}/x`, `/ipfs/${B}/x`],
+  ])('%j is %s', async (text, path) => {
+    expect(await resolvePath((await setUp('site', 'site/old')).session, text)).toBe(path)
+  })
+
+  it('may look like a CID, but cannot shadow one', async () => {
+    const { session } = await setUp('my-holiday-photos-of-2025', A)
+    expect(await resolvePath(session, 'my-holiday-photos-of-2025')).toBe(`/ipfs/${A}`)
+    expect(await resolvePath(session, A)).toBe(`/ipfs/${A}`)
+  })
+
+  it.each(['status', 'pin ls', 'recover'])('works with %s', async (command) => {
+    const { ctl } = await setUp('site', '')
+    expect(await ctl(`${command} site`)).toMatchObject({ code: 0, stdout: expect.stringContaining(A) })
+  })
+
+  it.each(['get', 'cat', 'pin rm', 'pin explain', 'verify', 'history'])(
+    'is refused by %s if ambiguous',
+    async (command) => {
+      const { code, stderr } = await (await setUp('site', 'site')).ctl(`${command} site`)
+      expect([code, stderr.includes(A), stderr.includes(B)]).toEqual([1, true, true])
+    },
+  )
+
+  it('makes pin rm remove nothing, and print the command for the same cluster', async () => {
+    const { api, host, ctl } = await setUp('site', '')
+    expect((await ctl(`pin rm ${B} site`)).stderr).toContain(`\n  ipfs-cluster-ctl --host ${host} pin rm ${A}\n`)
+    expect(api.pinset.size).toBe(2)
+  })
+
+  it('leaves the error of a mistyped CID as it is', async () => {
+    const { ctl } = await setUp('site', '')
+    expect((await ctl(`status ${A.slice(0, -1)}`)).stderr).toBe(
+      'error parsing cid: invalid cid: too short: 45 characters, expected 46\n',
+    )
+    expect((await ctl('status sit')).stderr).toContain('No pin has that name')
+  })
+})
+
+describe.each(['pin ls', 'status'])('%s', (command) => {
+  it('finds a part of a name with --search, to which --name points', async () => {
+    const { ctl } = await setUp('Tax return 2025', 'photos')
+    expect((await ctl(`${command} --search tax`)).stdout.match(/^Qm\w+/gm)).toEqual([A])
+    expect(await ctl(`${command} --name tax`)).toMatchObject({
+      code: 0,
+      stdout: '',
+      stderr: expect.stringContaining('--search tax'),
+    })
+    expect((await ctl(`${command} --search tax ${B}`)).code).toBe(1)
+  })
+
+  it('reads dates in local time, and leaves out the day of --before', async () => {
+    const { ctl } = await setUp('', '')
+    const day = async (TZ: string) =>
+      (await ctl(`${command} --after 2026-12-02 --before 2026-12-03`, { TZ })).stdout.match(/^Qm\w+/gm)
+    expect([await day('UTC'), await day('Asia/Tokyo')]).toEqual([[B], [A]])
+    expect((await ctl(`${command} --after 2026-02-30`)).code).toBe(1)
+  })
+})
+
+it('a search fails if the peer ignores it', async () => {
+  const { session } = await setUp('Tax return 2025', 'photos')
+  const unfiltered = session.client.allocations(PinType.all)
+  await expect(Array.fromAsync(checkSearch(unfiltered, { search: 'tax' }))).rejects.toThrow('ignores --search')
+})
+
+it('an import neither copies nor compares a borrowed name', () => {
+  const listed = withNamedPins(pinOf(A), ['website'])
+  expect(comparable(listed, listed)).toEqual({ theirs: pinOf(A), ours: pinOf(A) })
+})
+
+it('a shell reads printed words back unchanged', () => {
+  const words = ['plain', '', "it's $HOME `x` *", 'a\n\u001b[0m\u202e\\é']
+  const printed = words.map(shellWord).join(' ')
+  expect(printed).not.toMatch(/[\p{Cc}\u202e]/u)
+  expect(execFileSync('bash', ['-c', `printf '%s|' ${printed}`], { encoding: 'utf8' })).toBe(`${words.join('|')}|`)
+})
