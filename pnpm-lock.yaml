@@ -103,6 +103,9 @@ importers:
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
+      fast-string-truncated-width:
+        specifier: 3.0.3
+        version: 3.0.3
       ignore:
         specifier: 7.0.18
         version: 7.0.18

@@ -173,6 +173,7 @@ export {
   type StringifiedPin,
   type UnixNanos,
 } from './pin.ts'
+export { pinHasName, pinHasText, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
@@ -250,6 +251,6 @@ export {
   TrackerStatus,
 } from './status.ts'
 export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
-export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from './time.ts'
+export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
 export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'

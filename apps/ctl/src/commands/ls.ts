@@ -1,8 +1,9 @@
 import { Args } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { filePathArgument, requiredArgument } from '../arguments.ts'
+import { requiredArgument } from '../arguments.ts'
 import { humanBytes } from '../format/human.ts'
+import { resolvePath } from '../pin-names.ts'
 import { requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -14,14 +15,16 @@ itself. The size of a directory includes everything below it. With --json, sizes
 are in bytes.
 
 To list the pins of the cluster, use "pin ls".`
-  static override argsUsage = '<CID|Path>'
+  static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
   static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Ls)
-    const path = filePathArgument(requiredArgument(args.path, 'a CID or a path. To list the pins, use "pin ls"'))
-    const { client, out } = await this.session(flags)
+    const text = requiredArgument(args.path, 'a CID, a path or a name. To list the pins, use "pin ls"')
+    const session = await this.session(flags)
+    const { client, out } = session
+    const path = await resolvePath(session, text)
     await requireRoute(
       'cannot list directories',
       out.stream(client.folder(path), ROUTES.folder.answer.codec, entryText),

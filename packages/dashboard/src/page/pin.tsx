@@ -6,6 +6,7 @@ import {
   type PinsetCheck,
   PinType,
   requestersOf,
+  withoutNamedPins,
   withoutRequesters,
 } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
@@ -75,7 +76,7 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
         <dd class="mono">{pin.origins.join('\n')}</dd>
       </>
     )}
-    {Object.entries(withoutRequesters(pin).metadata).map(([key, value]) => (
+    {Object.entries(withoutNamedPins(withoutRequesters(pin)).metadata).map(([key, value]) => (
       <>
         <dt key={key}>{key}</dt>
         <dd>{value}</dd>
@@ -134,7 +135,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const [{ pin, peers }, status] = value
   const inMaintenance = peersInMaintenance(overview)
   const summary = replicaStatusOf(status, inMaintenance)
-  const own = pin && ownPinOf(pin)
+  const own = pin && ownPinOf(withoutNamedPins(pin))
   const name = pin?.name || short(cid, 14, 8)
   return (
     <>

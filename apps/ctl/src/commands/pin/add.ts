@@ -1,9 +1,10 @@
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { eachArgument, pathArgument, pinOptionsArgument, readsList } from '../../arguments.ts'
+import { pathArgument, pinOptionsArgument, readsList } from '../../arguments.ts'
 import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
 import { allocationsArgument, PEER_HELP } from '../../peer-arguments.ts'
+import { resolveEach, resolveName } from '../../pin-names.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
@@ -46,7 +47,6 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinAdd)
     const isList = readsList(argv, flags)
-    const paths = isList ? [] : eachArgument(argv, pathArgument)
     const given = { ...pinOptionsArgument(flags, this.now()), name: flags.name }
     const session = await this.session(flags)
     const options = { ...given, userAllocations: await allocationsArgument(session.client, flags.allocations) }
@@ -55,6 +55,7 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
       const { pinList } = await import('../../pin-list.ts')
       return pinList(session, options, { isDryRun: flags['dry-run'] })
     }
+    const paths = await resolveEach(argv, async (text) => (await resolveName(session, text, pathArgument)).path)
     await this.forEach(paths, async (path) => {
       if (flags['dry-run']) {
         const { client, out } = session
