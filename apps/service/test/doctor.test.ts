@@ -12,7 +12,8 @@ import { fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
-import { checkQuorum } from '../src/doctor/network.ts'
+import { findingLine } from '../src/doctor/finding.ts'
+import { addressFindings, checkQuorum } from '../src/doctor/network.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
 import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
@@ -240,6 +241,28 @@ describe('doctor', () => {
     expect(checkQuorum(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
       { level: 'WARN', text: expect.stringContaining(text) },
     ])
+  })
+
+  it('believes a running peer that has a leader and a quorum, although its own dials fail', async () => {
+    const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
+    const dials = ['a', 'b'].map((peer) => ({ address: `/${peer}`, peer, error: 'timed out', fix: undefined }))
+    const report = (leader: string | undefined, down?: string[]) => {
+      const quorum = down && { voters: [SELF, 'a', 'b'], down, failureTolerance: 0 }
+      const status = { ...fakeReadyStatus, leader, ...(quorum && { quorum }) }
+      const findings = [
+        ...addressFindings(dials, status),
+        ...checkQuorum(config, { id: SELF, isMember: true, status }, dials),
+      ]
+      return findings.map(findingLine)
+    }
+    expect(report('a', ['b'])).toEqual([
+      expect.stringMatching(/^WARN .*that peer is up, but a new connection to it failed: timed out. Fix: check/),
+      expect.stringMatching(/^WARN .*timed out. Fix: start that peer/),
+      expect.stringMatching(/^PASS {2}majority/),
+    ])
+    expect(report('a').at(-1)).toMatch(/^PASS {2}majority/)
+    expect(report(SELF, ['a', 'b']).at(-1)).toMatch(/^WARN .*unreachable: a, b. Fix: start these peers[^.]*$/)
+    expect(report(undefined, []).at(-1)).toMatch(/^WARN .*no leader for 0s.*nothing can be pinned/)
   })
 
   it('counts only the voters of a running peer, and names settings that are not in effect', async () => {

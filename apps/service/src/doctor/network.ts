@@ -55,8 +55,8 @@ export interface DialResult {
   address: string
   peer: string
   error: string | undefined
-  /** How to fix the error. */
-  fix: string
+  /** How to fix the error, if its cause is known. */
+  fix: string | undefined
 }
 
 /**
@@ -90,12 +90,10 @@ export async function dialPeers(
         const peer = address.slice(address.lastIndexOf('/') + 1)
         try {
           await host.dial(multiaddr(address), { signal: AbortSignal.timeout(dialTimeoutMs) })
-          return { address, peer, error: undefined, fix: '' }
+          return { address, peer, error: undefined, fix: undefined }
         } catch (err) {
           const cause = dialCause(err)
-          const fix = isClusterError(cause)
-            ? cause.fix
-            : 'start that peer, or correct its address in the peerstore file'
+          const fix = isClusterError(cause) ? cause.fix : undefined
           return { address, peer, error: await explainDialError(err, address, dialTimeoutMs), fix }
         }
       }),
@@ -105,12 +103,27 @@ export async function dialPeers(
   }
 }
 
-export const addressFindings = (dials: readonly DialResult[]): readonly Finding[] =>
-  dials.map(({ address, error, fix }) =>
-    error === undefined
-      ? pass('peer', `${address} is reachable and has the same secret`)
-      : warn('peer', `${address}: ${error}`, fix),
-  )
+/** The voters that the running peer knows to be up. Without a leader it knows none. */
+const votersUp = (status: PeerStatus | undefined): readonly PeerId[] =>
+  status?.leader === undefined
+    ? []
+    : (status.quorum?.voters.filter((id) => !status.quorum?.down.includes(id)) ?? [status.leader])
+
+export const addressFindings = (dials: readonly DialResult[], status: PeerStatus | undefined): readonly Finding[] =>
+  dials.map(({ address, peer, error, fix }) => {
+    if (error === undefined) return pass('peer', `${address} is reachable and has the same secret`)
+    if (!votersUp(status).includes(peer))
+      return warn(
+        'peer',
+        `${address}: ${error}`,
+        fix ?? 'start that peer, or correct its address in the peerstore file',
+      )
+    return warn(
+      'peer',
+      `${address}: that peer is up, but a new connection to it failed: ${error}`,
+      fix ?? 'check this address, the firewall and the load of that machine: a restart needs new connections',
+    )
+  })
 
 /**
  * After this long without a leader, `doctor` suspects that the quorum is permanently lost. A normal restart of all
@@ -157,6 +170,9 @@ export function checkQuorum(
       warn('majority', `${text}, but this peer knows no leader`, 'check the log to see which peers it is waiting for'),
     ]
   if (up.length >= needed) return [pass('majority', text)]
+  // A leader steps down without a quorum, whereas dials also fail if only new connections are dropped, or are slow.
+  if (status?.leader !== undefined && (status.quorum === undefined || votersUp(status).length >= needed))
+    return [pass('majority', `the running peer has a leader, ${status.leader}, so a quorum is up`)]
   const leaderlessMs = status?.leaderContactMs
   const missing = `; unreachable: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
   if (!isMember) return [warn('majority', `${text}${missing}`, 'start these peers within wait_for_leader_timeout')]
@@ -165,7 +181,9 @@ export function checkQuorum(
     return [warn('majority', `${text} if all of them vote${missing}`, 'start this peer, and run `doctor` again')]
   const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_OUTAGE_MS
   const since =
-    leaderlessMs === undefined ? '' : `; no leader for ${formatGoDuration(Math.round(leaderlessMs / 1_000) * 1_000)}`
+    leaderlessMs === undefined || status?.leader !== undefined
+      ? ''
+      : `; no leader for ${formatGoDuration(Math.round(leaderlessMs / 1_000) * 1_000)}`
   const start = 'start these peers: nothing can be pinned without them'
   const recover =
     `. If their disks are permanently lost, stop all surviving peers, run \`ipfs-cluster-service state recover ` +

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
@@ -71,12 +72,14 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* await checkPorts(config, pid !== undefined)
   for (const { text, fix } of addressWarnings(config, environment)) yield warn('address', text, fix)
   const dials = await dialPeers(known.value ?? [], config, silent)
-  yield* addressFindings(dials)
+  // A leader that has just lost its quorum only notices when its lease ends.
+  if (pid !== undefined && dials.some(({ error }) => error !== undefined))
+    await sleep(config.consensus.raft?.leader_lease_timeout ?? 0)
+  const status = pid === undefined ? undefined : await runningStatusOf(config)
+  yield* addressFindings(dials, status)
   // Skip the quorum check if the state check failed, for example because the peer was removed.
-  if (identity.value !== undefined && state.value !== undefined) {
-    const status = pid === undefined ? undefined : await runningStatusOf(config)
+  if (identity.value !== undefined && state.value !== undefined)
     yield* checkQuorum(config, { id: identity.value.id, isMember: newPeer === undefined, status }, dials)
-  }
   yield* await checkBackups(config, folder, systemClock)
   yield* await checkIpfs(config, silent)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
