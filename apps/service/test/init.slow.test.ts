@@ -33,7 +33,7 @@ const comparable = (text: string): string =>
   text
     .replaceAll(place, '/mnt')
     .replace(/^\S+Z\t(\w+)\t(\w+)\t(?:\S+\.go:\d+\t)?/gm, '$1 $2 ')
-    .replace(/^to let another peer join .*\n/m, '')
+    .replace(/^(to start this peer|to let another peer join|that prints the command).*\n/gm, '')
 
 const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')
@@ -179,10 +179,7 @@ describe('init --custom-secret', () => {
 
 it('init prints how another peer joins, without the secret', async () => {
   const { stderr } = await run(['init'])
-  const { id } = JSON.parse(readFileSync(at('identity.json'), 'utf8'))
-  expect(stderr.trimEnd().split('\n').at(-1)).toMatch(
-    new RegExp(`ipfs-cluster-service daemon --bootstrap /ip4/[\\d.]+/tcp/9096/p2p/${id}$`),
-  )
+  expect(stderr).toMatch(/ daemon\n.*: ipfs-cluster-ctl peers invite\n.*: ipfs-cluster-service init --join <token>\n$/)
   expect(stderr).not.toContain(JSON.parse(readFileSync(at('service.json'), 'utf8')).cluster.secret)
 })
 

@@ -22,7 +22,7 @@ it('the commands in starting.md work as documented', async () => {
         const peer = inits++ === 0 ? first : second
         const { code, stderr } = await peer.service(['init', '--force'], { CLUSTER_SECRET: cluster.secret })
         expect(code).toBe(0)
-        if (peer === first) expect(stderr).toContain('daemon --bootstrap')
+        if (peer === first) expect(stderr).toContain('peers invite')
         await peer.init(['--force'])
       },
     ],

@@ -17,7 +17,8 @@ CLUSTER_* environment variables are written to the file.
 --join makes this peer a new member of a running raft cluster. It exchanges a token from
 "ipfs-cluster-ctl peers invite" for the cluster secret and the cluster-wide
 settings. "daemon" then joins that cluster. If the token is refused, nothing is
-written.
+written. The peer gets the same kind of IPFS node as the inviting peer, unless
+--ipfs, or a CLUSTER_IPFSHTTP_* or CLUSTER_EMBEDDED_* variable, selects one.
 
 --peers fills the peerstore with the given multiaddresses, and
 consensus.raft.init_peerset or consensus.crdt.trusted_peers with their peer ids.
@@ -53,9 +54,9 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
       description: 'with crdt: the datastore section to write, which only the Go implementation uses',
     }),
     ipfs: Flags.string({
-      default: 'kubo',
       helpValue: ['kubo', 'embedded'],
-      description: "IPFS node of this peer: 'kubo' (a separate daemon) or 'embedded' (in-process)",
+      description:
+        "IPFS node of this peer: 'kubo' (a separate daemon) or 'embedded' (in-process) (default: kubo; with --join, the same as the inviting peer)",
     }),
     'custom-secret': Flags.boolean({
       char: 's',

@@ -40,6 +40,7 @@ import { parseToken, TOKEN_PREFIX, tokensIn } from '../invitations/token.ts'
 import { peerstorePath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
+import { daemonCommand, joinAdvice, storageAdvice } from './advice.ts'
 import {
   checkJoiningConfig,
   checkUnfinishedJoin,
@@ -49,7 +50,7 @@ import {
   rejectUsedFolder,
 } from './by-token.ts'
 import { fromSeed, type Seeded, type SeedOptions } from './from-seed.ts'
-import { joinLine } from './join-line.ts'
+import { type NodeKind, nodeOfJoiner } from './node-kind.ts'
 import { type InitialPeer, parsePeers } from './peers.ts'
 import { withRandomPorts } from './random-ports.ts'
 
@@ -61,7 +62,8 @@ export interface InitOptions {
   source: string | undefined
   consensus: string
   datastore: string
-  ipfs: string
+  /** Undefined unless the user has chosen. */
+  ipfs: string | undefined
   customSecret: boolean
   peers: string | undefined
   /** The value of `--join`: a token, or `-` for stdin. */
@@ -94,7 +96,7 @@ export async function initialise(options: InitOptions): Promise<void> {
     const old = await identityInConfig(session.folder)
     if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
-    const config = await configOf(options, { ...kinds, peers, seeded, secret })
+    const config = await configOf(options, { ...kinds, ipfs: kinds.ipfs ?? 'kubo', peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
     const raft = raftFolderOf(session.folder, config)
     const abandonsJoin = await checkUnfinishedJoin(session, raft)
@@ -134,7 +136,14 @@ async function initialiseByToken(
   const { checkToken } = await import('../invitations/redeem.ts')
   const checked = await during('joining', () => checkToken(token, identity.privateKey, systemClock))
   const peers = parsePeers(checked.addresses.join(), "the inviting peer's")
-  const draft = await configOf(options, { ...kinds, peers: [], seeded: undefined, offer: checked.offer })
+  const node = nodeOfJoiner(kinds.ipfs, env, checked.offer)
+  const draft = await configOf(options, {
+    ...kinds,
+    ipfs: node.kind,
+    peers: [],
+    seeded: undefined,
+    offer: checked.offer,
+  })
   checkJoiningConfig(draft, checked.offer, env)
   const raft = raftFolderOf(folder, draft)
   await rejectUsedFolder(session, raft)
@@ -146,7 +155,9 @@ async function initialiseByToken(
     await saveConfig(options, config)
   })
   for (const warning of joinWarnings(draft, checked.offer)) session.logger.child('config').warn(warningLine(warning))
-  say(`to join the cluster of ${claims.peer}, start this peer with: ipfs-cluster-service daemon`)
+  say(node.notice)
+  for (const line of storageAdvice(draft, folder)) say(line)
+  say(`to join the cluster of ${claims.peer}, start this peer with: ${daemonCommand(folder)}`)
 }
 
 /** Returns the join token, if the peer is to join with one. */
@@ -208,7 +219,7 @@ function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): Kind
       `error choosing datastore: flag value must be set to 'leveldb', 'badger', 'badger3' or 'pebble', not "${datastore}"`,
     )
   }
-  if (ipfs !== 'kubo' && ipfs !== 'embedded') {
+  if (ipfs !== undefined && ipfs !== 'kubo' && ipfs !== 'embedded') {
     throw new UsageError(`error choosing IPFS: "${ipfs}": flag value must be set to 'kubo' or 'embedded'`)
   }
   if (source?.startsWith(TOKEN_PREFIX)) throw new UsageError('the argument is a join token. Fix: put --join before it')
@@ -266,7 +277,7 @@ async function rejectLostIdentity({ folder, force, env }: Session): Promise<void
 }
 
 interface Kinds {
-  ipfs: 'kubo' | 'embedded'
+  ipfs: NodeKind | undefined
   consensus: ConsensusName
 }
 
@@ -274,6 +285,7 @@ interface Kinds {
 const PEERS_KEY = { raft: 'init_peerset', crdt: 'trusted_peers' } as const
 
 interface Choices extends Kinds {
+  ipfs: NodeKind
   peers: readonly InitialPeer[]
   seeded: Seeded | undefined
   /** The secret that the user has typed. */
@@ -336,7 +348,8 @@ async function write(
   await savePeerstore(options, config, peers)
   const { id } = identity ?? (await loadIdentity({ folder, env, legacy: undefined, notice: say }))
   const machine = { ips: ownIps(), isContainer: isContainer(env) }
-  if (source === undefined) say(joinLine(id, config.cluster, join(folder, CONFIG_FILE), machine))
+  if (source !== undefined) return
+  for (const line of [...storageAdvice(config, folder), ...joinAdvice(id, config, folder, machine)]) say(line)
 }
 
 const save = (file: string, content: string, mode?: number) => onDisk(file, () => writeDurably(file, content, mode))

@@ -144,6 +144,7 @@ export class Inviter implements LocalInvitations, JoinListener {
       },
       members: others.slice(0, MEMBERS_MAX).flatMap((id) => peer.addressesOf(id).slice(0, ADDRESSES_MAX)),
       hasUsers: values.some(({ key, value }) => key === 'api.restapi.basic_auth_credentials' && value !== 'null'),
+      ipfs: values.some(({ key }) => key.startsWith('ipfs_connector.embedded.')) ? 'embedded' : 'kubo',
     }
   }
 

@@ -13,6 +13,8 @@ const offer = z.object({
   /** Addresses of other members, through which the peer can join if the inviting peer is down by then. */
   members: z.array(z.string()),
   hasUsers: z.boolean(),
+  /** The inviting peer's kind of IPFS node. Earlier releases send none, and a later one may send an unknown kind. */
+  ipfs: z.enum(['kubo', 'embedded']).optional().catch(undefined),
 })
 export type Offer = z.infer<typeof offer>
 
