@@ -74,11 +74,12 @@ test('the mirror example follows changes made by other clients', async () => {
   expect(await next()).toMatch(/^unpin at index \d+: 0 pins$/)
 })
 
-test('the README snippets match the examples', () => {
+// The example of the client is a whole program, which tests/e2e/test/client-add.test.ts runs.
+test('the README snippets of the server match the examples', () => {
   const readme = readFileSync(join(ROOT, 'packages/rest-api/README.md'), 'utf8')
-  const shown = [...readme.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = '']) => code.trim().split('\n'))
-  const sources = ['embed.ts', 'plugin.ts', 'client.ts']
-    .map((file) => readFileSync(join(FOLDER, file), 'utf8'))
-    .join('\n')
+  const shown = [...readme.slice(readme.indexOf('## The server')).matchAll(/```ts\n([\s\S]*?)```/g)].map(
+    ([, code = '']) => code.trim().split('\n'),
+  )
+  const sources = ['embed.ts', 'plugin.ts'].map((file) => readFileSync(join(FOLDER, file), 'utf8')).join('\n')
   for (const line of shown.flat().filter((text) => !text.includes('…'))) expect(sources).toContain(line.trim())
 })

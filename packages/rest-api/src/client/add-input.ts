@@ -1,0 +1,136 @@
+import type { AddOptions, AddSource } from '@cluster/interface'
+
+/** Text is encoded as UTF-8. */
+type Chunk = string | ArrayBuffer | ArrayBufferView
+
+/** The content of one file. Node's streams are async iterables. */
+export type AddContent = Chunk | Blob | ReadableStream<Chunk> | AsyncIterable<Chunk> | Iterable<Chunk>
+
+/** A file, directory or symlink. `{ path }` alone is a directory. A file without a path is unnamed, except a `File`. */
+export type AddEntry =
+  | AddSource
+  | { readonly type?: 'file'; readonly path?: string; readonly content: AddContent }
+  | { readonly path: string; readonly content?: never }
+  | Chunk
+  | Blob
+
+/** What `add` uploads. Each item of an iterable is an entry of its own. */
+export type AddInput = AddEntry | ReadableStream<AddEntry> | AsyncIterable<AddEntry> | Iterable<AddEntry>
+
+type Items = AsyncIterable<unknown> | Iterable<unknown>
+type Fields = Readonly<Record<PropertyKey, unknown>>
+
+// `instanceof` would fail for values from another frame or from a polyfill, so these test tags and methods.
+const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice('[object '.length, -1)
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null
+const hasMethod = (value: unknown, name: PropertyKey): boolean => isObject(value) && typeof value[name] === 'function'
+const isArrayBuffer = (value: unknown): value is ArrayBuffer => tagOf(value) === 'ArrayBuffer'
+const isChunk = (value: unknown): value is Chunk =>
+  typeof value === 'string' || ArrayBuffer.isView(value) || isArrayBuffer(value)
+const isBlob = (value: unknown): value is Blob & Partial<Record<'name' | 'webkitRelativePath', string>> =>
+  ['Blob', 'File'].includes(tagOf(value))
+const isWebStream = (value: unknown): value is ReadableStream<unknown> => hasMethod(value, 'getReader')
+const isIterable = (value: unknown): value is Items =>
+  hasMethod(value, Symbol.asyncIterator) || hasMethod(value, Symbol.iterator)
+
+const invalid = (what: string, fix: string) => new TypeError(`cannot add ${what}: ${fix}`)
+const typeText = (value: unknown): string => (value == null ? String(value) : `a value of type ${tagOf(value)}`)
+
+/** Not every browser can iterate over a ReadableStream. */
+async function* readAll(stream: ReadableStream<unknown>): AsyncIterable<unknown> {
+  const reader = stream.getReader()
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value
+  } finally {
+    // The stream's own error, if it has one, is already being thrown.
+    await reader.cancel().catch(() => undefined)
+  }
+}
+
+function itemsOf(value: unknown): Items | undefined {
+  if (isWebStream(value)) return readAll(value)
+  return isIterable(value) && !isChunk(value) ? value : undefined
+}
+
+async function* bytesOf(chunks: Items, name: string): AsyncIterable<Uint8Array> {
+  for await (const chunk of chunks) {
+    if (typeof chunk === 'string') yield new TextEncoder().encode(chunk)
+    else if (ArrayBuffer.isView(chunk)) yield new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength)
+    else if (isArrayBuffer(chunk)) yield new Uint8Array(chunk)
+    else throw invalid(name, `its content yields ${typeText(chunk)}. Yield bytes or strings`)
+  }
+}
+
+function fileOf(given: string | undefined, content: unknown): AddSource {
+  const path = given ?? ((isBlob(content) && (content.webkitRelativePath || content.name)) || '')
+  const name = path === '' ? 'an unnamed file' : JSON.stringify(path)
+  const chunks = isChunk(content) ? [content] : itemsOf(isBlob(content) ? content.stream() : content)
+  if (chunks === undefined)
+    throw invalid(
+      name,
+      `its content is ${typeText(content)}. Pass a string, bytes, a Blob, a stream or an iterable of bytes; for a directory, omit the key`,
+    )
+  if (isObject(content) && content.readableEnded === true)
+    throw invalid(name, 'its stream has already been read. Open a new one')
+  return { type: 'file', path, content: bytesOf(chunks, name) }
+}
+
+/** Without a `type`, the keys decide what an entry is, so a misspelt one must not pass. */
+function rejectUnknownKeys(entry: Fields, name: string): void {
+  for (const [key, value] of Object.entries(entry)) {
+    if (['type', 'path', 'content'].includes(key)) continue
+    if (key !== 'mode' && key !== 'mtime') throw invalid(name, `unknown key "${key}". Pass { path, content }`)
+    if (value !== undefined) throw invalid(name, `the cluster does not store "${key}". Omit it`)
+  }
+}
+
+function sourceOf(entry: unknown): AddSource {
+  if (isChunk(entry) || isBlob(entry)) return fileOf(undefined, entry)
+  if (!isObject(entry) || tagOf(entry) !== 'Object' || isIterable(entry))
+    throw invalid(typeText(entry), 'pass { path, content }, a string, bytes, a Blob or a File, or an iterable of those')
+  const { type, path, content, target } = entry
+  if (path !== undefined && typeof path !== 'string') throw invalid(`a path that is ${typeText(path)}`, 'pass a string')
+  const name = path ? JSON.stringify(path) : 'an entry without a path'
+  if (type === undefined) rejectUnknownKeys(entry, name)
+  if (type === 'file' || (type === undefined && 'content' in entry)) return fileOf(path, content)
+  if (type === undefined && path) return { type: 'directory', path }
+  if (path !== undefined && content === undefined) {
+    if (type === 'directory') return { type, path }
+    if (type === 'symlink' && typeof target === 'string') return { type, path, target }
+  }
+  throw invalid(name, "pass { path, content }, { path } for a directory, or { type: 'symlink', path, target }")
+}
+
+/**
+ * Returns a function that throws if a top-level directory continues after another entry. The peer has finished that
+ * directory by then, and would pin two parts of it.
+ */
+function splitDirectoryGuard(): (source: AddSource) => void {
+  const directories = new Set<string>()
+  let previous: string | undefined
+  return ({ type, path }) => {
+    const [top = '', below] = path.split('/').filter((part) => part !== '' && part !== '.')
+    if (type === 'directory' || below !== undefined) {
+      if (top !== previous && directories.has(top))
+        throw invalid(JSON.stringify(path), `it is apart from the other entries of "${top}". Sort by path, or set wrap`)
+      directories.add(top)
+    }
+    previous = top
+  }
+}
+
+/** Normalizes the input of `add` while it is uploaded. Throws TypeError at the first invalid entry or chunk. */
+export async function* sourcesOf(input: AddInput, { wrap }: Partial<AddOptions> = {}): AsyncIterable<AddSource> {
+  const byteStream = () => invalid('a bare stream of bytes', 'pass { path, content: stream }')
+  if (isObject(input) && 'readableObjectMode' in input && !input.readableObjectMode) throw byteStream()
+  const isStream = isWebStream(input) || hasMethod(input, 'pipe')
+  const guard = splitDirectoryGuard()
+  for await (const entry of itemsOf(input) ?? [input]) {
+    // Each chunk would become a file of its own.
+    if (isStream && isChunk(entry)) throw byteStream()
+    const source = sourceOf(entry)
+    // Entries with a `type` may repeat a name on purpose, as in `ipfs-cluster-ctl add -r a/photos b/photos`.
+    if (!wrap && !(isObject(entry) && entry.type === source.type)) guard(source)
+    yield source
+  }
+}
