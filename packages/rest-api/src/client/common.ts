@@ -1,6 +1,8 @@
 /* Exports shared by the Node and browser entry points. */
+export { PinType } from '@cluster/interface'
 export type { WhoAmI } from '../contract/account-json.ts'
 export type { BulkPathChange } from '../contract/history-json.ts'
+export type { AddContent, AddEntry, AddInput } from './add-input.ts'
 export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'

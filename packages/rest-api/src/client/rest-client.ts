@@ -32,6 +32,7 @@ import { formatTypeFilter } from '../contract/pin-json.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
+import { type AddInput, sourcesOf } from './add-input.ts'
 import { type AdminCalls, adminCalls } from './admin-calls.ts'
 import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
@@ -143,11 +144,7 @@ export interface RestClient
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
-  add(
-    sources: AsyncIterable<AddSource> | Iterable<AddSource>,
-    add?: Partial<AddOptions>,
-    options?: CallOptions,
-  ): AsyncIterable<AddedOutput>
+  add(sources: AddInput, add?: Partial<AddOptions>, options?: CallOptions): AsyncIterable<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
   addCar(
     car: AsyncIterable<Uint8Array>,
@@ -304,7 +301,11 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
     add: (sources, add = {}, o) =>
       names(o).stream(add, (resolved) =>
-        exchange.added(addedOutput, { ...o, query: queryText(addOptionEntries(resolved)), ...multipart(sources) }),
+        exchange.added(addedOutput, {
+          ...o,
+          query: queryText(addOptionEntries(resolved)),
+          ...multipart(sourcesOf(sources, add)),
+        }),
       ),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
       names(o).stream(add, (resolved) =>
