@@ -45,6 +45,11 @@ export interface ClusterOverview {
   readonly replicas?: ReplicaHealth
   /** @deprecated Use `replicas.underReplicated`. */
   readonly scarcePins: number
+  /**
+   * How many bytes of new content fit at the default replication factors of the reporting peer. Missing if a peer's free
+   * space is unknown, and in earlier releases.
+   */
+  readonly usableBytes?: bigint
   readonly peers: readonly PeerOverview[]
 }
 

@@ -168,6 +168,14 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     expect((await api.invitations()).invitations).toMatchObject([{ state: 'revoked', uses: 2 }])
   })
 
+  it('shows the room for content that every peer stores, not the sum of the free space', async () => {
+    await open('')
+    const shown = await page.getByText(/^[\d.]+ GB more fits$/).textContent()
+    const { usableBytes, peers } = await api.overview()
+    expect(peers.map(({ freeBytes }) => freeBytes)).toContain(usableBytes)
+    expect(Number(shown?.split(' ')[0])).toBeCloseTo(Number(usableBytes) / 1e9, -1)
+  })
+
   it('charts storage, throughput and queue, and counts the completed pins of every peer', async () => {
     await open('')
     for (const name of ['Pin throughput', 'Queue length']) await page.getByRole('slider', { name }).waitFor()

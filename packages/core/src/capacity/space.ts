@@ -39,7 +39,7 @@ export async function measureSpace(
   return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
 }
 
-const min = (a: bigint, b: bigint): bigint => (a < b ? a : b)
+export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b)
 
 export const isFull = ({ free, reserve }: Space): boolean => free <= reserve
 

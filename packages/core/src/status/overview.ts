@@ -15,15 +15,18 @@ import {
 import { callAll, within } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import { measureSpace, type Space } from '../capacity/space.ts'
+import { usableBytesOf } from '../capacity/usable.ts'
 import { Cached } from '../common/cached.ts'
 import type { AdminStates, HostInfo } from '../peers/index.ts'
 import { decodePing, type OwnIdentity, peerStateOf } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 
 export interface OverviewDeps {
   readonly self: PeerId
   readonly version: string
+  readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
   readonly identity: OwnIdentity
   readonly state: Pick<StateReader, 'count'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
@@ -107,10 +110,12 @@ export class Overview {
       ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
       state: peerStateOf(this.#deps, peer),
     }))
+    const usableBytes = this.#usableBytes(peers)
     return {
       pins: state.count,
       ...(status?.replicas && { replicas: status.replicas }),
       scarcePins: status?.scarcePins ?? 0,
+      ...(usableBytes !== undefined && { usableBytes }),
       peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
     }
   }
@@ -120,6 +125,19 @@ export class Overview {
     const { self, peerSet, monitor } = this.#deps
     const alive = new Set(monitor.latest('ping').map(({ peer }) => peer))
     return alive.has(self) ? [...peerSet.storagePeers(), ...this.#absent()].filter((peer) => !alive.has(peer)) : []
+  }
+
+  #usableBytes(peers: readonly Required<PeerOverview>[]): bigint | undefined {
+    const { monitor, capacity, settings } = this.#deps
+    // A Go peer reports its free space only as a metric.
+    const published = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, weight]))
+    const spaces = peers.map(({ peer, state, error, ipfsError, freeBytes }) => ({
+      state,
+      isReachable: error === '' && ipfsError === '',
+      isFull: capacity.isFull(peer),
+      freeBytes: freeBytes ?? published.get(peer),
+    }))
+    return usableBytesOf(spaces, settings)
   }
 
   /** Without a membership, a peer that goes offline would just disappear. */

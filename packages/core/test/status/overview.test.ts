@@ -29,6 +29,15 @@ it('reports the state of each peer, including an unreachable one', async () => {
   expect(peers[0]?.usedBytes).toBeTypeOf('bigint')
 })
 
+it.each([
+  [-1, 1n],
+  [1, 3n],
+])('reports what still fits at the default replication factor %i', async (factor, disks) => {
+  world = await World.start(3, { replicationFactorMin: factor, replicationFactorMax: factor })
+  const { usableBytes, peers } = await world.first.cluster.overview()
+  expect(usableBytes).toBe(disks * (peers[0]?.freeBytes ?? -1n))
+})
+
 it('counts a failed pin as an error during its retries, until one succeeds', async () => {
   world = await World.start(1)
   const { cluster, ipfs } = world.first

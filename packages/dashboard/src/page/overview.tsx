@@ -128,7 +128,7 @@ const ReplicaStat = ({
 
 const Stats = ({ overview }: { overview: ClusterOverview }) => {
   const { inProgress, failed, oldest } = workOf(overview)
-  const { pins, replicas, peers } = overview
+  const { pins, replicas, peers, usableBytes } = overview
   const sum = (values: readonly (bigint | undefined)[]) =>
     values.reduce<bigint>((total, each) => total + (each ?? 0n), 0n)
   const used = peers.some(({ usedBytes }) => usedBytes !== undefined)
@@ -155,7 +155,7 @@ const Stats = ({ overview }: { overview: ClusterOverview }) => {
       <Stat
         name={t.storage}
         value={used ? bytes(sum(peers.map(({ usedBytes }) => usedBytes))) : '–'}
-        more={used ? t.storageDetail(bytes(sum(peers.map(({ freeBytes }) => freeBytes)))) : t.unknown}
+        more={usableBytes === undefined ? t.usableUnknown : t.usable(bytes(usableBytes))}
       />
     </dl>
   )

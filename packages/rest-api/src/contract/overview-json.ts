@@ -71,15 +71,17 @@ const decodePeer = (json: unknown): PeerOverview => {
 /** A summary of the cluster's health. */
 export const clusterOverview: Codec<ClusterOverview> = {
   name: 'Overview',
-  encode: ({ pins, replicas, scarcePins, peers }) =>
+  encode: ({ pins, replicas, scarcePins, usableBytes, peers }) =>
     `{"pins":${pins}${optionalField('replicas', replicas, replicaHealth.encode)}` +
-    `,"scarce_pins":${scarcePins},"peers":${jsonList(peers, encodePeer)}}`,
+    `,"scarce_pins":${scarcePins}${optionalField('usable_bytes', usableBytes, String)}` +
+    `,"peers":${jsonList(peers, encodePeer)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
       pins: asNumber(o.pins),
       ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
       scarcePins: asNumber(o.scarce_pins),
+      ...(o.usable_bytes !== undefined && { usableBytes: asBigInt(o.usable_bytes) }),
       peers: asList(o.peers).map(decodePeer),
     }
   },
