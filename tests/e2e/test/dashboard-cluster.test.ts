@@ -33,6 +33,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await press(button)
     return page.evaluate<string>('navigator.clipboard.readText()')
   }
+  const headings = () => page.locator('.panel h2').allTextContents()
   const expectAccessible = async () => expect(await violationsOn(page)).toEqual([])
   const add = async (peer: Peer, content: string, query = '') => {
     const body = new FormData()
@@ -164,6 +165,10 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await confirm('Close')
     await see('used 0 of 2')
     await press('Revoke')
+    await see('1 earlier invitation')
+    expect(await page.getByText(/^Revoked$/).isVisible()).toBe(false)
+    expect(await headings()).toEqual(['Peers', 'Connectivity', 'Invitations'])
+    await page.getByText('1 earlier invitation').click()
     await see(/^Revoked$/)
     expect((await api.invitations()).invitations).toMatchObject([{ state: 'revoked', uses: 2 }])
   })
@@ -186,6 +191,11 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
       const counts = (await api.metricHistory('pins_completed')).map(({ points }) => points.at(-1)?.[1] ?? 0)
       expect(counts.filter((count) => count > 0)).toHaveLength(3)
     })
+  })
+
+  it('shows alerts and recent changes on the first screen, before the charts', async () => {
+    expect((await headings()).slice(0, 4)).toEqual(['Peers', 'Alerts', 'Recent changes', 'Free space over time'])
+    expect((await page.getByRole('heading', { name: 'Recent changes' }).boundingBox())?.y).toBeLessThan(800)
   })
 
   it('keeps 100 peers readable, with chart values by pointer and keyboard, also on a phone', async () => {

@@ -206,11 +206,11 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
         }
       />
     </Panel>
-    <StorageChart peers={overview.peers} />
-    <ActivityCharts peers={overview.peers} />
     <div class="columns">
       <Alerts overview={overview} />
       <Changes />
     </div>
+    <StorageChart peers={overview.peers} />
+    <ActivityCharts peers={overview.peers} />
   </>
 )

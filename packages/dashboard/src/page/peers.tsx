@@ -65,13 +65,13 @@ export const PeersPage = ({ overview, self }: { overview: ClusterOverview; self:
           {t.add}
         </button>
       </div>
+      <Panel title={texts.overview.peers} more={field} class="peer-list">
+        {shown.length === 0 ? <Empty>{t.noMatch}</Empty> : <PeerTable overview={overview} shown={shown} />}
+      </Panel>
       <Panel title={texts.connectivity.title}>
         {graph === undefined ? <Pending error={error} /> : <PeerMap graph={graph} overview={overview} />}
       </Panel>
       {isCrdt(overview) || <Invitations overview={overview} isAdding={isAdding} />}
-      <Panel title={texts.overview.peers} more={field} class="peer-list">
-        {shown.length === 0 ? <Empty>{t.noMatch}</Empty> : <PeerTable overview={overview} shown={shown} />}
-      </Panel>
       {isAdding &&
         self &&
         (isCrdt(overview) ? <AddCrdtPeer self={self} onClose={close} /> : <Invite onClose={close} />)}
