@@ -373,6 +373,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await badgeOf('mine', 'warn', '2 of 3 pinned, 1 peer unreachable')
     await page.getByRole('link', { name: 'mine' }).click()
     await page.getByRole('link', { name: 'a file.txt' }).waitFor()
+    expect(await page.getByText('every peer pins it').count()).toBe(1)
   })
 
   it('raises no alarm for a peer in maintenance', async () => {

@@ -1,4 +1,13 @@
-import { type PeerExplanation, type PeerId, type PinsetCheck, STATUS_NAMES, TrackerStatus } from '@cluster/interface'
+import {
+  isEverywhere,
+  type PeerExplanation,
+  type PeerId,
+  type PinExplanation,
+  type PinsetCheck,
+  PinType,
+  STATUS_NAMES,
+  TrackerStatus,
+} from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Badge, Panel } from './components.tsx'
 import { ErrorMessage } from './error-message.tsx'
@@ -46,8 +55,11 @@ const Problem = (peer: PeerExplanation) => (
 )
 
 /** The status of a pin on each peer, problems first. */
-export const PinPeers = (props: { peers: readonly PeerExplanation[]; inMaintenance: ReadonlySet<PeerId> }) => {
+export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMaintenance: ReadonlySet<PeerId> }) => {
   const [showsAll, setShowsAll] = useState(false)
+  const { pin } = props
+  // Without allocations, the reason is a property of the pin, and the same for every peer.
+  const common = pin === undefined || pin.type === PinType.meta || isEverywhere(pin) ? props.peers[0] : undefined
   const rows = props.peers
     .map((peer) => {
       const isDown = peer.status === TrackerStatus.clusterError
@@ -63,6 +75,7 @@ export const PinPeers = (props: { peers: readonly PeerExplanation[]; inMaintenan
     )
   return (
     <>
+      {common && <p class="note">{t.allocation(common.allocation)}</p>}
       <ul class="holders">
         {(showsAll ? rows : rows.slice(0, MAX_LISTED)).map(({ peer, isExcused, level, name }) => (
           <li key={peer.peer} class="holder">
@@ -74,7 +87,7 @@ export const PinPeers = (props: { peers: readonly PeerExplanation[]; inMaintenan
             </Badge>
             <div>
               {isExcused ? peer.allocated && t.maintenance : <Problem {...peer} />}
-              <small>{t.allocation(peer.allocation)}</small>
+              {common === undefined && <small>{t.allocation(peer.allocation)}</small>}
             </div>
           </li>
         ))}

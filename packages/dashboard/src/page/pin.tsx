@@ -171,7 +171,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       {pin && !own && <p class="banner calm">{accountTexts.pin.onlyRequests}</p>}
       {verified?.cid === cid && <Verification checks={verified.checks} />}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
-        <PinPeers peers={peers} inMaintenance={inMaintenance} />
+        <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
       {summary.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
       <div class="columns">
