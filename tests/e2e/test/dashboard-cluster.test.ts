@@ -173,6 +173,13 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     expect((await api.invitations()).invitations).toMatchObject([{ state: 'revoked', uses: 2 }])
   })
 
+  it('names and finds the roles as `peers ls` does', async () => {
+    await open('peers?search=voter')
+    const roles = page.locator('.peer-list [data-label=Role] .badge')
+    await roles.first().waitFor()
+    expect(await roles.allTextContents()).toEqual(['Voter', 'Voter'])
+  })
+
   it('shows the room for content that every peer stores, not the sum of the free space', async () => {
     await open('')
     const shown = await page.getByText(/^[\d.]+ GB more fits$/).textContent()

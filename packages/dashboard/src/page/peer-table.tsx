@@ -103,7 +103,7 @@ export const PeerTable = ({
                 <td data-label={roleLabel}>
                   <RoleBadge {...peer} /> <StateBadge {...peer} />
                   {peer.status === undefined && quorum && (
-                    <small>{quorum.voters.includes(peer.peer) ? t.voter : t.roles['non-voter']}</small>
+                    <small>{t.roles[quorum.voters.includes(peer.peer) ? 'follower' : 'non-voter']}</small>
                   )}
                   {lag && <small>{lag}</small>}
                 </td>

@@ -38,7 +38,8 @@ const AddCrdtPeer = ({ self, onClose }: { self: PeerInfo; onClose: () => void })
 
 function matches(peer: PeerOverview, search: string): boolean {
   const isUnreachable = peer.error !== '' && !isOfflineForMaintenance(peer)
-  const words = [peer.peername, peer.peer, peer.state, peer.status?.role, peer.status?.sync?.state]
+  const role = peer.status && texts.peer.roles[peer.status.role]
+  const words = [peer.peername, peer.peer, peer.state, role, peer.status?.sync?.state]
   return [...words, isUnreachable ? texts.peer.unreachable : ''].join(' ').toLowerCase().includes(search.toLowerCase())
 }
 

@@ -431,7 +431,6 @@ export const texts = {
     offline: 'Offline',
     states: { draining: 'Draining', leaving: 'Leaving', maintenance: 'Maintenance', full: 'Full' },
     roleUnknown: 'Unknown',
-    voter: 'Voter',
     votersUp: (up: number, all: number) => `${up} of ${count(all, 'voter', 'voters')} up.`,
     writesSurvive: (n: number) => `Writes survive ${count(n, 'more voter failure', 'more voter failures')}.`,
     writesStopped: 'There is no leader, so the cluster accepts no writes.',
@@ -440,10 +439,11 @@ export const texts = {
     ipfsOnline: 'Online',
     ipfsUnreachable: 'Unreachable',
     free: (free: string, all: string) => `${free} of ${all} free`,
+    /** The words of `peers ls`. Raft's followers and candidates are voters; a follower is `ipfs-cluster-follow`. */
     roles: {
       leader: 'Leader',
-      follower: 'Follower',
-      candidate: 'Candidate',
+      follower: 'Voter',
+      candidate: 'Voter',
       'non-voter': 'Non-voter',
       outsider: 'Not a member',
       peer: 'Peer',
