@@ -29,7 +29,7 @@ const facts: StatusFacts = {
 }
 
 it('a status line shows cluster, role, leader, peers, lag and IPFS', () => {
-  expect(statusLine(facts)).toBe('READY; cluster abc; follower of A; 2 of 2 peers up; up to date; IPFS I')
+  expect(statusLine(facts)).toBe('READY; cluster abc; voter, led by A; 2 of 2 peers up; up to date; IPFS I')
 })
 
 it('a status line reports a split brain first, with a link to the docs', () => {
@@ -54,7 +54,7 @@ it('a status line names what is missing', () => {
     peers: [peer('A', 'no answer'), peer('B')],
   })
   expect(line).toBe(
-    'NOT READY; candidate, no leader; 1 of 2 peers up (not A); 2 log entries behind; IPFS fails: connection refused',
+    'NOT READY; voter, no leader; 1 of 2 peers up (not A); 2 log entries behind; IPFS fails: connection refused',
   )
 })
 

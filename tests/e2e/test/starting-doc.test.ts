@@ -50,7 +50,7 @@ it('the commands in starting.md work as documented', async () => {
       async () => {
         const { code, stdout } = await first.service(['status'])
         expect(code).toBe(0)
-        expect(stdout).toMatch(/; (leader|follower of)/)
+        expect(stdout).toMatch(/; (leader|voter, led by)/)
       },
     ],
     [

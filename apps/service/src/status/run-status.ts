@@ -89,7 +89,9 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
   const up = peers.filter(({ error }) => error === '').length
   const missing = peers.filter(({ error }) => error !== '').map(({ id }) => id)
   const behind = commitIndex - appliedIndex
-  const raftRole = leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`
+  // As in `peers ls`. A follower is what ipfs-cluster-follow runs.
+  const name = role === 'follower' || role === 'candidate' ? 'voter' : role
+  const raftRole = leader === undefined ? `${name}, no leader` : role === 'leader' ? name : `${name}, led by ${leader}`
   const raftProgress = behind === 0 ? 'up to date' : `${behind} log entries behind`
   return [
     ready ? 'READY' : 'NOT READY',
