@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { expectImage, PNG } from '../src/images.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 
@@ -144,6 +145,29 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     expect(readFileSync(await download.path())).toEqual(NOTES)
     await alice.confirm('Close')
     await alice.checkLayout()
+  })
+
+  it("previews and downloads an account's directory", async () => {
+    await alice.follow('Add')
+    await alice.press('Add more')
+    const files = [
+      { name: 'dot', buffer: PNG },
+      { name: 'read me', buffer: Buffer.from('a green dot') },
+    ]
+    await alice.page
+      .getByLabel('Choose files')
+      .setInputFiles(files.map((file) => ({ ...file, mimeType: 'text/plain' })))
+    await alice.follow('View pin')
+    for (const name of ['Download 2 files', 'Preview dot', 'Preview read me']) await alice.press(name)
+    await expectImage(alice.page, 'dot')
+    await alice.see('a green dot')
+    await alice.checkLayout()
+    const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('Download as tar')])
+    expect(readFileSync(await download.path()).includes(PNG)).toBe(true)
+    await alice.confirm('Close')
+    await alice.press('Remove 2 files')
+    await alice.confirm('Remove')
+    await alice.see('Removed 2 files')
   })
 
   it("separates the administrator's pin from the requests", async () => {

@@ -7,12 +7,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { expectImage, PNG } from '../src/images.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }
 const XSS = '<img src=x onerror=document.title=1>'
+const SVG = '<svg xmlns="http://www.w3.org/2000/svg" onload="document.title=1"><circle r="9"/></svg>'
 
 describe('the dashboard', NEEDS_CHROMIUM, () => {
   let cluster: TestCluster
@@ -205,6 +207,48 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
       await devtools.send('Input.dispatchDragEvent', { type, x: x + 5, y: y + 5, data })
     expect(await added()).toBe(chosen)
+  })
+
+  it('previews images and text, shows SVG as its source, and downloads a directory', async () => {
+    const body = new FormData()
+    const files = { 'dot #1': PNG, 'drawing.png': SVG, 'long.txt': 'line\n'.repeat(50_000), 'zeros.txt': '\0\0' }
+    for (const [name, content] of Object.entries(files)) body.append('file', new Blob([content]), `site/a/b c/${name}`)
+    const added = await fetch(`${peerAt(0).restUrl}/add?name=album`, { method: 'POST', headers: AUTH, body })
+    const album = JSON.parse((await added.text()).trimEnd().split('\n').at(-1) ?? '').cid
+    await open(`pins/${album}`)
+    for (const name of ['a', 'b c', ...Object.keys(files).map((file) => `Preview ${file}`)]) await press(name)
+    await expectImage(page, 'dot #1')
+    for (const text of [SVG, 'Showing the first 64 kB.', 'Only images and UTF-8 text have a preview.']) await see(text)
+    expect(await page.locator('.preview :is(svg, img)').count()).toBe(1)
+    expect(await page.locator('.preview pre').last().textContent()).toHaveLength(64_000)
+    expect(await violations()).toEqual([])
+    const archive = async (link: string) => {
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        page.getByRole('link', { name: link }).click(),
+      ])
+      return readFileSync(await download.path(), 'latin1')
+    }
+    const inner = await archive('Download as tar')
+    expect(inner).toContain(SVG)
+    expect(inner).not.toContain('b c/')
+    // On a phone, the main navigation is a bar at the bottom of the screen, which the path must not join.
+    await page.setViewportSize({ width: 390, height: 844 })
+    const path = page.getByRole('navigation', { name: 'Path' })
+    expect((await path.boundingBox())?.y).toBeLessThan((await page.locator('.files').boundingBox())?.y ?? 0)
+    await page.setViewportSize({ width: 1280, height: 900 })
+    await path.getByRole('button', { name: 'album' }).click()
+    expect(await archive('Download a as tar')).toContain('b c/drawing.png')
+    await api(`/pins/${album}`, 'DELETE')
+  })
+
+  it('offers nothing for a directory entry whose name would lead elsewhere', async () => {
+    const entry = await (await api(`/folder/ipfs/${cid}/a file.txt`)).json()
+    await page.route('**/folder/**', (route) => route.fulfill({ json: { ...(entry as object), name: '../../../id' } }))
+    await open(`pins/${cid}`)
+    await see('this name is not valid in a path')
+    expect(await page.locator('.files :is(a, button)').count()).toBe(0)
+    await page.unrouteAll({ behavior: 'wait' })
   })
 
   it('pins a CID and explains why it is stuck', async () => {

@@ -1,19 +1,17 @@
 import type { ContentEntry } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
+import { archiveUrl, fileUrl, ipfsPath, isPathSegment } from './content-path.ts'
 import { ErrorMessage } from './error-message.tsx'
-import { bytes } from './format.ts'
+import { bytes, short } from './format.ts'
 import { useOnce } from './once.ts'
-import { API, server } from './server.ts'
+import { Preview } from './preview.tsx'
+import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.content
 /** Maximum entries listed, since a directory may have a million files. */
 const MAX_LISTED = 500
-
-/** The URL for downloading a file from this peer. */
-export const fileUrl = (path: readonly string[]): string =>
-  new URL(`content/ipfs/${path.map(encodeURIComponent).join('/')}`, API).href
 
 /** The entries of a directory, or the file itself. */
 async function listingOf(path: string, signal: AbortSignal) {
@@ -25,24 +23,99 @@ async function listingOf(path: string, signal: AbortSignal) {
   return { entries, hasMore: false }
 }
 
-/** A file browser for a pin's content, with download links. */
+interface Place {
+  readonly path: readonly string[]
+  readonly onOpen: (path: readonly string[]) => void
+}
+
+const Breadcrumbs = ({ path, onOpen, root }: Place & { root: string }) => (
+  <nav class="breadcrumbs" aria-label={t.path}>
+    <ol>
+      {[root, ...path.slice(1)].map((name, i) => (
+        <li key={i}>
+          {i === path.length - 1 ? (
+            <b aria-current="location">{name}</b>
+          ) : (
+            <button type="button" class="link-like" onClick={() => onOpen(path.slice(0, i + 1))}>
+              {name}
+            </button>
+          )}
+        </li>
+      ))}
+    </ol>
+  </nav>
+)
+
+const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
+  const { name, size, isFolder } = entry
+  const [isPreviewed, setPreviewed] = useState(false)
+  const sizeText = <time>{bytes(size)}</time>
+  if (!path.every(isPathSegment))
+    return (
+      <li>
+        <Icon name="alert" />
+        <span>
+          {name} <small>{t.invalidName}</small>
+        </span>
+        {sizeText}
+      </li>
+    )
+  if (isFolder)
+    return (
+      <li>
+        <Icon name="folder" />
+        <button type="button" class="link-like" onClick={() => onOpen(path)}>
+          {name}
+        </button>
+        {sizeText}
+        <a class="plain" href={archiveUrl(path)} download="" aria-label={t.archiveOf(name)} title={t.archiveOf(name)}>
+          <Icon name="download" />
+        </a>
+      </li>
+    )
+  return (
+    <>
+      <li>
+        <Icon name="file" />
+        <a href={fileUrl(path)} download={name}>
+          {name}
+        </a>
+        {sizeText}
+        <button
+          type="button"
+          class="plain"
+          aria-label={t.preview(name)}
+          title={t.preview(name)}
+          aria-expanded={isPreviewed}
+          onClick={() => setPreviewed(!isPreviewed)}
+        >
+          <Icon name="eye" />
+        </button>
+      </li>
+      {isPreviewed && (
+        <li class="preview">
+          <Preview path={path} file={entry} />
+        </li>
+      )}
+    </>
+  )
+}
+
+/** A file browser for a pin's content, with previews and download links. */
 export const Content = ({ cid, name }: { cid: string; name: string }) => {
   const [path, setPath] = useState<readonly string[]>([cid])
-  const key = `/ipfs/${path.join('/')}`
+  const key = ipfsPath(path)
   const { value: listing, error } = useOnce((signal) => listingOf(key, signal), key)
   const isFile = listing?.entries.length === 1 && listing.entries[0]?.cid === cid
+  const download = listing !== undefined && !isFile && (
+    <a class="button" href={archiveUrl(path)} download="">
+      <Icon name="download" />
+      {t.archive}
+    </a>
+  )
   return (
-    <Panel
-      title={path.length === 1 ? t.title : path.slice(1).join(' / ')}
-      more={
-        path.length > 1 && (
-          <button type="button" class="button" onClick={() => setPath(path.slice(0, -1))}>
-            <Icon name="back" />
-            {t.up}
-          </button>
-        )
-      }
-    >
+    <Panel title={t.title} more={download}>
+      {path.length > 1 && <Breadcrumbs path={path} onOpen={setPath} root={name || short(cid)} />}
       {listing === undefined ? (
         error === undefined ? (
           <Empty>{texts.loading}</Empty>
@@ -51,25 +124,14 @@ export const Content = ({ cid, name }: { cid: string; name: string }) => {
         )
       ) : (
         <ul class="feed files">
-          {listing.entries.map((entry) => {
-            const own = isFile ? path : [...path, entry.name]
-            const shown = (isFile && name) || entry.name
-            return (
-              <li key={entry.name}>
-                <Icon name={entry.isFolder ? 'folder' : 'file'} />
-                {entry.isFolder ? (
-                  <button type="button" class="link-like" onClick={() => setPath(own)}>
-                    {shown}
-                  </button>
-                ) : (
-                  <a href={fileUrl(own)} download={shown}>
-                    {shown}
-                  </a>
-                )}
-                <time>{bytes(entry.size)}</time>
-              </li>
-            )
-          })}
+          {listing.entries.map((entry) => (
+            <Entry
+              key={entry.name}
+              entry={isFile && name ? { ...entry, name } : entry}
+              path={isFile ? path : [...path, entry.name]}
+              onOpen={setPath}
+            />
+          ))}
           {listing.entries.length === 0 && <li>{t.empty}</li>}
           {listing.hasMore && <li>{t.truncated(MAX_LISTED)}</li>}
         </ul>
