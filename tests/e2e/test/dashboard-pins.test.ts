@@ -240,6 +240,24 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     expect(await last.ctlOk('cat', cid)).toBe('exported')
   })
 
+  it('names the named pins that a CID is a version of, without accounts, and keeps them out of its own name', async () => {
+    const cid = await addText(first, '', 'home page', '&cid-version=1')
+    for (const name of ['website', 'mirror']) await first.ctlOk('pin', 'set', name, cid)
+    await open(`pins/${cid}`)
+    await see('A version of the named pins mirror, website')
+    await press('Edit')
+    expect(await page.getByRole('dialog').getByLabel('Name').inputValue()).toBe('')
+    await page.getByLabel('Replication factor').selectOption('Custom')
+    const [saved] = await Promise.all([page.waitForResponse(new RegExp(`/pins/${cid}\\?`)), press('Save')])
+    expect(saved.ok()).toBe(true)
+    expect(saved.url()).not.toMatch(/website|mirror/)
+    await unpin(first, cid)
+    await see('Only a named pin keeps this CID pinned.')
+    await expectAccessible()
+    await page.getByRole('link', { name: 'website' }).click()
+    await page.getByRole('button', { name: 'Remove website' }).waitFor()
+  })
+
   it('shows the attempts and the next retry of a failed pin', async () => {
     await open(`pins/${cidOf('lost')}`)
     await see(/\d+ attempts?, next retry in/)

@@ -28,6 +28,13 @@ export const pinTexts = {
     origins: "the pin's origins",
     recover: 'press Recover',
   },
+  named: {
+    versionOf: (names: number) => `A version of the named ${names === 1 ? 'pin' : 'pins'}`,
+    incomplete: (n: number) =>
+      `Only the first ${count(n, 'request', 'requests')} for this CID were searched for names.`,
+    failed: 'Cannot tell whether this is a version of a named pin.',
+    only: 'Only a named pin keeps this CID pinned. Follow its name to see or remove its versions.',
+  },
   verify: {
     run: 'Verify',
     title: 'Verification',

@@ -1,4 +1,5 @@
 import {
+  ADMIN_ACCOUNT,
   type ClusterOverview,
   millisOf,
   ownPinOf,
@@ -19,6 +20,7 @@ import { ActionButton, CopyButton } from './controls.tsx'
 import { FormDialog } from './form-dialog.tsx'
 import { ago, bytes, dateTime, short } from './format.ts'
 import { PinHistory } from './history.tsx'
+import { NamedPins, useNamedPins } from './named-pins.tsx'
 import { Pending } from './pending.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -85,6 +87,10 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   </dl>
 )
 
+/** Why a CID without an administrator's pin is pinned. The built-in account has only named pins. */
+const whyPinned = (pin: Pin): string =>
+  requestersOf(pin).every((account) => account === ADMIN_ACCOUNT) ? pinTexts.named.only : accountTexts.pin.onlyRequests
+
 const UnpinDialog = ({ pin, onClose }: { pin: Pin; onClose: () => void }) => {
   const accounts = requestersOf(pin).join(', ')
   return (
@@ -104,6 +110,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const request = (signal: AbortSignal) =>
     Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
   const { value, error, refresh } = usePolled(request, EXPLAIN_MS, cid)
+  const named = useNamedPins(value?.[0].pin)
   const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
   const [verified, setVerified] = useState<{ cid: string; checks: readonly PinsetCheck[] } | undefined>(undefined)
   const verify = async () => {
@@ -136,16 +143,17 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const inMaintenance = peersInMaintenance(overview)
   const summary = replicaStatusOf(status, inMaintenance)
   const own = pin && ownPinOf(withoutNamedPins(pin))
-  const name = pin?.name || short(cid, 14, 8)
+  const name = pin?.name || named.value?.names[0]?.name || ''
   return (
     <>
       {back}
       <div class="heading">
         <div class="what">
-          <h1>{name}</h1>
+          <h1>{name || short(cid, 14, 8)}</h1>
           <span class="mono">
             {cid} <CopyButton text={cid} name={t.copyCid} />
           </span>
+          <NamedPins {...named} />
         </div>
         <div class="actions">
           {pin && <ActionButton run={() => recover([cid]).then(refresh)}>{texts.pins.recover}</ActionButton>}
@@ -168,12 +176,12 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
-      {pin && !own && <p class="banner calm">{accountTexts.pin.onlyRequests}</p>}
+      {pin && !own && <p class="banner calm">{whyPinned(pin)}</p>}
       {verified?.cid === cid && <Verification checks={verified.checks} />}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
-      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
+      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} />}
       <div class="columns">
         {pin && (
           <Panel title={t.options}>

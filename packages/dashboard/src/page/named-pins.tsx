@@ -1,0 +1,50 @@
+import { ADMIN_ACCOUNT, type Pin, type PinRequest, requestersOf } from '@cluster/interface'
+import { Fragment } from 'preact'
+import { ErrorMessage } from './error-message.tsx'
+import { pinTexts } from './pin-texts.ts'
+import { type Polled, usePolled } from './poll.ts'
+import { to } from './route.ts'
+import { isUnreachable, server } from './server.ts'
+
+const t = pinTexts.named
+const POLL_MS = 10_000
+/** The largest page of requests. */
+const REQUESTS_MAX = 1_000
+
+interface Names {
+  readonly names: readonly Pick<PinRequest, 'account' | 'name'>[]
+  readonly isComplete: boolean
+}
+
+/** The named pins that `pin` is a version of. They are in the requests for its CID, not in the pin. */
+export function useNamedPins(pin: Pin | undefined): Polled<Names> {
+  const requesters = pin === undefined ? [] : requestersOf(pin)
+  const request = async (signal: AbortSignal): Promise<Names> => {
+    if (pin === undefined || requesters.length === 0) return { names: [], isComplete: true }
+    const { requests, next } = await server.requests({ cids: [pin.cid], limit: REQUESTS_MAX }, { signal })
+    const versions = requests.filter(({ keep }) => keep !== undefined)
+    const byName = new Map(versions.map((version) => [`${version.account}/${version.name}`, version]))
+    return { names: [...byName.values()], isComplete: next === undefined }
+  }
+  return usePolled(request, POLL_MS, [pin?.cid, ...requesters].join())
+}
+
+/** Links to all versions of each name. */
+export const NamedPins = ({ value, error }: Polled<Names>) => {
+  if (value === undefined)
+    return error === undefined || isUnreachable.value ? null : <ErrorMessage summary={t.failed} error={error} />
+  if (value.names.length === 0 && value.isComplete) return null
+  return (
+    <p>
+      {value.names.length > 0 && `${t.versionOf(value.names.length)} `}
+      {value.names.map(({ account, name }, i) => (
+        <Fragment key={`${account}/${name}`}>
+          {i > 0 && ', '}
+          <a href={to(['accounts', account], { search: name })}>{name}</a>
+          {account !== ADMIN_ACCOUNT && ` (${account})`}
+        </Fragment>
+      ))}{' '}
+      {value.isComplete || <small>{t.incomplete(REQUESTS_MAX)}</small>}
+    </p>
+  )
+}
