@@ -17,6 +17,8 @@ test.each<[Partial<PinValues>, object]>([
   [{ replication: 'all' }, { replicationFactorMin: -1, replicationFactorMax: -1 }],
   [{ expires: '' }, { expireAt: undefined }],
   [{ expires: '2099-01-02T03:04' }, { expireAt: nanosOf(new Date(2099, 0, 2, 3, 4).getTime()) }],
+  [{ expires: '2099-01-02' }, { expireAt: nanosOf(new Date(2099, 0, 2).getTime()) }],
+  [{ expires: 'T03:04' }, { expireAt: undefined }],
   [{ origins: '' }, { origins: [] }],
   [{ metadata: [['', '']] }, { metadata: {} }],
 ])('the edit %j changes nothing else', (edit, changed) => {

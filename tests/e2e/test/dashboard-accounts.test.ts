@@ -108,7 +108,8 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
   it('shows a new token once, with a command whose URL accepts it', async () => {
     await admin.press('Create token')
     await admin.type('Label', 'laptop')
-    await admin.page.getByLabel('Expires').fill('2099-01-02T03:04')
+    await admin.page.getByLabel('Expires').fill('2099-01-02')
+    await admin.page.getByLabel('Time (optional)').fill('03:04')
     await admin.confirm('Create token')
     const command = await admin.page.getByText(/^ipfs pin remote service add alice http/).textContent()
     const [url, secret = ''] = String(command).split(' ').slice(-2)

@@ -190,7 +190,7 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await type('Pin name', 'site')
     await page.getByLabel('Replication factor').selectOption('Custom')
     await type('Maximum', '2')
-    await page.getByLabel('Expires').fill('2099-01-02T03:04')
+    await page.getByLabel('Expires').fill('2099-01-02')
     await type('Metadata key 1', 'team')
     await page.keyboard.press('Tab')
     await page.keyboard.type('web=1')
@@ -199,7 +199,11 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await upload('site')
     await see(/^Pinned$/)
     expect(await json('/allocations?name=site')).toMatchObject({
-      ...{ cid: expect.stringMatching(/^Qm/), expire_at: expect.stringMatching(/^2099/), metadata: { team: 'web=1' } },
+      ...{
+        cid: expect.stringMatching(/^Qm/),
+        expire_at: new Date(2099, 0, 2).toISOString().replace('.000', ''),
+        metadata: { team: 'web=1' },
+      },
       ...{ replication_factor_min: 2, replication_factor_max: 2 },
     })
   })

@@ -3,14 +3,14 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
+import { parseLocalTime } from './local-time.ts'
 import { texts } from './texts.ts'
 
 /** Returns the trimmed text of a form field. */
 export const textIn = (entered: FormData, name: string): string => String(entered.get(name) ?? '').trim()
 
-/** Returns the time in a `datetime-local` field, if there is one. */
-export const timeIn = (entered: FormData, name: string): number | undefined =>
-  textIn(entered, name) === '' ? undefined : new Date(textIn(entered, name)).getTime()
+/** Returns the time in a `FormTimeField`, if there is one. */
+export const timeIn = (entered: FormData, name: string): number | undefined => parseLocalTime(textIn(entered, name))
 
 /** A form or a confirmation. It closes when `run` succeeds, and otherwise shows the error and keeps the input. */
 export const FormDialog = ({

@@ -3,6 +3,7 @@ import { Field } from './controls.tsx'
 import { pinTexts } from './pin-texts.ts'
 import type { PinValues } from './pin-values.ts'
 import { texts } from './texts.ts'
+import { TimeField } from './time-field.tsx'
 
 const t = texts.form
 
@@ -37,9 +38,12 @@ export const ReplicationAndExpiry = ({ values, onChange }: Props) => {
             </Field>
           ))}
       </div>
-      <Field name={t.expires} hint={t.expiresHint}>
-        <input type="datetime-local" value={values.expires} onInput={enter('expires')} />
-      </Field>
+      <TimeField
+        label={t.expires}
+        hint={t.expiresHint}
+        value={values.expires}
+        onChange={(expires) => onChange({ expires })}
+      />
     </>
   )
 }

@@ -1,4 +1,5 @@
 import { millisOf, nanosOf, type Pin, type PinOptions } from '@cluster/interface'
+import { formatLocalTime, parseLocalTime } from './local-time.ts'
 import { pinTexts } from './pin-texts.ts'
 
 /** The options of a pin as a form shows them. */
@@ -17,16 +18,12 @@ export const NO_VALUES: PinValues = {
   ...{ expires: '', metadata: [], origins: '' },
 }
 
-/** Formats a time for an input field: in the time zone of the browser, without an offset. */
-const localTime = (time: number): string =>
-  new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
-
 export const valuesOf = (pin: Pin): PinValues => ({
   name: pin.name,
   replication: pin.replicationFactorMin < 0 ? 'all' : 'some',
   min: String(Math.max(1, pin.replicationFactorMin)),
   max: String(Math.max(1, pin.replicationFactorMax)),
-  expires: pin.expireAt === undefined ? '' : localTime(millisOf(pin.expireAt)),
+  expires: pin.expireAt === undefined ? '' : formatLocalTime(millisOf(pin.expireAt)),
   metadata: Object.entries(pin.metadata),
   origins: pin.origins.join('\n'),
 })
@@ -54,13 +51,14 @@ export function optionsIn(values: PinValues, before?: Pin): Partial<PinOptions> 
   const shown = before && valuesOf(before)
   const keptIn = (...keys: (keyof PinValues)[]) =>
     keys.every((key) => values[key] === shown?.[key]) ? before : undefined
+  const expiry = parseLocalTime(expires)
   const factor = (text: string) => (replication === 'some' ? Number(text) : FACTORS[replication])
   return {
     ...(before && { mode: before.mode, shardSize: before.shardSize, userAllocations: before.allocations }),
     name: keptIn('name')?.name ?? name.trim(),
     replicationFactorMin: keptIn('replication', 'min')?.replicationFactorMin ?? factor(min),
     replicationFactorMax: keptIn('replication', 'max')?.replicationFactorMax ?? factor(max),
-    expireAt: keptIn('expires')?.expireAt ?? (expires === '' ? undefined : nanosOf(new Date(expires).getTime())),
+    expireAt: keptIn('expires')?.expireAt ?? (expiry === undefined ? undefined : nanosOf(expiry)),
     metadata: metadataIn(values.metadata),
     origins: keptIn('origins')?.origins ?? origins.split(/\s+/).filter(Boolean),
   }

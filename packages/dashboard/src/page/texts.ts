@@ -200,6 +200,8 @@ export const texts = {
     max: 'Maximum',
     expires: 'Expires',
     expiresHint: 'Leave empty if the pin should never expire',
+    time: 'Time (optional)',
+    timeHint: 'Default: the start of that day',
     more: 'Metadata and origins',
     metadata: 'Metadata',
     origins: 'Origins',

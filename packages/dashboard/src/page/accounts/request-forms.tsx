@@ -7,6 +7,7 @@ import { short } from '../format.ts'
 import { contentIn } from '../look-up.ts'
 import { notify } from '../notices.tsx'
 import { sentence, texts } from '../texts.ts'
+import { FormTimeField } from '../time-field.tsx'
 import { exceededText } from './quota.ts'
 import { accountTexts } from './texts.ts'
 
@@ -42,9 +43,7 @@ export const CreateRequest = ({
       <Field name={form.name}>
         <input name="name" autocomplete="off" />
       </Field>
-      <Field name={form.expires} hint={form.expiresHint}>
-        <input type="datetime-local" name="expires" />
-      </Field>
+      <FormTimeField name="expires" label={form.expires} hint={form.expiresHint} />
     </FormDialog>
   )
 }

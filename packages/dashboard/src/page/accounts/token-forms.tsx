@@ -5,6 +5,7 @@ import { FormDialog, textIn, timeIn } from '../form-dialog.tsx'
 import { useOnce } from '../once.ts'
 import { server } from '../server.ts'
 import { texts } from '../texts.ts'
+import { FormTimeField } from '../time-field.tsx'
 import { serviceUrlOf } from './service-url.ts'
 import { accountTexts } from './texts.ts'
 
@@ -35,9 +36,7 @@ export const CreateToken = (props: {
           </label>
         ))}
       </fieldset>
-      <Field name={t.expires} hint={t.expiresHint}>
-        <input type="datetime-local" name="expires" />
-      </Field>
+      <FormTimeField name="expires" label={t.expires} hint={t.expiresHint} />
     </FormDialog>
   )
 }
