@@ -95,6 +95,7 @@ export const OVERVIEW: ClusterOverview = {
   pins: 2 ** 40,
   replicas: { underReplicated: 3, unavailable: 1 },
   scarcePins: 3,
+  usableBytes: 2n ** 60n + 1n,
   peers: [
     {
       ...{ peer: FAKE_PEER_ID, peername: 'a "name" <&>', version: '1.1.6', error: '', status: fakeReadyStatus },

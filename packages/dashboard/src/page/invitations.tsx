@@ -1,4 +1,4 @@
-import { type ClusterOverview, errorText, isLoopback, type NewInvitation } from '@cluster/interface'
+import { type ClusterOverview, errorText, type Invitation, isLoopback, type NewInvitation } from '@cluster/interface'
 import { createClient, RestError } from '@cluster/rest-api/client'
 import { useEffect, useState } from 'preact/hooks'
 import { Badge, Panel } from './components.tsx'
@@ -30,6 +30,7 @@ const t = {
   about: (by: string, used: number, uses: number) => `Created by ${by}, used ${used} of ${uses}`,
   usedBy: (names: string) => `Used by ${names}. Revoking does not take the cluster secret back.`,
   expires: (when: string) => `Expires ${when}`,
+  closed: (n: number) => count(n, 'earlier invitation', 'earlier invitations'),
   revoke: 'Revoke',
   failed: 'Cannot list the invitations.',
   incomplete: (peers: number) =>
@@ -110,29 +111,39 @@ export const Invitations = ({ overview, isAdding }: { overview: ClusterOverview;
     return <ErrorMessage class="banner" summary={t.failed} error={error} />
   if (value === undefined || value.invitations.length === 0) return null
   const nameOf = (peer: string) => peerNameIn(overview, peer)
+  const open = value.invitations.filter(({ state }) => state === 'open')
+  const closed = value.invitations.filter(({ state }) => state !== 'open')
+  const listOf = (invitations: readonly Invitation[]) => (
+    <ul class="feed alerts">
+      {invitations.toReversed().map(({ id, peer, state, expiresAt, uses, usedBy }) => (
+        <li key={id}>
+          <div>
+            <span>
+              <span class="mono">{id}</span> <Badge level={state === 'open' ? 'busy' : 'none'}>{t.states[state]}</Badge>
+            </span>
+            <small>
+              {t.about(nameOf(peer), usedBy.length, uses)}. {state === 'open' && `${t.expires(ago(expiresAt))}. `}
+              {usedBy.length > 0 && t.usedBy(usedBy.map(nameOf).join(', '))}
+            </small>
+          </div>
+          {state === 'open' && (
+            <ActionButton kind="danger" run={() => server.revokeInvitation(id).then(refresh)}>
+              {t.revoke}
+            </ActionButton>
+          )}
+        </li>
+      ))}
+    </ul>
+  )
   return (
     <Panel title={t.title}>
-      <ul class="feed alerts">
-        {value.invitations.toReversed().map(({ id, peer, state, expiresAt, uses, usedBy }) => (
-          <li key={id}>
-            <div>
-              <span>
-                <span class="mono">{id}</span>{' '}
-                <Badge level={state === 'open' ? 'busy' : 'none'}>{t.states[state]}</Badge>
-              </span>
-              <small>
-                {t.about(nameOf(peer), usedBy.length, uses)}. {state === 'open' && `${t.expires(ago(expiresAt))}. `}
-                {usedBy.length > 0 && t.usedBy(usedBy.map(nameOf).join(', '))}
-              </small>
-            </div>
-            {state === 'open' && (
-              <ActionButton kind="danger" run={() => server.revokeInvitation(id).then(refresh)}>
-                {t.revoke}
-              </ActionButton>
-            )}
-          </li>
-        ))}
-      </ul>
+      {open.length > 0 && listOf(open)}
+      {closed.length > 0 && (
+        <details class="earlier">
+          <summary>{t.closed(closed.length)}</summary>
+          {listOf(closed)}
+        </details>
+      )}
       {value.unreachable.length > 0 && <p class="note">{t.incomplete(value.unreachable.length)}</p>}
     </Panel>
   )

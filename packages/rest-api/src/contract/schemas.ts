@@ -380,6 +380,9 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     pins: count.meta({ description: 'number of pins in the pinset' }),
     replicas: latestCounts,
     scarce_pins: count.meta({ deprecated: true, description: 'use replicas.under_replicated' }),
+    usable_bytes: int64.optional().meta({
+      description: 'new content that fits at the default replication factors; absent if the free space is unknown',
+    }),
     peers: z.array(PeerOverview),
   }),
   PeerOverview,
