@@ -8,14 +8,13 @@ import {
   type GcKey,
   type GcProgress,
   type IpfsConnector,
-  type Monitor,
   type PeerId,
   type PeerSet,
   type Pin,
   type RepoGc,
 } from '@cluster/interface'
 import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
-import { decodePing, type OwnIdentity } from '../peers/index.ts'
+import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import type { PinService } from '../pins/index.ts'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -40,7 +39,7 @@ export interface GcDeps extends UploadsDeps {
   readonly needsRoot: (pin: Pin) => boolean
   readonly ipfs: IpfsConnector
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'version'>
-  readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly clock: Clock
 }
 
@@ -78,7 +77,7 @@ export async function* collectWithProgress(deps: GcDeps, options: AbortOptions):
   }
 }
 
-const nameOf = ({ monitor }: GcDeps, peer: PeerId): string => decodePing(monitor.latestOf('ping', peer)?.value).peerName
+const nameOf = ({ peerNames }: GcDeps, peer: PeerId): string => peerNames.nameOf(peer) ?? ''
 
 async function collectOn(deps: GcDeps, peer: PeerId, options: AbortOptions): Promise<RepoGc> {
   try {

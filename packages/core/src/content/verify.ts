@@ -6,7 +6,6 @@ import {
   errorText,
   type IpfsConnector,
   isClusterError,
-  type Monitor,
   type PeerId,
   type PeerSet,
   type PinFault,
@@ -23,7 +22,7 @@ import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import { catchUp, isLeaderless, type Reads } from '../common/consensus.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
-import { decodePing, type OwnIdentity } from '../peers/index.ts'
+import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -37,7 +36,7 @@ export interface VerifyDeps {
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
   readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
-  readonly monitor: Pick<Monitor, 'latestOf'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly random: Random
   readonly clock: Clock
 }
@@ -58,7 +57,7 @@ export async function* verifyAll(
   deps: VerifyDeps,
   { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
 ): AsyncIterable<readonly PinsetCheck[]> {
-  const { self, peerSet, remote, monitor, clock, state } = deps
+  const { self, peerSet, remote, peerNames, clock, state } = deps
   const { cid } = wanted
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
@@ -66,8 +65,7 @@ export async function* verifyAll(
     const why = isLeaderless(deps)
       ? 'it does not trust this peer, or is a Go peer, which does not support verification'
       : 'Go peers do not support verification'
-    const { peerName } = decodePing(monitor.latestOf('ping', peer)?.value)
-    return { ...emptyCheck(peer, peerName), error: isRefused ? why : errorText(err) }
+    return { ...emptyCheck(peer, peerNames.nameOf(peer) ?? ''), error: isRefused ? why : errorText(err) }
   }
   const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {

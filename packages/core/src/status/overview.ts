@@ -18,7 +18,7 @@ import { measureSpace, type Space } from '../capacity/space.ts'
 import { usableBytesOf } from '../capacity/usable.ts'
 import { Cached } from '../common/cached.ts'
 import type { AdminStates, HostInfo } from '../peers/index.ts'
-import { decodePing, type OwnIdentity, peerStateOf } from '../peers/index.ts'
+import { type OwnIdentity, type PeerNames, peerStateOf } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -28,6 +28,7 @@ export interface OverviewDeps {
   readonly version: string
   readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
   readonly identity: OwnIdentity
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly state: Pick<StateReader, 'count'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has' | 'list'>
@@ -153,10 +154,10 @@ export class Overview {
     return { ...this.#unreachable(peer, error), peername, version, ipfsError: ipfs.error }
   }
 
-  /** The overview of an unreachable peer. Its name comes from its last ping. */
+  /** The overview of an unreachable peer. */
   #unreachable(peer: PeerId, error: string): PeerOverview {
-    const { peerName } = decodePing(this.#deps.monitor.latestOf('ping', peer)?.value)
+    const peername = this.#deps.peerNames.nameOf(peer) ?? ''
     const nothing = { status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] }
-    return { peer, peername: peerName, version: '', error, ipfsError: '', ...nothing }
+    return { peer, peername, version: '', error, ipfsError: '', ...nothing }
   }
 }

@@ -25,7 +25,7 @@ import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import { isLeaderless, type Mode } from '../common/consensus.ts'
 import { now } from '../common/time.ts'
-import { decodePing } from '../peers/index.ts'
+import { decodePing, type PeerNames } from '../peers/index.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { streamWhileResponsive } from '../rpc/responsive.ts'
@@ -44,6 +44,7 @@ export interface StatusQueryDeps {
   readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly failureLog: FailureLog
   readonly slowPeers: SlowPeers
   readonly clock: Clock
@@ -255,7 +256,7 @@ const unreachable = (deps: StatusQueryDeps, peer: PeerId, cid: CidText, pin: Pin
  * ping.
  */
 function statusFor(
-  { monitor, clock }: StatusQueryDeps,
+  { monitor, peerNames, clock }: StatusQueryDeps,
   peer: PeerId,
   cid: CidText,
   pin: Pin | undefined,
@@ -270,7 +271,7 @@ function statusFor(
     origins: pin?.origins ?? [],
     created: pin?.timestamp,
     metadata: pin?.metadata ?? {},
-    peername: peerName,
+    peername: peerName || (peerNames.nameOf(peer) ?? ''),
     ipfsPeerId: ipfsId,
     ipfsPeerAddresses: ipfsAddresses,
     status,
