@@ -85,6 +85,9 @@ importers:
       '@cluster/cli':
         specifier: workspace:*
         version: link:../../packages/cli
+      '@cluster/dashboard':
+        specifier: workspace:*
+        version: link:../../packages/dashboard
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface
@@ -571,13 +574,13 @@ importers:
 
   packages/dashboard:
     dependencies:
+      '@cluster/interface':
+        specifier: workspace:*
+        version: link:../interface
       fastify:
         specifier: ^5.12.8
         version: 5.12.8
     devDependencies:
-      '@cluster/interface':
-        specifier: workspace:*
-        version: link:../interface
       '@cluster/rest-api':
         specifier: workspace:*
         version: link:../rest-api

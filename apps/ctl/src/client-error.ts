@@ -33,7 +33,16 @@ export class SilentExit extends Error {
 }
 
 /**
- * The exit codes of Go's ipfs-cluster-ctl (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus `unsafe`, which `peers
- * check` uses when a peer is not safe to stop or wipe.
+ * The exit codes of Go's ipfs-cluster-ctl (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
+ * `peers check` (`unsafe`) and of `health` (`warning`, `critical`).
  */
-export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, unsafe: 4, waitTimeout: 62 } as const
+export const EXIT = {
+  ok: 0,
+  client: 1,
+  api: 2,
+  unknownCommand: 3,
+  unsafe: 4,
+  warning: 4,
+  critical: 5,
+  waitTimeout: 62,
+} as const

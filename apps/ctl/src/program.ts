@@ -48,7 +48,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
     accounts: 'Manage accounts and their quotas',
     tokens: 'Manage the access tokens of accounts',
     requests: 'List and remove the pin requests of accounts',
-    health: 'Cluster monitoring information',
+    health: 'Say whether the cluster is healthy, and show monitoring information',
     ipfs: 'Manage IPFS daemon',
     log: 'Manage log levels',
     config: 'Configuration of the contacted peer',

@@ -14,6 +14,9 @@ export const bytes = (value: bigint | number): string => {
 
 export const number = (value: number): string => value.toLocaleString('en')
 
+export const count = (n: number, one: string, many: string): string =>
+  `${n.toLocaleString('en')} ${n === 1 ? one : many}`
+
 const SPANS = [
   [31_536_000, 'year'],
   [2_592_000, 'month'],

@@ -1,6 +1,6 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { expect, test } from 'vitest'
-import { findingsOf, quorumText } from '../src/page/findings.ts'
+import { findingsOf, quorumText } from '../src/health/findings.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview => ({
@@ -110,4 +110,18 @@ test('a crdt cluster needs no leader, and only a peer that has never been synced
   }
   const peers = [crdt('a', true, 'synced'), crdt('b', true, 'syncing'), crdt('c', false, 'waiting')]
   expect(titles(cluster(...peers))).toEqual(['c is not synced'])
+})
+
+test.each([
+  [['a', 'b'], ['a', 'b'], undefined, ['With 2 voters, one failure stops all writes']],
+  [['a', 'b', 'c'], ['a', 'b'], 5, ['With 2 voters, one failure stops all writes']],
+  [['a', 'b', 'c'], ['a', 'b', 'c'], 5, []],
+  [['a', 'b', 'c'], ['a'], 1, []],
+  [['a'], ['a'], 5, []],
+])('the peers %j with the voters %j and max_voters %s give the findings %j', (names, voters, maxVoters, expected) => {
+  const quorum = { voters, down: [], failureTolerance: 0, ...(maxVoters && { maxVoters }) }
+  const { status } = peer('a')
+  expect(titles(cluster(...names.map((name) => peer(name, { status: status && { ...status, quorum } }))))).toEqual(
+    expected,
+  )
 })

@@ -1,8 +1,8 @@
 import { TrackerStatus } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
+import { ago, bytes, short, span } from '../src/format.ts'
 import { dashboardsOf } from '../src/page/dashboards.ts'
 import { drainText, planText, removalText } from '../src/page/drain-text.ts'
-import { ago, bytes, short, span } from '../src/page/format.ts'
 import { linksOf } from '../src/page/links.ts'
 import { replicaStatusOf } from '../src/page/replica-status.ts'
 

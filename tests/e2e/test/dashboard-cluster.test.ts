@@ -274,6 +274,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await see(/^Synced$/)
     await press('Add a peer')
     await see('A crdt cluster has no invitations.')
+    await see('init --consensus crdt --ipfs embedded --custom-secret')
     await expectAccessible()
     await open(`peers/${peer.id}`, peer)
     await see('CRDT DAG')

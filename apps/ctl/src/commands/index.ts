@@ -71,6 +71,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'context:use': async () => (await import('./context.ts')).ContextUse,
   'context:rm': async () => (await import('./context.ts')).ContextRm,
   version: async () => (await import('./version.ts')).Version,
+  health: async () => (await import('./health/verdict.ts')).Health,
   'health:graph': async () => (await import('./health/graph.ts')).HealthGraph,
   'health:metrics': async () => (await import('./health/metrics.ts')).HealthMetrics,
   'health:alerts': async () => (await import('./health/alerts.ts')).HealthAlerts,

@@ -5,8 +5,8 @@ import {
   type PeerStatus,
   type QuorumStatus,
 } from '@cluster/interface'
-import { bytes, peerName, span } from './format.ts'
-import { texts } from './texts.ts'
+import { bytes, peerName, span } from '../format.ts'
+import { quorumTexts, findingTexts as t } from './texts.ts'
 
 /** Something that needs attention, and what to do about it. */
 export interface Finding {
@@ -23,10 +23,10 @@ const STUCK_MS = 3_600_000
 /** A peer with less than this fraction of its space free is nearly full. */
 const NEARLY_FULL = 0.05
 
+/** The fewest voters that keep a quorum when one fails. */
+const TOLERANT_VOTERS = 3
 /** More unreachable peers than this are reported as one finding. */
 const LISTED_MAX = 3
-
-const t = texts.finding
 
 export const workOf = ({ peers }: ClusterOverview) => {
   const sum = (of: (work: NonNullable<PeerOverview['work']>) => number) =>
@@ -56,7 +56,7 @@ export function quorumText(overview: Pick<ClusterOverview, 'peers'>): string | u
   const quorum = quorumOf(overview)
   if (quorum === undefined) return undefined
   const { voters, down, failureTolerance } = quorum
-  const { votersUp, writesStopped, writesSurvive } = texts.peer
+  const { votersUp, writesStopped, writesSurvive } = quorumTexts
   const writes = hasNoLeader(overview) ? writesStopped : writesSurvive(failureTolerance)
   return `${votersUp(voters.length - down.length, voters.length)} ${writes}`
 }
@@ -75,7 +75,7 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
   const voters = quorumOf(overview)?.voters.length ?? peers.length
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })
-  found.push(...ofUnreachable(overview))
+  found.push(...ofUnreachable(overview), ...(isLeaderless ? [] : ofVoters(overview)))
   for (const peer of peers) if (peer.error === '') found.push(...ofPeer(peer, peers, isLeaderless))
   const { underReplicated = 0, unavailable = 0 } = replicas ?? {}
   if (unavailable > 0)
@@ -102,6 +102,15 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
       ...{ path: ['pins'], query: { state: 'waiting' } },
     })
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
+}
+
+/** Voters that are down have findings of their own. A single peer, or a `max_voters` below three, is a choice. */
+function ofVoters(overview: ClusterOverview): readonly Finding[] {
+  const quorum = quorumOf(overview)
+  if (quorum === undefined || overview.peers.length === 1) return []
+  const { voters, maxVoters = TOLERANT_VOTERS } = quorum
+  if (voters.length >= TOLERANT_VOTERS || maxVoters < TOLERANT_VOTERS) return []
+  return [{ level: 'warn', title: t.fewVoters(voters.length), fix: t.fewVotersFix, path: ['peers'] }]
 }
 
 /** These are warnings: the findings about the leader and the replicas say whether harm has come of them. */

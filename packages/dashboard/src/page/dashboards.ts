@@ -1,5 +1,5 @@
 import type { PeerId, PeerOverview } from '@cluster/interface'
-import { peerName } from './format.ts'
+import { peerName } from '../format.ts'
 
 const isLocal = (url: URL): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)
 

@@ -1,5 +1,5 @@
 import { errorText } from '@cluster/interface'
-import { short, span } from './format.ts'
+import { short, span } from '../format.ts'
 import { sentence } from './texts.ts'
 
 const SUMMARY_MAX = 240

@@ -1,14 +1,14 @@
 import { type ClusterOverview, errorText, type Invitation, isLoopback, type NewInvitation } from '@cluster/interface'
 import { createClient, RestError } from '@cluster/rest-api/client'
 import { useEffect, useState } from 'preact/hooks'
+import { ago, count, dateTime, peerNameIn } from '../format.ts'
 import { Badge, Panel } from './components.tsx'
 import { ActionButton, Command, Dialog, Field } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
-import { ago, dateTime, peerNameIn } from './format.ts'
 import { usePolled } from './poll.ts'
 import { API, isUnreachable, server, withoutAuthPrompt } from './server.ts'
-import { count, texts } from './texts.ts'
+import { texts } from './texts.ts'
 import { viewer } from './viewer.ts'
 
 const t = {

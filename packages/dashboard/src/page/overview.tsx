@@ -1,11 +1,12 @@
 import type { ClusterOverview } from '@cluster/interface'
 import type { ComponentChildren } from 'preact'
+import { ago, bytes, number, short, span } from '../format.ts'
+import { type Finding, workOf } from '../health/findings.ts'
+import { verdictOf } from '../health/verdict.ts'
 import { Alerts } from './alerts.tsx'
 import { changes, timeOf } from './changes.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
-import { type Finding, findingsOf, workOf } from './findings.ts'
-import { ago, bytes, number, short, span } from './format.ts'
 import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
 import { to } from './route.ts'
@@ -16,43 +17,16 @@ const SHOWN_FINDINGS = 5
 const SHOWN_PEERS = 10
 const SHOWN_CHANGES = 10
 
-function healthyText(overview: ClusterOverview): string {
-  const { inProgress } = workOf(overview)
-  const online = overview.peers.filter(({ error }) => error === '').length
-  const inMaintenance = overview.peers.filter(({ state }) => state === 'maintenance').length
-  const text = inProgress > 0 ? t.busy(inProgress) : t.healthyDetail(online)
-  return inMaintenance === 0 ? text : `${text} ${t.inMaintenance(inMaintenance)}`
-}
+const ICONS = { ok: 'check', unknown: 'overview', warn: 'alert', bad: 'alert' } as const
 
 const Health = ({ overview }: { overview: ClusterOverview }) => {
-  const findings = findingsOf(overview, Date.now())
-  // Do not claim that the cluster is healthy before replicas have been counted, even if no problem has been found.
-  if (findings.length === 0 && overview.replicas === undefined)
-    return (
-      <section class="health unknown">
-        <Icon name="overview" />
-        <div>
-          <h2>{t.counting}</h2>
-          <p>{t.countingDetail}</p>
-        </div>
-      </section>
-    )
-  if (findings.length === 0)
-    return (
-      <section class="health ok">
-        <Icon name="check" />
-        <div>
-          <h2>{t.healthy}</h2>
-          <p>{healthyText(overview)}</p>
-        </div>
-      </section>
-    )
+  const { level, title, detail, findings } = verdictOf(overview, Date.now())
   return (
-    <section class={`health ${findings[0]?.level}`}>
-      <Icon name="alert" />
+    <section class={`health ${level}`}>
+      <Icon name={ICONS[level]} />
       <div>
-        <h2>{t.attention(findings.length)}</h2>
-        <FindingList findings={findings.slice(0, SHOWN_FINDINGS)} />
+        <h2>{title}</h2>
+        {findings.length === 0 ? <p>{detail}</p> : <FindingList findings={findings.slice(0, SHOWN_FINDINGS)} />}
         {findings.length > SHOWN_FINDINGS && (
           <details>
             <summary>{texts.finding.more(findings.length - SHOWN_FINDINGS)}</summary>

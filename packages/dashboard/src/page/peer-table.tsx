@@ -1,7 +1,7 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
+import { bytes, peerName } from '../format.ts'
+import { isCrdt, isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from '../health/findings.ts'
 import { Badge } from './components.tsx'
-import { isCrdt, isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from './findings.ts'
-import { bytes, peerName } from './format.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
 

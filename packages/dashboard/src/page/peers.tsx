@@ -1,8 +1,8 @@
 import { type ClusterOverview, isLoopback, type PeerInfo, type PeerOverview } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { isCrdt, isOfflineForMaintenance } from '../health/findings.ts'
 import { Empty, Icon, Panel } from './components.tsx'
 import { Command, Dialog } from './controls.tsx'
-import { isCrdt, isOfflineForMaintenance } from './findings.ts'
 import { Invitations, Invite } from './invitations.tsx'
 import { PeerMap } from './peer-map.tsx'
 import { PeerTable } from './peer-table.tsx'
@@ -16,6 +16,7 @@ import { texts } from './texts.ts'
 const t = texts.peers
 /** The graph is polled rarely, because building it makes every peer contact every other peer. */
 const GRAPH_MS = 20_000
+const SETTINGS_MS = 60_000
 /** A table with more peers than this gets a search field. */
 const UNSEARCHED_MAX = 10
 
@@ -23,18 +24,27 @@ const UNSEARCHED_MAX = 10
 const reachable = ({ addresses }: PeerInfo): string =>
   addresses.find((address) => !isLoopback(address)) ?? addresses[0] ?? '/ip4/…/tcp/9096/p2p/…'
 
-const AddCrdtPeer = ({ self, onClose }: { self: PeerInfo; onClose: () => void }) => (
-  <Dialog title={t.add} onClose={onClose}>
-    <p>{t.addCommand}</p>
-    <Command
-      text={`ipfs-cluster-service init --consensus crdt --custom-secret --peers ${reachable(self)}`}
-      copyName={t.copy}
-    />
-    <p>
-      {t.addSecret} {t.addCrdt}
-    </p>
-  </Dialog>
-)
+function AddCrdtPeer({ self, onClose }: { self: PeerInfo; onClose: () => void }) {
+  const { value: settings, error } = usePolled((signal) => server.peerConfig(self.id, { signal }), SETTINGS_MS)
+  // There is no invitation that could carry the kind of IPFS node.
+  const ipfs = settings?.some(({ key }) => key.startsWith('ipfs_connector.embedded.')) ? ' --ipfs embedded' : ''
+  return (
+    <Dialog title={t.add} onClose={onClose}>
+      <p>{t.addCommand}</p>
+      {settings === undefined && error === undefined ? (
+        <Pending error={error} />
+      ) : (
+        <Command
+          text={`ipfs-cluster-service init --consensus crdt${ipfs} --custom-secret --peers ${reachable(self)}`}
+          copyName={t.copy}
+        />
+      )}
+      <p>
+        {t.addSecret} {t.addCrdt}
+      </p>
+    </Dialog>
+  )
+}
 
 function matches(peer: PeerOverview, search: string): boolean {
   const isUnreachable = peer.error !== '' && !isOfflineForMaintenance(peer)

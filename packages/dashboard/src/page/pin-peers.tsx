@@ -9,9 +9,9 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { ago, bytes, number, peerName } from '../format.ts'
 import { Badge, Panel } from './components.tsx'
 import { ErrorMessage } from './error-message.tsx'
-import { ago, bytes, number, peerName } from './format.ts'
 import { pinTexts } from './pin-texts.ts'
 import { type Level, levelOf } from './replica-status.ts'
 import { to } from './route.ts'

@@ -1,6 +1,5 @@
 import { millisOf } from '@cluster/interface'
-import { dateTime } from './format.ts'
-import { count } from './texts.ts'
+import { count, dateTime } from '../format.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
 const expiry = (at: bigint | undefined) =>

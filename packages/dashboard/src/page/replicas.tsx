@@ -1,6 +1,6 @@
 import type { BlockedPins } from '@cluster/interface'
+import { short } from '../format.ts'
 import { Badge } from './components.tsx'
-import { short } from './format.ts'
 import type { ReplicaStatus } from './replica-status.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'

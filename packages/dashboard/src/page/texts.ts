@@ -1,7 +1,7 @@
 /** The user-facing strings, grouped by view, except those in accounts/texts.ts. They use the same terms as ipfs-cluster-ctl and the REST API. */
 
-export const count = (n: number, one: string, many: string): string =>
-  `${n.toLocaleString('en')} ${n === 1 ? one : many}`
+import { count } from '../format.ts'
+import { findingTexts } from '../health/texts.ts'
 
 /** Capitalizes a message from the API and ends it with a period. */
 export const sentence = (text: string): string =>
@@ -40,14 +40,6 @@ export const texts = {
   },
   overview: {
     title: 'Overview',
-    healthy: 'Cluster is healthy',
-    healthyDetail: (peers: number) =>
-      `${count(peers, 'peer is', 'peers are')} online, and every pin has enough replicas.`,
-    inMaintenance: (peers: number) => `${count(peers, 'peer is', 'peers are')} in maintenance.`,
-    counting: 'Counting replicas…',
-    countingDetail: 'This peer does not know yet whether every pin has enough replicas.',
-    busy: (replicas: number) => `${count(replicas, 'replica is', 'replicas are')} being pinned.`,
-    attention: (n: number) => count(n, 'issue needs attention', 'issues need attention'),
     pins: 'Pins',
     inProgress: 'In progress',
     inProgressNone: 'queue is empty',
@@ -380,40 +372,8 @@ export const texts = {
     loggedInAs: (user: string) => `Logged in as ${user}`,
   },
   finding: {
-    peerUnreachable: (name: string) => `${name} is unreachable`,
-    peersUnreachable: (n: number) => `${n} peers are unreachable`,
-    peersUnreachableFix: 'Check that these peers are running, and the network between them and this peer.',
+    ...findingTexts,
     more: (n: number) => `${n} more`,
-    peerUnreachableFix:
-      'Check that the peer is running and reachable. If it is permanently lost, remove it so that other peers take over its pins.',
-    crdtPeerUnreachableFix:
-      'Check that the peer is running and reachable. If it is permanently lost, `ipfs-cluster-ctl recover` moves its pins to other peers.',
-    notSynced: (name: string) => `${name} is not synced`,
-    waitingFix: 'The peer has heard from no trusted peer yet. Start one, and check `trusted_peers` and `cluster_name`.',
-    syncingFix: 'The peer is fetching the pinset. Until it has finished, it unpins nothing.',
-    noLeader: 'No leader: the cluster cannot accept writes',
-    noLeaderFix: (needed: number, all: number) =>
-      `A quorum of ${needed} of ${all} voters must be running and able to reach each other.`,
-    splitBrain: (name: string) => `The pinset of ${name} has diverged`,
-    splitBrainFix: 'The cluster has a split brain. See docs/operations/split-brain.md for how to merge the pinsets.',
-    notReady: (name: string) => `${name} is not ready`,
-    notReadyFix: 'The peer should catch up automatically. If this persists, its logs show what it is waiting for.',
-    ipfs: (name: string) => `IPFS on ${name} is unreachable`,
-    ipfsFix: 'Start the IPFS daemon. Pinning resumes automatically.',
-    underReplicated: (n: number) => `${count(n, 'pin is', 'pins are')} under-replicated`,
-    underReplicatedFix:
-      'The cluster repairs these pins when it can. If this persists, start the missing peers or add a peer.',
-    unavailable: (n: number) => `${count(n, 'pin is', 'pins are')} unavailable`,
-    unavailableFix:
-      'No reachable peer holds the content. If the content is still being fetched, wait. Otherwise start a peer that had the content, or add the content again.',
-    failed: (n: number) => `${count(n, 'replica', 'replicas')} failed to pin`,
-    failedFix: 'Failed pins are retried automatically. Open a pin to see its error.',
-    pending: (age: string) => `A pin has been pending for ${age}`,
-    pendingFix:
-      'The content of the pin may not be available on the network. Open the pin to see what it is waiting for.',
-    full: (name: string) => `${name} is full`,
-    space: (name: string, free: string) => `${name} has only ${free} free`,
-    spaceFix: 'Add disk space or a peer, or unpin content and run garbage collection. A full peer gets no new pins.',
     show: 'Show',
   },
   alert: {
@@ -443,9 +403,6 @@ export const texts = {
     offline: 'Offline',
     states: { draining: 'Draining', leaving: 'Leaving', maintenance: 'Maintenance', full: 'Full' },
     roleUnknown: 'Unknown',
-    votersUp: (up: number, all: number) => `${up} of ${count(all, 'voter', 'voters')} up.`,
-    writesSurvive: (n: number) => `Writes survive ${count(n, 'more voter failure', 'more voter failures')}.`,
-    writesStopped: 'There is no leader, so the cluster accepts no writes.',
     behind: (n: number) => count(n, 'entry behind', 'entries behind'),
     queueEmpty: 'Empty',
     ipfsOnline: 'Online',

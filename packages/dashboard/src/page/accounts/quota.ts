@@ -1,5 +1,5 @@
 import { type Account, QUOTA_NAMES, type Quota, type QuotaChange, type QuotaName } from '@cluster/interface'
-import { bytes } from '../format.ts'
+import { bytes } from '../../format.ts'
 import { accountTexts } from './texts.ts'
 
 const t = accountTexts.quota

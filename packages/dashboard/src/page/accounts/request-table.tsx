@@ -1,7 +1,7 @@
 import type { PinRequest, RequestStatus } from '@cluster/interface'
+import { ago, bytes, short } from '../../format.ts'
 import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'
-import { ago, bytes, short } from '../format.ts'
 import type { Level } from '../replica-status.ts'
 import { sentence, texts } from '../texts.ts'
 import { may } from '../viewer.ts'

@@ -1,4 +1,4 @@
-import { count } from '../texts.ts'
+import { count } from '../../format.ts'
 
 /** The user-facing strings about accounts. */
 

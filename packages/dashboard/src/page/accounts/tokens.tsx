@@ -1,7 +1,7 @@
 import type { AccessToken, NewAccessToken } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { ago } from '../../format.ts'
 import { Badge, Empty, Panel, TableHead } from '../components.tsx'
-import { ago } from '../format.ts'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { server } from '../server.ts'

@@ -1,5 +1,5 @@
 import { type Account, QUOTA_NAMES, type QuotaName } from '@cluster/interface'
-import { bytes, number } from '../format.ts'
+import { bytes, number } from '../../format.ts'
 import { accountTexts } from './texts.ts'
 
 const t = accountTexts.quota

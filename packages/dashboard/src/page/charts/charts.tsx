@@ -1,7 +1,7 @@
 import type { MetricHistory, PeerOverview } from '@cluster/interface'
+import { bytes, peerNameIn, span } from '../../format.ts'
 import { Empty, Panel } from '../components.tsx'
 import { fullIn } from '../forecast.ts'
-import { bytes, peerNameIn, span } from '../format.ts'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { server } from '../server.ts'

@@ -1,6 +1,6 @@
 import { type BackupTrailer, backupTrailerOf } from '@cluster/interface'
+import { bytes } from '../../format.ts'
 import { Panel } from '../components.tsx'
-import { bytes } from '../format.ts'
 import { saveFile } from '../save-file.ts'
 import { longRunningClient } from '../server.ts'
 import { Job } from './job.ts'

@@ -1,4 +1,4 @@
-import { count } from '../texts.ts'
+import { count } from '../../format.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
 const peers = (n: number) => count(n, 'peer', 'peers')

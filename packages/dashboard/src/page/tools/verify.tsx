@@ -1,7 +1,7 @@
 import type { ClusterOverview, PinsetCheck, ReplicaHealth } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { bytes, peerNameIn } from '../../format.ts'
 import { Panel } from '../components.tsx'
-import { bytes, peerNameIn } from '../format.ts'
 import { PinExamples } from '../replicas.tsx'
 import { longRunningClient } from '../server.ts'
 import { texts } from '../texts.ts'

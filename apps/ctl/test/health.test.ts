@@ -1,0 +1,47 @@
+import type { ClusterOverview, PeerOverview, ReplicaHealth } from '@cluster/interface'
+import { expect, it } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { OTHER, startCluster } from './server.ts'
+
+const INTACT = { underReplicated: 0, unavailable: 0 }
+const PEER: PeerOverview = {
+  ...{ peer: OTHER, peername: 'garage', version: '1', error: '', ipfsError: '', dashboards: [] },
+  ...{ status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined },
+}
+
+/** Runs `health` against a peer with this overview, for which a new count of the replicas gives `counted`. */
+async function health(changes: Partial<ClusterOverview>, counted: ReplicaHealth, ...flags: string[]) {
+  const { api, host } = await startCluster()
+  const overview: ClusterOverview = { pins: 1, scarcePins: 0, peers: [PEER], ...changes }
+  Object.assign(api, { overview: async () => overview, replicaHealth: async () => counted })
+  return runProgram(['--host', host, 'health', ...flags])
+}
+
+it('exits with 0 for a healthy cluster, and says what still fits', async () => {
+  expect(await health({ usableBytes: 9_400_000_000n }, INTACT)).toEqual({
+    code: 0,
+    stdout:
+      'Cluster is healthy. 1 peer is online, and every pin has enough replicas.\n' +
+      '9.4 GB more fit at the default replication.\n',
+    stderr: '',
+  })
+})
+
+it('exits with 4 for a warning, and escapes the name of its peer', async () => {
+  const { code, stdout } = await health({ peers: [{ ...PEER, peername: 'a\x1b[2J', error: 'refused' }] }, INTACT)
+  expect(code).toBe(4)
+  expect(stdout).toMatch(/^1 issue needs attention:\n {2}WARNING: a\S+ is unreachable\n {4}Check that/)
+  expect(stdout).not.toContain('\x1b')
+})
+
+it('counts the replicas again before it calls a cluster healthy', async () => {
+  const { code, stdout } = await health({ replicas: INTACT }, { underReplicated: 1, unavailable: 1 }, '--json')
+  expect(code).toBe(5)
+  expect(JSON.parse(stdout)).toEqual({
+    status: 'critical',
+    summary: '1 issue needs attention',
+    issues: [
+      { status: 'critical', summary: '1 pin is unavailable', fix: expect.stringContaining('No reachable peer') },
+    ],
+  })
+})
