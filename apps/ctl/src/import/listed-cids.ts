@@ -22,6 +22,8 @@ import { type Field, holdsCid, keyOf, passedOver, recordPins } from './record-pi
 const ROW_MAX = 64 * 1024
 const DELIMITERS = { '\t': 'tabs', ';': 'semicolons', ',': 'commas', '|': 'bars' } as const
 type Delimiter = keyof typeof DELIMITERS
+/** The headers of `pin ls --table` and `status --table`. Their rows lack most options, and abbreviate the others. */
+const OWN_TABLE = /^CID +NAME +(?:SIZE +ADDED|(?:PINNED +)?STATUS) +PEERS$/
 const IN_COMMENT = 'not pinned, because it is in a comment: remove the # or the CID'
 /** The line below the titles in Markdown, and in the tables that PowerShell and databases print. */
 const RULE = /^(?=.*--)[\s|:+-]+$/
@@ -71,6 +73,10 @@ export function listedCids(
   layout: Layout,
 ): AsyncGenerator<Read<Pin>> {
   const lines = start.split(/\r\n?|\n/).map((line) => plain(line).replaceAll(/^ +| +$/g, ''))
+  if (lines.some((line) => OWN_TABLE.test(line)))
+    throw new Error(
+      'the input is the output of --table, which lacks the options of the pins: save "pin ls --json" instead',
+    )
   const data = lines.filter((line) => !/^#\s/.test(line) && mentionsCid(line))
   // The last line of a full sample may be cut off.
   const cut = Buffer.byteLength(start) > SAMPLE / 2 ? lines.at(-1) : undefined
