@@ -28,6 +28,8 @@ export interface Named {
   readonly versions: readonly PinRequest[]
   /** The pins that got the name from `--name`, and are not among the versions. */
   readonly others: readonly CidText[]
+  /** The IDs of the requests behind `others`. Empty for an administrator, whose pins are no requests. */
+  readonly requestIds: readonly string[]
 }
 
 const CANDIDATES_MAX = 10
@@ -38,18 +40,18 @@ const SLASHES_MAX = 8
 
 export const quoted = (name: string): string => escapeForTerminal(JSON.stringify(name))
 
-/** The caller's requests with a name: the versions of the named pin, newest first, and the CIDs of some others. */
+/** The caller's requests with a name: the versions of the named pin, newest first, and the CIDs and IDs of some others. */
 export async function requestsNamed({ client, caller }: Connection, name: string) {
   // An administrator's search covers all accounts.
   const account = (await caller())?.account?.name ?? ADMIN_ACCOUNT
   const versions: PinRequest[] = []
-  const cids = new Set<CidText>()
+  const others: PinRequest[] = []
   for await (const request of allRequests(client, { name })) {
     if (request.account !== account) continue
     if (request.keep !== undefined) versions.push(request)
-    else if (cids.size < OTHERS_MAX) cids.add(request.cid)
+    else if (others.length < OTHERS_MAX) others.push(request)
   }
-  return { account, versions, cids }
+  return { account, versions, cids: new Set(others.map(({ cid }) => cid)), ids: others.map(({ id }) => id) }
 }
 
 /** The newest version that has not failed. Throws ClientError if there is none. */
@@ -64,13 +66,13 @@ async function lookUp(session: Connection, name: string): Promise<Named | undefi
     const lacksNamedPins = (err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED') || isUnknownRoute(err)
     if (!lacksNamedPins) throw err
   })
-  const { account = ADMIN_ACCOUNT, versions = [], cids = new Set<CidText>() } = found ?? {}
+  const { account = ADMIN_ACCOUNT, versions = [], cids = new Set<CidText>(), ids = [] } = found ?? {}
   // An account's pins are all requests, but an administrator's are in the pinset.
   if (account === ADMIN_ACCOUNT)
     for await (const pin of session.client.allocations(PinType.data | PinType.meta, { name, limit: OTHERS_MAX }))
       if (withoutNamedPins(pin).name === name) cids.add(pin.cid)
   for (const { cid } of versions) cids.delete(cid)
-  return versions.length + cids.size === 0 ? undefined : { name, versions, others: [...cids] }
+  return versions.length + cids.size === 0 ? undefined : { name, versions, others: [...cids], requestIds: ids }
 }
 
 /** Throws ClientError, with the candidates, unless the name stands for one named pin or one other pin. */

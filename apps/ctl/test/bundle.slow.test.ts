@@ -67,7 +67,7 @@ describe('the bundled program', () => {
     [['--version'], 0, `ipfs-cluster-ctl version ${pjson.version}\n`, ''],
     [['-d', '-v'], 0, `ipfs-cluster-ctl version ${pjson.version}\n`, ''],
     [['peers', 'remove'], 3, '', "No help topic for 'remove'\n"],
-    [['pin', 'ls', 'x'], 1, '', 'error parsing cid: invalid cid: cid too short\n'],
+    [['pin', 'ls', ''], 1, '', 'error parsing cid: invalid cid: cid too short\n'],
   ])('%o exits with %d', async (args, code, stdout, stderr) => {
     expect(await run(...args)).toEqual({ code, stdout, stderr })
   })

@@ -1,8 +1,11 @@
 import { execFileSync } from 'node:child_process'
+import { Readable } from 'node:stream'
 import { nanosOf, PinType, pinOf, withNamedPins } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
 import { describe, expect, it } from 'vitest'
 import { shellWord } from '../src/format/shell.ts'
+import { pinsIn, textOf } from '../src/import/file-pins.ts'
+import { Layout } from '../src/import/layout.ts'
 import { comparable } from '../src/import/requested-pins.ts'
 import { resolvePath } from '../src/pin-names.ts'
 import { checkSearch } from '../src/pin-search.ts'
@@ -60,6 +63,18 @@ describe('a name in place of a CID', () => {
     expect(api.pinset.size).toBe(2)
   })
 
+  it('keeps a host from the environment in that command', async () => {
+    const { host } = await setUp('site', '')
+    const { stderr } = await runProgram(['pin', 'rm', 'site'], { IPFS_CLUSTER_HOST: host })
+    expect(stderr).toContain(`ipfs-cluster-ctl --host ${host} pin rm ${A}`)
+  })
+
+  it.each(['pin add --rmin 2 site', 'pin add site/', `pin update ${B} site`])('is not lost to %s', async (line) => {
+    const { api, ctl } = await setUp('site', '')
+    expect(await ctl(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(`pin add --name site ${A}`) })
+    expect(api.pinset.get(A)?.name).toBe('site')
+  })
+
   it('leaves the error of a mistyped CID as it is', async () => {
     const { ctl } = await setUp('site', '')
     expect((await ctl(`status ${A.slice(0, -1)}`)).stderr).toBe(
@@ -79,6 +94,12 @@ describe.each(['pin ls', 'status'])('%s', (command) => {
       stderr: expect.stringContaining('--search tax'),
     })
     expect((await ctl(`${command} --search tax ${B}`)).code).toBe(1)
+  })
+
+  it('prints a table that `pin import` refuses, since it would take other columns for the name', async () => {
+    const { stdout } = await (await setUp('Tax return 2025', '')).ctl(`${command} --table`)
+    const read = async () => Array.fromAsync(pinsIn(textOf(Readable.from([Buffer.from(stdout)])), new Layout(() => {})))
+    await expect(read()).rejects.toThrow('save "pin ls --json" instead')
   })
 
   it('reads dates in local time, and leaves out the day of --before', async () => {

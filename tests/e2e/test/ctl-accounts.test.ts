@@ -169,3 +169,17 @@ it.each(['', '--account deployer '])('"%spin set" prints how to leave an upload 
   expect(await follow('pin rm blog')).toBe(1)
   expect(await ctl('pin ls')).not.toContain(cid)
 })
+
+it('no advice removes a pin that has another name, and a named pin is only changed by "pin set"', async () => {
+  const cid = await upload(admin, 'release', '--wait --name release-1.0')
+  expect((await admin.run('pin set stable release-1.0 --wait')).stderr).toBe(
+    'This CID is also pinned as "release-1.0", which --keep does not release.\n',
+  )
+  expect((await admin.run('pin rm stable')).stderr).not.toContain('pin rm')
+  for (const line of ['pin add stable', `pin update stable ${cid}`])
+    expect(await admin.run(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('pin set stable CID') })
+
+  // An account's `pin rm CID` would remove all its requests for the CID.
+  await admin(`--account deployer pin add --name scratch ${cid}`)
+  expect((await admin.run('--account deployer pin rm scratch')).stderr).toMatch(/ requests rm \S+\n$/)
+})

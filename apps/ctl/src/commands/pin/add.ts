@@ -1,12 +1,13 @@
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { pathArgument, pinOptionsArgument, readsList } from '../../arguments.ts'
+import { pinOptionsArgument, readsList } from '../../arguments.ts'
 import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
 import { allocationsArgument, PEER_HELP } from '../../peer-arguments.ts'
-import { resolveEach, resolveName } from '../../pin-names.ts'
+import { resolveEach } from '../../pin-names.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
+import { pathToPin } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinAdd extends BaseCommand {
@@ -55,7 +56,7 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
       const { pinList } = await import('../../pin-list.ts')
       return pinList(session, options, { isDryRun: flags['dry-run'] })
     }
-    const paths = await resolveEach(argv, async (text) => (await resolveName(session, text, pathArgument)).path)
+    const paths = await resolveEach(argv, (text) => pathToPin(session, text))
     await this.forEach(paths, async (path) => {
       if (flags['dry-run']) {
         const { client, out } = session

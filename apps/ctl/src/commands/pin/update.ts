@@ -1,10 +1,11 @@
 import { Args } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { expireArgument, pathArgument } from '../../arguments.ts'
+import { cidArgument, expireArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
-import { resolveCid, resolveName } from '../../pin-names.ts'
+import { resolveName } from '../../pin-names.ts'
 import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
+import { pathToPin, useSet } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinUpdate extends BaseCommand {
@@ -30,8 +31,11 @@ depth, the later expiry and the higher replication factors of the two pins.
     const { args, flags } = await this.parse(PinUpdate)
     const expireAt = expireArgument(flags['expire-in'], this.now())
     const session = await this.session(flags)
-    const pinUpdate = await resolveCid(session, args.from ?? '', 'parsing from Cid')
-    const { path } = await resolveName(session, args.to ?? '', pathArgument)
+    const parse = (text: string) => cidArgument(text, 'parsing from Cid')
+    const { path: cid, named } = await resolveName(session, args.from ?? '', parse, { isWhole: true })
+    if (named?.versions.length) throw useSet(named)
+    const pinUpdate = named?.others[0] ?? cid
+    const path = await pathToPin(session, args.to ?? '')
     if (flags.wait) await requireReadScope(session, '--wait')
     const pin = await session.client.pinPath(path, { pinUpdate, name: flags.name, expireAt })
     await printAfter(session, pin, {
