@@ -39,9 +39,9 @@ export function findPeer(text: string, known: readonly NamedPeer[], { isRemoval 
   const prefixed = peers.filter(({ id }) => id.startsWith(text))
   const matches = new Set([...named, ...(text.length >= PREFIX_MIN ? prefixed : [])])
   const [found] = matches
-  // A member whose name is unknown may have this name too, like a dead machine that was replaced under its hostname.
+  // A peer whose name is unknown may have this name too, like a dead machine that was replaced under its hostname.
   const isOnlyName = !prefixed.some((peer) => matches.has(peer))
-  const unnamed = isOnlyName ? peers.filter(({ peername, isRemoved }) => peername === undefined && !isRemoved) : []
+  const unnamed = isOnlyName ? peers.filter(({ peername }) => peername === undefined) : []
   const candidates = [...matches, ...unnamed]
   if (found !== undefined && candidates.length === 1) return found
   if (found !== undefined)

@@ -49,6 +49,9 @@ it('never takes a repeated removal for that of a successor with the same name', 
   const peers = [removed, peer(B, 'garage')]
   expect(() => findPeer('garage', peers, { isRemoval: true })).toThrow(`${A} ("garage", removed)`)
   expect(findPeer('garage', peers).id).toBe(B)
+  // The successor itself has never had a ping from the dead peer.
+  const unnamed = [{ ...removed, peername: undefined }, peer(B, 'garage')]
+  expect(() => findPeer('garage', unnamed, { isRemoval: true })).toThrow(`${A} (name unknown, removed)`)
 })
 
 it('escapes and bounds the candidates', () => {
