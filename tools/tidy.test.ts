@@ -12,7 +12,7 @@ const ROOT = join(import.meta.dirname, '..')
 const ADAPTERS = [
   /^apps\//,
   /^packages\/(testkit|runtime)\//,
-  /^packages\/dashboard\/src\/page\//,
+  /^packages\/dashboard\/src\/(page\/|format\.ts$)/,
   /^packages\/core\/src\/node\/start-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,

@@ -9,11 +9,14 @@ const PEER: PeerOverview = {
   ...{ status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined },
 }
 
-/** Runs `health` against a peer with this overview, for which a new count of the replicas gives `counted`. */
-async function health(changes: Partial<ClusterOverview>, counted: ReplicaHealth, ...flags: string[]) {
+/** Runs `health` against a peer with this overview, for which a new count of the replicas gives `counted`, or fails. */
+async function health(changes: Partial<ClusterOverview>, counted: ReplicaHealth | undefined, ...flags: string[]) {
   const { api, host } = await startCluster()
   const overview: ClusterOverview = { pins: 1, scarcePins: 0, peers: [PEER], ...changes }
-  Object.assign(api, { overview: async () => overview, replicaHealth: async () => counted })
+  Object.assign(api, {
+    overview: async () => overview,
+    replicaHealth: async () => counted ?? Promise.reject(new Error('cannot count')),
+  })
   return runProgram(['--host', host, 'health', ...flags])
 }
 
@@ -44,4 +47,15 @@ it('counts the replicas again before it calls a cluster healthy', async () => {
       { status: 'critical', summary: '1 pin is unavailable', fix: expect.stringContaining('No reachable peer') },
     ],
   })
+})
+
+it('counts them again despite other issues, and in either direction', async () => {
+  const lost = { underReplicated: 1, unavailable: 1 }
+  expect((await health({ replicas: INTACT, peers: [{ ...PEER, error: 'refused' }] }, lost)).code).toBe(5)
+  expect((await health({ replicas: lost }, INTACT)).code).toBe(0)
+})
+
+it('reports the other issues if the count fails, but is never healthy then', async () => {
+  expect((await health({ peers: [{ ...PEER, error: 'refused' }] }, undefined)).code).toBe(4)
+  expect((await health({ replicas: INTACT }, undefined)).code).toBe(2)
 })

@@ -27,10 +27,12 @@ or pinsets have diverged. Exit codes 1 and 2 mean that the check itself failed.`
     const { client, out } = await this.session(flags)
     const { verdictOf } = await import('@cluster/dashboard/health')
     const overview = await requireRoute('gives no verdict', client.overview())
-    let verdict = verdictOf(overview, this.now())
-    // The overview has the peer's last periodic count, which is too old to vouch for a pin that has just been added.
-    if (verdict.findings.length === 0)
-      verdict = verdictOf({ ...overview, replicas: await client.replicaHealth() }, this.now())
+    // The overview has the peer's last periodic count, which is too old for a command that follows an `add`.
+    const replicas = await client.replicaHealth().catch((err: unknown) => {
+      // The count can fail because of an issue, such as a lost quorum. Without one, nothing has been observed.
+      if (verdictOf(overview, this.now()).findings.length === 0) throw err
+    })
+    const verdict = verdictOf({ ...overview, ...(replicas && { replicas }) }, this.now())
     const { usableBytes } = overview
     if (out.isJson) out.json(verdictJson(verdict, usableBytes))
     else out.line(verdictText(escapeStrings(verdict), usableBytes))
