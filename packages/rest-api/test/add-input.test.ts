@@ -67,11 +67,15 @@ test('an entry may come alone, or in an iterable or a stream', async () => {
     [{ path: 'a', content: '', mode: undefined, mtime: undefined }, file('a', '')],
     [{ type: 'file', path: 'a', content: 'text', size: 4 }, file('a', 'text')],
     [{ path: 'e' }, directory('e')],
+    [{ type: 'directory', path: 'e', content: [] }, directory('e')],
   ]
   for (const [entry, expected] of cases) expect(await upload(entry)).toEqual([expected])
   const entries = cases.map(([entry]) => entry)
-  for (const all of [entries, entries.values(), later(...entries)])
-    expect(await upload(all)).toEqual(cases.map(([, expected]) => expected))
+  const expected = cases.map(([, each]) => each)
+  expect(await upload(entries)).toEqual(expected)
+  // The first three are bare chunks, which only an array may have.
+  for (const all of [entries.slice(3).values(), later(...entries.slice(3))])
+    expect(await upload(all)).toEqual(expected.slice(3))
   for (const stream of [Readable.from([{ path: 'e' }]), ReadableStream.from([{ path: 'e' }])])
     expect(await upload(stream)).toEqual([directory('e')])
 })
@@ -86,7 +90,6 @@ test.each<[string, () => unknown]>([
   ['its content is a value of type Promise', () => ({ path: 'a', content: Promise.resolve('text') })],
   ['its content yields a value of type Number', () => ({ path: 'a', content: later<unknown>(bytes('x'), 1) })],
   ['"a": pass { path, content }', () => ({ type: 'folder', path: 'a' })],
-  ['"a": pass { path, content }', () => ({ type: 'directory', path: 'a', content: 'text' })],
   ['"a": pass { path, content }', () => ({ type: 'symlink', path: 'a' })],
   ['an entry without a path', () => ({})],
   ['a path that is a value of type Number', () => ({ path: 1, content: 'text' })],
@@ -96,17 +99,20 @@ test.each<[string, () => unknown]>([
 ])('throws "%s", also in the middle of an upload', async (message, entry) => {
   const upload = await uploader()
   await expect(upload(entry())).rejects.toThrow(message)
-  await expect(upload(later('first', entry()))).rejects.toThrow(TypeError)
+  await expect(upload(later({ content: 'first' }, entry()))).rejects.toThrow(TypeError)
 })
 
 test('a stream is never split into files, or uploaded as an empty file after it was read', async () => {
   const upload = await uploader()
   const empty = Readable.from([], { objectMode: false })
-  for (const stream of [new Blob(['text']).stream(), Readable.from([bytes('text')]), empty])
+  for (const stream of [new Blob(['text']).stream(), Readable.from([bytes('text')]), later(bytes('text')), empty])
     await expect(upload(stream)).rejects.toThrow('a bare stream of bytes: pass { path, content: stream }')
   const content = Readable.from([bytes('text')])
   await upload({ content })
   await expect(upload({ content })).rejects.toThrow('its stream has already been read')
+  const generated = { content: later(bytes('text')) }
+  await upload(generated)
+  await expect(upload(generated)).rejects.toThrow('a generator that has already been read')
 })
 
 test('a directory is never split in two, unless the entries have a type', async () => {

@@ -14,7 +14,7 @@ export type AddEntry =
   | Chunk
   | Blob
 
-/** What `add` uploads. Each item of an iterable is an entry of its own. */
+/** What `add` uploads. Each item of an iterable is an entry of its own; only an array may have bare chunks as items. */
 export type AddInput = AddEntry | ReadableStream<AddEntry> | AsyncIterable<AddEntry> | Iterable<AddEntry>
 
 type Items = AsyncIterable<unknown> | Iterable<unknown>
@@ -47,7 +47,14 @@ async function* readAll(stream: ReadableStream<unknown>): AsyncIterable<unknown>
   }
 }
 
+/** A generator that is read again is just empty, so a retry would succeed with an empty file. */
+const startedGenerators = new WeakSet<object>()
+
 function itemsOf(value: unknown): Items | undefined {
+  if (isObject(value) && ['Generator', 'AsyncGenerator'].includes(tagOf(value))) {
+    if (startedGenerators.has(value)) throw invalid('a generator that has already been read', 'create a new one')
+    startedGenerators.add(value)
+  }
   if (isWebStream(value)) return readAll(value)
   return isIterable(value) && !isChunk(value) ? value : undefined
 }
@@ -94,7 +101,7 @@ function sourceOf(entry: unknown): AddSource {
   if (type === undefined) rejectUnknownKeys(entry, name)
   if (type === 'file' || (type === undefined && 'content' in entry)) return fileOf(path, content)
   if (type === undefined && path) return { type: 'directory', path }
-  if (path !== undefined && content === undefined) {
+  if (path !== undefined) {
     if (type === 'directory') return { type, path }
     if (type === 'symlink' && typeof target === 'string') return { type, path, target }
   }
@@ -123,9 +130,10 @@ function splitDirectoryGuard(): (source: AddSource) => void {
 export async function* sourcesOf(input: AddInput, { wrap }: Partial<AddOptions> = {}): AsyncIterable<AddSource> {
   const byteStream = () => invalid('a bare stream of bytes', 'pass { path, content: stream }')
   if (isObject(input) && 'readableObjectMode' in input && !input.readableObjectMode) throw byteStream()
-  const isStream = isWebStream(input) || hasMethod(input, 'pipe')
+  const items = itemsOf(input)
+  const isStream = items !== undefined && !Array.isArray(input)
   const guard = splitDirectoryGuard()
-  for await (const entry of itemsOf(input) ?? [input]) {
+  for await (const entry of items ?? [input]) {
     // Each chunk would become a file of its own.
     if (isStream && isChunk(entry)) throw byteStream()
     const source = sourceOf(entry)
