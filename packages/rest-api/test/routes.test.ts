@@ -195,6 +195,7 @@ describe('pin options', () => {
   test('expire-in is relative to now, and expire-at takes precedence', async () => {
     const now = 1_767_225_600_000n
     expect(await pinned('expire-in=1h0.5s')).toMatchObject({ expireAt: (now + 3_600_500n) * 1_000_000n })
+    expect(await pinned('expire-at=2035-01-02')).toMatchObject({ expireAt: 2_051_308_800n * 10n ** 9n })
     expect(await pinned('expire-in=1h&expire-at=2035-01-02T03:04:05Z')).toMatchObject({
       expireAt: BigInt(Date.parse('2035-01-02T03:04:05Z')) * 1_000_000n,
     })

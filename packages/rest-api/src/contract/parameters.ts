@@ -96,7 +96,7 @@ export const PIN_OPTIONS: readonly Parameter[] = [
   integer('replication-max', 'maximum replication factor; 0 for the cluster default, -1 for all peers'),
   integer('shard-size', 'shard size in bytes; only used when adding'),
   list('user-allocations', 'peers to prefer when allocating the pin: IDs, names or ID prefixes'),
-  string('expire-at', 'RFC 3339 time at which the pin is removed'),
+  time('expire-at', 'time at which the pin is removed'),
   string('expire-in', 'duration after which the pin is removed, such as 1h30m; at least 1s'),
   string('pin-update', 'CID of an existing pin whose options and allocations are copied'),
   list('origins', 'multiaddresses of IPFS peers that have the content; each must contain /p2p/ID'),

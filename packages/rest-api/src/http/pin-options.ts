@@ -7,7 +7,7 @@ import {
   type PinMode,
   type PinOptions,
   parseGoDuration,
-  parseTime,
+  parseTypedTime,
 } from '@cluster/interface'
 import { booleanIn } from './booleans.ts'
 import { parseCidText, parseOrigin } from './ids.ts'
@@ -37,7 +37,7 @@ const expireAtOf = (query: Query, clock: Clock): bigint | undefined => {
   const at = query.get('expire-at')
   if (at) {
     const time =
-      parseTime(at) ??
+      parseTypedTime(at, 'utc') ??
       fail(`expire-at cannot be parsed: ${goTimeError(at)}: expected a time such as 2030-12-31T23:59:59Z`)
     // Both Go's zero time and the Unix epoch mean that the pin never expires (docs/go/rest.md#json).
     return time === 'zero' || time === 0n ? undefined : time
