@@ -184,7 +184,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await open('')
     const shown = await page.getByText(/^[\d.]+ GB more fits$/).textContent()
     const { usableBytes, peers } = await api.overview()
-    expect(peers.map(({ freeBytes }) => freeBytes)).toContain(usableBytes)
+    for (const { freeBytes = 0n } of peers) expect(usableBytes).toBeLessThan(freeBytes)
     expect(Number(shown?.split(' ')[0])).toBeCloseTo(Number(usableBytes) / 1e9, -1)
   })
 

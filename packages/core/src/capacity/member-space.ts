@@ -50,6 +50,11 @@ export class MemberSpace {
     return this.#reports.get(peer)?.is_full === true && this.#isLive(peer)
   }
 
+  /** Undefined for a Go peer, and until a ping has followed the peer's first measurement. */
+  reserveOf(peer: PeerId): number | undefined {
+    return this.#reports.get(peer)?.reserve
+  }
+
   heldNote(peer: PeerId): string {
     return heldNote(this.#reports.get(peer)?.held)
   }
@@ -62,7 +67,7 @@ export class MemberSpace {
     return new Map(
       this.#latest('freespace').map(({ peer, weight }) => [
         peer,
-        Math.max(Number(weight) - (this.#reports.get(peer)?.reserve ?? 0), 0),
+        Math.max(Number(weight) - (this.reserveOf(peer) ?? 0), 0),
       ]),
     )
   }

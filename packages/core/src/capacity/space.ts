@@ -35,9 +35,11 @@ export async function measureSpace(
   const freeOnDisk = await freeBytes?.(options)
   const allowed = storageMax - used
   const free = min(freeOnDisk ?? allowed, allowed)
-  const byDefault = min((used + free) / DEFAULT_RESERVE_DIVISOR, DEFAULT_RESERVE_MAX)
+  const byDefault = defaultReserve(used + free)
   return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
 }
+
+export const defaultReserve = (capacity: bigint): bigint => min(capacity / DEFAULT_RESERVE_DIVISOR, DEFAULT_RESERVE_MAX)
 
 export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b)
 

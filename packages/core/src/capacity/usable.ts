@@ -7,7 +7,7 @@ export interface PeerSpace {
   readonly isReachable: boolean
   /** `state` does not tell this of a peer that is also draining or in maintenance. */
   readonly isFull: boolean
-  /** Undefined if the peer does not report it. */
+  /** Above the reserve, as last reported. Undefined if the peer has not reported it. */
   readonly freeBytes: bigint | undefined
 }
 
@@ -37,10 +37,10 @@ function fitting(free: readonly bigint[], replicas: number): bigint {
 export function usableBytesOf(peers: readonly PeerSpace[], factors: Factors): bigint | undefined {
   const { replicationFactorMin: min, replicationFactorMax: max } = factors
   const isEverywhere = min < 0
-  // A pin for all peers has no allocations, so it also goes to those that are draining.
+  // A pin for all peers has no allocations, so it also goes to those that are draining, or come back later.
   const takesPins = (state: PeerState) => state !== 'leaving' && (isEverywhere || state !== 'draining')
   const free = peers
-    .filter(({ state, isReachable }) => isReachable && takesPins(state))
+    .filter(({ state, isReachable }) => (isReachable || isEverywhere) && takesPins(state))
     .map(({ isFull, freeBytes }) => (isFull ? 0n : freeBytes))
   if (!free.every((bytes) => bytes !== undefined)) return undefined
   if (isEverywhere) return free.length === 0 ? 0n : free.reduce(lesser)

@@ -14,7 +14,7 @@ import {
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import { measureSpace, type Space } from '../capacity/space.ts'
+import { defaultReserve, measureSpace, min, type Space } from '../capacity/space.ts'
 import { usableBytesOf } from '../capacity/usable.ts'
 import { Cached } from '../common/cached.ts'
 import type { AdminStates, HostInfo } from '../peers/index.ts'
@@ -36,7 +36,7 @@ export interface OverviewDeps {
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
   readonly ipfs: IpfsConnector
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
-  readonly capacity: Pick<Capacity, 'own' | 'isFull'>
+  readonly capacity: Pick<Capacity, 'own' | 'isFull' | 'members'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly clock: Clock
 }
@@ -130,14 +130,18 @@ export class Overview {
 
   #usableBytes(peers: readonly Required<PeerOverview>[]): bigint | undefined {
     const { monitor, capacity, settings } = this.#deps
-    // A Go peer reports its free space only as a metric.
-    const published = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, weight]))
-    const spaces = peers.map(({ peer, state, error, ipfsError, freeBytes }) => ({
-      state,
-      isReachable: error === '' && ipfsError === '',
-      isFull: capacity.isFull(peer),
-      freeBytes: freeBytes ?? published.get(peer),
-    }))
+    const spaces = peers.map(({ peer, state, error, ipfsError, usedBytes, freeBytes }) => {
+      // A Go peer reports its free space only as a metric, and an unreachable peer has left its last one.
+      const free = freeBytes ?? monitor.latestOf('freespace', peer)?.weight
+      const byDefault = usedBytes === undefined ? 0n : defaultReserve(usedBytes + (free ?? 0n))
+      const reserve = BigInt(Math.ceil(capacity.members.reserveOf(peer) ?? Number(byDefault)))
+      return {
+        state,
+        isReachable: error === '' && ipfsError === '',
+        isFull: capacity.isFull(peer),
+        freeBytes: free === undefined ? undefined : free - min(free, reserve),
+      }
+    })
     return usableBytesOf(spaces, settings)
   }
 

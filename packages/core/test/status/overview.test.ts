@@ -32,10 +32,14 @@ it('reports the state of each peer, including an unreachable one', async () => {
 it.each([
   [-1, 1n],
   [1, 3n],
-])('reports what still fits at the default replication factor %i', async (factor, disks) => {
+])('reports what still fits above the reserves at the default replication factor %i', async (factor, disks) => {
   world = await World.start(3, { replicationFactorMin: factor, replicationFactorMax: factor })
-  const { usableBytes, peers } = await world.first.cluster.overview()
-  expect(usableBytes).toBe(disks * (peers[0]?.freeBytes ?? -1n))
+  const {
+    usableBytes,
+    peers: [{ usedBytes = 0n, freeBytes = 0n } = {}],
+  } = await world.first.cluster.overview()
+  const reserve = (usedBytes + freeBytes) / 20n
+  expect(usableBytes).toBe(disks * (freeBytes - reserve))
 })
 
 it('counts a failed pin as an error during its retries, until one succeeds', async () => {
