@@ -12,6 +12,14 @@ const ROUNDS = Number(process.env.READY_ROUNDS ?? 4)
 const LIMIT_MS = 2_000
 const WRITES_PER_SECOND = 200
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
+/** Real members have machines of their own, so these must not take the CPU from the peer that is being timed. */
+const MEMBER = { ...NO_IPFS, enter: ['nice', '-n', '10'] } as const
+
+/**
+ * The load that takes the same share of this machine as `WRITES_PER_SECOND` takes of the reference machine. A fixed rate
+ * would saturate a slow machine, and the times would then grow much faster than the limit.
+ */
+const rateFor = (slowdown: number): number => WRITES_PER_SECOND / slowdown
 
 /**
  * Checks that all times are within the limit. The limit is multiplied by this machine's slowdown relative to a
@@ -37,7 +45,7 @@ it(
     await cluster.startFixed()
     const [a, b, victim] = peers
     if (!a || !b || !victim) throw new Error('three peers')
-    const writer = new SteadyWriter(() => [a, b], 'steady', WRITES_PER_SECOND)
+    const writer = new SteadyWriter(() => [a, b], 'steady', rateFor(before))
     const times: number[] = []
     for (let round = 0; round < ROUNDS; round++) {
       await victim.kill()
@@ -60,11 +68,11 @@ it(
   async () => {
     const before = await slowness()
     await using cluster = await TestCluster.create()
-    const members = await cluster.addPeers(3, NO_IPFS)
+    const members = await cluster.addPeers(3, MEMBER)
     await cluster.startFixed()
     const [first] = members
     if (!first) throw new Error('three peers')
-    const writer = new SteadyWriter(() => members, 'joining', WRITES_PER_SECOND)
+    const writer = new SteadyWriter(() => members, 'joining', rateFor(before))
     const times: number[] = []
     for (let round = 0; round < ROUNDS; round++) {
       const joiner = await cluster.addPeer(NO_IPFS)
