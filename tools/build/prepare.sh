@@ -20,6 +20,9 @@ if [ ! -e programs ]; then
   unset npm_config_global
   npx --yes pnpm@12 install --frozen-lockfile --ignore-scripts
   PATH=$PWD/node_modules/.bin:$PATH
+  # glibc can lose the wakeup of one of several idle threads (https://sourceware.org/bugzilla/show_bug.cgi?id=25847).
+  # A server's next request repeats it, but a script that awaits one file operation at a time hangs.
+  export UV_THREADPOOL_SIZE=1
   for folder in packages/dashboard apps/ctl apps/service; do (cd $folder && node build.ts); done
   exec node tools/release/lay-out.ts programs
 fi
