@@ -69,6 +69,15 @@ it.each([
     await raft.propose(Uint8Array.of(1))`,
   ],
   [
+    'raft',
+    'no call that waits for a virtual clock',
+    `import { MemoryState, RaftNode } from '@cluster/raft'
+    const clock = { now: () => 0, monotonic: () => 0, schedule: () => ({ cancel() {} }) }
+    const raft = new RaftNode({ stateMachine: new MemoryState(0, (total) => total), clock }, { id: 'a' })
+    await raft.start()
+    void raft.nextTick()`,
+  ],
+  [
     'bitswap',
     'a fetch without peers',
     `import { Bitswap, cidOfKey } from '@cluster/bitswap'
@@ -83,7 +92,7 @@ it.each([
   ],
   [
     'core',
-    'a pin through a peer without `keepAlive`',
+    'no task of a peer without `keepAlive`',
     `import { createPeer } from '@cluster/core'
     import { pinOf } from '@cluster/interface'
     import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'

@@ -58,7 +58,7 @@ export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
   readonly network?: ClusterNetwork
   /** Where raft keeps its data, for a program that locks that directory itself. Default: `raft` in `folder`. */
   readonly raftFolder?: string | MemoryFolder
-  /** Whether the peer keeps the process alive until it has stopped. Default: true. */
+  /** Whether the peer keeps the process alive until it has stopped. If not, neither do its pending calls. Default: true. */
   readonly keepAlive?: boolean
 }
 

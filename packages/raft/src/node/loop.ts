@@ -118,7 +118,7 @@ export class Loop {
 
   stop(): Promise<void> {
     this.#end(new ClusterError('STOPPED', {}))
-    this.#shuttingDown ??= keepRunning(this.#shutDown())
+    this.#shuttingDown ??= this.#awaited(this.#shutDown())
     return this.#shuttingDown
   }
 
@@ -128,13 +128,13 @@ export class Loop {
     // Wake the loop only if it accepts proposals now. While proposals are being collected into a batch, the loop wakes
     // itself when the batch is due.
     if (this.#acceptsProposals) this.#wake()
-    return keepRunning(proposal)
+    return this.#awaited(proposal)
   }
 
   read(options: AbortOptions): Promise<void> {
     const read = this.#reads.read(options)
     this.#wake()
-    return keepRunning(read)
+    return this.#awaited(read)
   }
 
   announce(to?: NodeId): void {
@@ -142,21 +142,25 @@ export class Loop {
   }
 
   until(index: Index, options: AbortOptions): Promise<void> {
-    return keepRunning(this.#reads.until(index, options))
+    return this.#awaited(this.#reads.until(index, options))
   }
 
   freshen(): Promise<void> {
-    return keepRunning(this.#snapshots.freshen())
+    return this.#awaited(this.#snapshots.freshen())
   }
 
   transfer(to: NodeId | undefined): Promise<void> {
     const transfer = this.#transfers.add(to)
     this.#wake()
-    return keepRunning(transfer)
+    return this.#awaited(transfer)
   }
 
   nextTick(): Promise<void> {
-    return keepRunning(this.#ticks.next())
+    return this.#awaited(this.#ticks.next())
+  }
+
+  #awaited<T>(call: Promise<T>): Promise<T> {
+    return keepRunning(call, this.#deps.clock)
   }
 
   readonly log = (): RaftCore['log'] => this.#core.log
