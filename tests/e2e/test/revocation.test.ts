@@ -44,7 +44,10 @@ it('a token ends on every peer when it is revoked, and on a peer that has lost t
   const [first, second] = [await adminToken(), await adminToken()]
   await createClient({ host: two.restUrl, auth: { token: first.token } }).revokeToken(first.id)
   await createClient({ host: two.restUrl, auth: { token: second.token } }).removeAccount('ops')
-  await expect(adminOf(one).account('ops')).rejects.toMatchObject({ code: 'ACCOUNT_NOT_FOUND' })
+  // Reads are local, and only the peer that took a write has applied it when it responds.
+  await within(5_000, [one], () =>
+    expect(adminOf(one).account('ops')).rejects.toMatchObject({ code: 'ACCOUNT_NOT_FOUND' }),
+  )
 
   await Promise.all([one.kill(), two.kill()])
   const cutAt = performance.now()
