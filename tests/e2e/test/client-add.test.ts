@@ -42,7 +42,7 @@ it("the client uploads what ctl would, pins nothing after an invalid entry, and 
   // The invalid entry comes only after the peer has reported a complete file.
   const reported = Promise.withResolvers<void>()
   async function* broken() {
-    yield* ['complete', 'also complete']
+    yield* [{ content: 'complete' }, { content: 'also complete' }]
     await reported.promise
     yield { path: 'a', contents: text }
   }

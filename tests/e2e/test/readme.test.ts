@@ -59,10 +59,12 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
   async function machine(lab: Lab, address: string) {
-    const { enter } = (await lab.addHost(`${address}/24`)).namespace
+    const { namespace } = await lab.addHost(`${address}/24`)
+    // Entering a mount namespace resets the working directory.
+    const enter = [...namespace.enter, 'env', '-C', cwd] as const
     const HOME = join(folder, address)
     await mkdir(HOME)
-    const options = { cwd, enter, env: { ...env, HOME }, timeoutMs: 180_000 }
+    const options = { enter, env: { ...env, HOME }, timeoutMs: 180_000 }
     return {
       /** Runs commands in a new terminal, and returns their output. */
       async run(script: string): Promise<string> {
@@ -73,7 +75,7 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
       /** Runs commands of which the last keeps running, until they have printed `text`. Disposing presses Ctrl-C. */
       async start(script: string, text: string) {
         const [program, ...args] = [...enter, 'sh', '-ec', script]
-        const child = spawn(program, args, { cwd, env: { ...process.env, ...options.env }, detached: true })
+        const child = spawn(program, args, { env: { ...process.env, ...options.env }, detached: true })
         const closed = once(child, 'close')
         const printed = Promise.withResolvers<boolean>()
         let output = ''
