@@ -120,13 +120,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
     violates: ['bulk'],
-    seed: 1,
+    seed: 4,
     edits: [{ file: '../../runtime/src/backup.ts', right: 'trailer.sha256 === sum.beforeLastLine()', wrong: 'true' }],
   },
   'unpins-requested': {
     bug: "an administrator's unpin removes a CID that accounts request",
     violates: ['hold'],
-    seed: 37,
+    seed: 47,
     edits: [
       {
         file: '../../accounts/src/combine.ts',
