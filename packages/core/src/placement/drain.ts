@@ -3,13 +3,8 @@ import { catchUp } from '../common/consensus.ts'
 import { assertMember, NEVER_EXPIRES } from '../peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { MoveDeps } from './deps.ts'
-import {
-  assessDeparture,
-  type Departure,
-  type DepartureOptions,
-  settles,
-  verifiedSurvey,
-} from './reconciler/departure.ts'
+import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
+import { settles, verifiedSurvey } from './reconciler/departure-check.ts'
 import { polls } from './watch.ts'
 
 /**

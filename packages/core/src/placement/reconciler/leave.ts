@@ -1,7 +1,8 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import type { Survey } from '../../replicas/survey.ts'
 import type { PlacementDeps } from '../deps.ts'
-import { assessDeparture, settles, verifiedSurvey } from './departure.ts'
+import { assessDeparture } from './departure.ts'
+import { settles, verifiedSurvey } from './departure-check.ts'
 import { removalRefusal } from './obstacles.ts'
 
 /** Removes a peer from the peerset, regardless of the replicas it holds. Throws QUORUM_NEEDED. */
