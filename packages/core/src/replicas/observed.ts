@@ -1,5 +1,5 @@
 import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
-import type { Deviation } from '../tracker/deviations.ts'
+import { cannotStore, type Deviation } from '../tracker/deviations.ts'
 
 /**
  * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the
@@ -17,9 +17,10 @@ export interface ObservedPin {
 export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
 
 /** The replica states in which a peer certainly has no content of the pin that another peer could need. */
-const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed', 'no-space'])
+const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed'])
 
-export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
+export const mayHold = (state: ReplicaState | undefined): boolean =>
+  state !== undefined && !EMPTY.has(state) && !cannotStore(state)
 
 /**
  * Adjusts a pin's replicas for a cluster without a membership. An allocated peer that is offline has no report, but may

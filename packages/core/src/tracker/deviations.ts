@@ -13,11 +13,13 @@ import { pinnedHere } from './pinned-here.ts'
  * - `stalled`: like `fetching`, but no block has arrived for a while.
  * - `failed`: the content is not local and an attempt has failed, or IPFS has lost the pin.
  * - `no-space`: an attempt has failed because the content does not fit.
+ * - `read-only`: an attempt has failed because the disk of IPFS cannot be written.
+ * - `rejected`: this IPFS node refuses the content, for example because it cannot decode a block.
  * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not finished.
  * - `damaged`: like `repairing`, but a repair has failed.
  * - `retained`: allocated to other peers, but still pinned until they confirm their replicas.
  *
- * `failed`, `no-space` and `damaged` persist during retries.
+ * `failed`, `damaged` and the reasons of `cannotStore` persist during retries.
  */
 export const DEVIATIONS = [
   'unchecked',
@@ -28,8 +30,16 @@ export const DEVIATIONS = [
   'repairing',
   'damaged',
   'retained',
+  'read-only',
+  'rejected',
 ] as const
 export type Deviation = (typeof DEVIATIONS)[number]
+
+/** Why a peer cannot store a pin. Retrying on that peer does not help, so the reconciler chooses another one. */
+export type CannotStore = Extract<Deviation, 'no-space' | 'read-only' | 'rejected'>
+
+export const cannotStore = (state: string | undefined): state is CannotStore =>
+  state === 'no-space' || state === 'read-only' || state === 'rejected'
 
 const CHUNK = 1_000
 

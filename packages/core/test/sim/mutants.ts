@@ -97,7 +97,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'a pin that does not fit stays on the full peer',
     violates: ['convergence'],
     seed: 16,
-    edits: [{ file: 'placement/reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
+    edits: [
+      { file: 'placement/reconciler/plan.ts', right: "if (cannotStore(state)) return 'cannot-store'", wrong: '' },
+    ],
   },
   'trusts-cut-list': {
     bug: 'a mirror does not confirm its removals with the source',

@@ -1,5 +1,6 @@
 import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
 import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import { cannotStore } from '../../tracker/deviations.ts'
 
 /**
  * A peer's state for planning. `failed`: the peer has confirmed no replicas for the whole `repin_grace_period`.
@@ -77,7 +78,7 @@ function step(observed: ObservedPin, desired: Desired): Plan {
     if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
     // Keep a full peer in the allocations until its replacement has the content. Otherwise the full peer could be
     // chosen again, and the pin would bounce between full peers.
-    if ((reason === 'no-space' || reason === 'unsuitable') && !hasArrived) return false
+    if ((reason === 'cannot-store' || reason === 'unsuitable') && !hasArrived) return false
     // A peer that has failed, is full or has a corrupt replica keeps its allocation until another peer replaces it.
     if (reason !== undefined) return isCovered && staying.length >= max
     return !wanted.includes(peer) && hasArrived
@@ -109,7 +110,8 @@ function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionO
   if (disposition === 'draining' || disposition === 'leaving') return 'departing'
   const state = replicas.get(peer)
   if (state === 'failed' && unsuitable?.includes(peer)) return 'unsuitable'
-  return state === 'no-space' || state === 'damaged' ? state : undefined
+  if (cannotStore(state)) return 'cannot-store'
+  return state === 'damaged' ? state : undefined
 }
 
 /**
