@@ -1,36 +1,47 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
 import { writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
-import { type AdminStateStore, adminRecord } from './admin-states.ts'
+import { type AdminRecord, type AdminStateStore, adminRecord } from './admin-states.ts'
 
 const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
 
+/** Earlier releases reject a file that has one of these kinds, and would lose the other records with it. */
+const isThrottle = ({ what }: AdminRecord): boolean => what === 'pause' || what === 'limit'
+
 /**
- * Stores the admin records (drain, maintenance and so on) in `upkeep.json`. The file lives in the raft directory
- * because the records apply only to the cluster whose raft log is stored there.
+ * Stores the admin records (drain, maintenance and so on) in `upkeep.json`, and the pause and the limit in
+ * `moves.json`. The files live in the raft directory because the records apply only to the cluster whose raft log is
+ * stored there.
  */
 export const adminStateFile = (folder: string): AdminStateStore => {
-  const file = join(folder, 'upkeep.json')
+  const [upkeep, moves] = [join(folder, 'upkeep.json'), join(folder, 'moves.json')]
   return {
-    async read() {
-      try {
-        return content.parse(JSON.parse(await readFile(file, 'utf8'))).notes
-      } catch (err) {
-        if (err instanceof Error && 'code' in err && err.code === 'ENOENT') return []
-        throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: errorText(err) }, { cause: err })
-      }
+    read: async () => [...(await read(upkeep)), ...(await read(moves))],
+    async write(records) {
+      const { throttles, others = [] } = Object.groupBy(records, (record) =>
+        isThrottle(record) ? 'throttles' : 'others',
+      )
+      await write(upkeep, others)
+      await (throttles === undefined ? rm(moves, { force: true }) : write(moves, throttles))
     },
-    async write(notes) {
-      try {
-        await writeDurably(
-          file,
-          `${JSON.stringify({ format: 1, notes: [...notes] } satisfies z.input<typeof content>)}\n`,
-        )
-      } catch (err) {
-        throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
-      }
-    },
+  }
+}
+
+async function read(file: string): Promise<readonly AdminRecord[]> {
+  try {
+    return content.parse(JSON.parse(await readFile(file, 'utf8'))).notes
+  } catch (err) {
+    if (err instanceof Error && 'code' in err && err.code === 'ENOENT') return []
+    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: errorText(err) }, { cause: err })
+  }
+}
+
+async function write(file: string, notes: AdminRecord[]): Promise<void> {
+  try {
+    await writeDurably(file, `${JSON.stringify({ format: 1, notes } satisfies z.input<typeof content>)}\n`)
+  } catch (err) {
+    throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
   }
 }

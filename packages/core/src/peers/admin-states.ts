@@ -6,11 +6,13 @@ import * as z from 'zod'
  * - `maintenance`: the member may go offline without losing its allocations.
  * - `leave`: the drained member is removed once other peers hold its pins.
  * - `evict`: the offline or removed peer is replaced without a grace period.
- * - `rebalance`: pins move to underloaded members. Its `peer` is `WHOLE_CLUSTER`.
+ * - `rebalance`: pins move to underloaded members. Its `peer` is `WHOLE_CLUSTER`, as in the next two kinds.
+ * - `pause`: no background copies start.
+ * - `limit`: background copies start at a limited rate.
  *
- * Earlier releases understand only `drain` and `maintenance`, and ignore the other kinds when they arrive in a ping.
+ * Earlier releases ignore the kinds that they do not know when these arrive in a ping.
  */
-const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
+const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance', 'pause', 'limit'] as const
 export type AdminStateKind = (typeof KINDS)[number]
 
 /** The `until` value of a record that never expires. */
@@ -23,7 +25,7 @@ export const WHOLE_CLUSTER = 'cluster'
  * outdated ones.
  */
 const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
-/** Maximum number of records sent to other peers, newest first. They must fit into a ping. */
+/** Maximum number of records sent to other peers: those of the whole cluster, then the newest. They must fit into a ping. */
 const SHARED_MAX = 400
 
 const time = z.number().int().nonnegative()
@@ -38,6 +40,8 @@ export const adminRecord = z.object({
   isLenient: z.boolean().optional(),
   /** For `rebalance`: maximum pins moved per second. */
   perSecond: z.number().positive().optional(),
+  /** For `limit`. */
+  bytesPerSecond: z.number().positive().optional(),
   /** For a `rebalance` that has ended: true if an operator cancelled it before it finished. */
   isCancelled: z.boolean().optional(),
   /** The record is not shared yet: see `AdminStates.settle`. */
@@ -95,7 +99,8 @@ export class AdminStates {
     if (this.#records.size === 0) return []
     const members = new Set(this.#deps.members())
     const records = [...this.#records.values()].filter((record) => this.#isShared(record, members))
-    return records.sort((a, b) => b.saidAt - a.saidAt).slice(0, SHARED_MAX)
+    const rank = ({ peer, saidAt }: AdminRecord) => (peer === WHOLE_CLUSTER ? NEVER_EXPIRES : saidAt)
+    return records.sort((a, b) => rank(b) - rank(a)).slice(0, SHARED_MAX)
   }
 
   /**
@@ -147,7 +152,7 @@ export class AdminStates {
     what: AdminStateKind,
     peer: PeerId,
     until: number,
-    details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
+    details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled' | 'bytesPerSecond'> = {},
   ): Promise<void> {
     const before = this.#records.get(keyOf({ peer, what }))
     // Make the new record newer than the previous record, which may come from a peer whose clock is ahead of ours.
@@ -190,7 +195,7 @@ export class AdminStates {
    */
   revokeRecordsOf(isGone: (peer: PeerId) => boolean): void {
     const open = [...this.#records.values()].filter(
-      ({ what, peer, until }) => until > 0 && what !== 'evict' && what !== 'rebalance' && isGone(peer),
+      ({ what, peer, until }) => until > 0 && what !== 'evict' && peer !== WHOLE_CLUSTER && isGone(peer),
     )
     this.#applyAll(open.map(({ peer, what, saidAt }) => ({ peer, what, until: 0, saidAt: saidAt + 1 })))
   }
@@ -207,12 +212,13 @@ export class AdminStates {
 
   #isShared(record: AdminRecord, members: ReadonlySet<PeerId>): boolean {
     if (record.isProvisional) return false
-    const outlastsMembership = this.#deps.isOpen || record.what === 'evict' || record.what === 'rebalance'
+    const outlastsMembership = this.#deps.isOpen || record.what === 'evict' || record.peer === WHOLE_CLUSTER
     return members.has(record.peer) || (outlastsMembership && !this.#isStale(record))
   }
 
-  #isStale({ what, until, saidAt }: AdminRecord): boolean {
+  #isStale({ peer, what, until, saidAt }: AdminRecord): boolean {
     const { isOpen, clock } = this.#deps
+    if (peer === WHOLE_CLUSTER) return false
     // A peer that has just started has heard from nobody, which must not end a drain.
     if (isOpen && what !== 'evict' && until > clock.now()) return false
     return saidAt + FORMER_MEMBER_MS < clock.now()

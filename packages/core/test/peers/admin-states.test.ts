@@ -1,11 +1,11 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type PeerDrain, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminStateFile } from '../../src/peers/admin-state-file.ts'
-import { AdminStates, NEVER_EXPIRES } from '../../src/peers/admin-states.ts'
+import { AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/peers/admin-states.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -134,6 +134,19 @@ describe('admin records', () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     await (await open()).set('drain', PEERS[1], NEVER_EXPIRES)
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
+  })
+
+  it('keep the pause and the limit for good, and out of the file that earlier releases read', async () => {
+    folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
+    const clock = new VirtualClock()
+    const adminStates = await open(clock)
+    await adminStates.set('pause', WHOLE_CLUSTER, NEVER_EXPIRES)
+    await adminStates.set('limit', WHOLE_CLUSTER, NEVER_EXPIRES, { bytesPerSecond: 5 })
+    await clock.advance(30 * 24 * 60 * MINUTE)
+    adminStates.revokeRecordsOf(() => true)
+    await adminStates.set('drain', PEERS[1], NEVER_EXPIRES)
+    expect((await open(clock)).records).toMatchObject([{ what: 'pause' }, { bytesPerSecond: 5 }, { what: 'drain' }])
+    expect(JSON.parse(await readFile(join(folder, 'upkeep.json'), 'utf8')).notes).toMatchObject([{ what: 'drain' }])
   })
 
   it('are recovered from other peers when their file is corrupt', async () => {
