@@ -4,6 +4,8 @@ import type { Survey } from '../../replicas/survey.ts'
 
 const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   'no-space': 'has no space for it',
+  'read-only': 'cannot write to its disk',
+  rejected: 'has an IPFS node that rejects it',
   stalled: 'finds no source for it',
   failed: 'has failed to pin it',
   damaged: 'has a damaged replica',
@@ -19,14 +21,17 @@ export function obstacleOf(
   peers: readonly PeerId[],
   needed: number,
 ): string | undefined {
+  const hasSource = confirmedOf(observed) > 0
   const obstacles = peers.flatMap((peer) => {
     const report = survey.reports.get(peer)
     if (report?.confirms === false) return [`${peer} confirms no replicas: ${report.error}`]
-    const obstacle = OBSTACLES[observed.replicas.get(peer) ?? 'unknown']
+    const state = observed.replicas.get(peer) ?? 'unknown'
+    // On a slow link, a pin can wait long for its next block. If the source really is out of reach, the pin fails.
+    const obstacle = state === 'stalled' && hasSource ? undefined : OBSTACLES[state]
     return obstacle === undefined ? [] : [`${peer} ${obstacle}`]
   })
   if (obstacles.length === 0 || peers.length - obstacles.length >= needed) return undefined
-  return [...(confirmedOf(observed) === 0 ? ['no peer has a confirmed replica'] : []), ...obstacles].join('; ')
+  return [...(hasSource ? [] : ['no peer has a confirmed replica']), ...obstacles].join('; ')
 }
 
 /**

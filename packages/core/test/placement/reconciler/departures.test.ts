@@ -264,6 +264,7 @@ describe('a removal', () => {
 
   it('reports within seconds which pins the new peer finds no source for', async () => {
     await withOnlyReplica(on(third))
+    world.peer(2).ipfs.away = true
     const removal = remove(third)
     await world.clock.advance(10_000)
     expect(removal.seen.at(-1)?.stuck?.examples).toEqual([
