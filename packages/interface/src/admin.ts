@@ -1,6 +1,7 @@
+import type { Moves } from './moves.ts'
 import type { PeerAdminState, PeerDrain, Rebalance } from './peer.ts'
 import type { PeerId } from './pin.ts'
-import type { ChangeOptions } from './runtime.ts'
+import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
 export interface DrainOptions {
   /** Drains the peer even if too few peers remain for some pins. Those pins stay on the peer. */
@@ -28,10 +29,21 @@ export interface AdminApi {
   /** @deprecated Use `adminStates`. */
   upkeep?(): readonly PeerAdminState[]
   /**
-   * Moves pins to the peers that hold few pins relative to their capacity. The first item in the stream is the plan.
-   * With `isDryRun`, it is the only item. If the rebalance is interrupted, the next call resumes it.
+   * Moves pins to the peers that hold few bytes relative to their capacity. The first item in the stream is the plan.
+   * With `isDryRun`, it is the only item. If the rebalance is interrupted, the next call resumes it, and
+   * keeps its rate unless `perSecond` is set.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
   /** Stops a running rebalance. Pins that are already being moved still finish moving. */
   rebalanceStop?(options?: ChangeOptions): Promise<void>
+  /** What the cluster is copying in the background, and what waits. */
+  moves?(options?: AbortOptions): Promise<Moves>
+  /**
+   * Starts no further background copies, not even repairs, until `movesResume`. Throws BAD_REQUEST if the pins are moved
+   * by an earlier release, which ignores the pause. The pause is stored nevertheless.
+   */
+  movesPause?(options?: ChangeOptions): Promise<void>
+  movesResume?(options?: ChangeOptions): Promise<void>
+  /** Limits the background copying of the whole cluster, or with undefined removes the limit. Throws like `movesPause`. */
+  movesLimit?(bytesPerSecond: number | undefined, options?: ChangeOptions): Promise<void>
 }

@@ -116,6 +116,7 @@ export {
 export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
+export type { MoveCount, MoveProgress, Moves } from './moves.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
 export {

@@ -1,3 +1,4 @@
+import type { MoveProgress } from './moves.ts'
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
 import type { BlockedPins } from './replicas.ts'
 
@@ -35,6 +36,8 @@ export interface PeerRemoval {
   lastReplicas?: BlockedPins
   /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
   wasMember?: boolean
+  /** Missing if nothing is left to copy. */
+  progress?: MoveProgress
 }
 
 /** The progress of moving a peer's pins to other peers. The peer stays a member. */
@@ -55,6 +58,8 @@ export interface PeerDrain {
    * provides the content. The drain keeps waiting for these pins.
    */
   stuck?: BlockedPins
+  /** Missing if nothing is left to copy. */
+  progress?: MoveProgress
 }
 
 /** Whether a peer is drained or in maintenance. */
@@ -83,6 +88,8 @@ export interface Rebalance {
    * provides the content. These pins are included in `left`.
    */
   stuck?: BlockedPins
+  /** Missing if nothing is left to copy. */
+  progress?: MoveProgress
 }
 
 export interface PeerShare {
@@ -91,6 +98,9 @@ export interface PeerShare {
   pins: number
   /** How many pins the peer will have after all moves. */
   planned: number
+  /** The size of the peer's pins, now and after all moves. Earlier releases omit both. */
+  bytes?: number
+  plannedBytes?: number
 }
 
 /** A peer's description of itself (`GET /id`, `Cluster.ID`). For an unreachable peer only `id` and `error` are set. */

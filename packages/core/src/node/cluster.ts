@@ -24,6 +24,7 @@ import type {
   InviteOptions,
   Metric,
   MetricHistory,
+  Moves,
   NamedPeer,
   NewInvitation,
   PeerAdminState,
@@ -194,6 +195,22 @@ export class Cluster implements ClusterApi, Startable {
 
   rebalanceStop(): Promise<void> {
     return this.#services.placement.stopRebalance()
+  }
+
+  moves(options?: AbortOptions): Promise<Moves> {
+    return this.#services.placement.moves.status(options)
+  }
+
+  movesPause(options?: ChangeOptions): Promise<void> {
+    return this.#services.placement.moves.pause(options)
+  }
+
+  movesResume(): Promise<void> {
+    return this.#services.placement.moves.resume()
+  }
+
+  movesLimit(bytesPerSecond: number | undefined, options?: ChangeOptions): Promise<void> {
+    return this.#services.placement.moves.limit(bytesPerSecond, options)
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {

@@ -58,6 +58,7 @@ export interface PlacementDeps extends MoveDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
+  readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
   readonly tracker: Pick<ControlledTracker, 'pause'>
   readonly failureLog: FailureLog
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */

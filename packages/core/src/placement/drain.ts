@@ -3,6 +3,7 @@ import { catchUp } from '../common/consensus.ts'
 import { assertMember, NEVER_EXPIRES } from '../peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { MoveDeps } from './deps.ts'
+import { Estimator } from './estimator.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
 import { settles, verifiedSurvey } from './reconciler/departure-check.ts'
 import { polls } from './watch.ts'
@@ -49,13 +50,15 @@ export async function* drainPeer(
     if (!(await isDone(departure))) continue
     departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
     if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
-    yield [{ ...progress.of(departure), pending: 0, everywhere }]
+    const { progress: _, ...last } = progress.of(departure)
+    yield [{ ...last, pending: 0, everywhere }]
     return
   }
 }
 
 /** Counts how many pins have moved, are pending and so on, for the progress updates of a peer's drain or removal. */
 export class DepartureProgress {
+  readonly #estimator = new Estimator()
   #allocated: number
 
   constructor({ allocated }: Departure) {
@@ -68,13 +71,14 @@ export class DepartureProgress {
   }
 
   of(departure: Departure): Omit<PeerDrain, 'everywhere'> {
-    const { allocated, unplaced, movable, uncovered, stuck } = departure
+    const { allocated, unplaced, movable, uncovered, stuck, backlog } = departure
     this.#allocated = Math.max(this.#allocated, allocated)
     return {
       moved: this.#allocated - unplaced,
       pending: Math.max(uncovered.count, movable),
       ...shortageOf(departure),
       ...(stuck.count > 0 && { stuck }),
+      ...this.#estimator.fieldOf(backlog),
     }
   }
 }

@@ -6,62 +6,72 @@ import {
   type Rebalance,
   type UnixNanos,
 } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import { catchUp } from '../common/consensus.ts'
 import { now } from '../common/time.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
-import { confirmedOf } from '../replicas/observed.ts'
+import { confirmedOf, type ObservedPin } from '../replicas/observed.ts'
 import type { MoveDeps } from './deps.ts'
+import { Estimator } from './estimator.ts'
+import { Backlog, hasSurplus } from './reconciler/backlog.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { obstacleOf } from './reconciler/obstacles.ts'
-import { factorsOf } from './reconciler/plan.ts'
+import { Planner } from './reconciler/planner.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from './reconciler/rebalancer.ts'
-import { isExpectedBack, pinsPerPeer, planRebalance } from './reconciler/rebalancing.ts'
+import { isExpectedBack, planRebalance, stayingOf } from './reconciler/rebalancing.ts'
+import { Sizer } from './reconciler/sizer.ts'
 import { polls } from './watch.ts'
 
 export interface RebalanceOptions extends AbortOptions {
   /** Only reports the planned moves. */
   readonly isDryRun?: boolean
-  /** Maximum number of pins that are moved per second. */
-  readonly perSecond?: number
+  /** Maximum number of pins that are moved per second. By default, a running rebalance keeps its rate. */
+  readonly perSecond?: number | undefined
 }
 
 /**
- * Asks the reconciler to move pins to underloaded peers (those with few pins relative to their capacity), and reports
+ * Asks the reconciler to move pins to underloaded peers (those with few bytes relative to their capacity), and reports
  * progress until the new replicas exist. If this call is interrupted, the reconciler continues.
  */
 export async function* rebalance(
   deps: MoveDeps,
-  { isDryRun = false, perSecond = REBALANCE_PER_SECOND, ...options }: RebalanceOptions = {},
+  { isDryRun = false, perSecond, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
   const { adminStates, clock } = deps
   await catchUp(deps, options)
   const startedAt = now(clock)
-  const { count, peers } = await plan(deps, options)
-  if (isDryRun || count > 0) yield [{ moved: 0, left: count, peers }]
+  const { count, bytes, peers } = await plan(deps, options)
+  const estimator = new Estimator()
+  const first = { moved: 0, left: count, peers, ...estimator.fieldOf({ ...new Backlog(deps).sample, bytes }) }
+  if (isDryRun || count > 0) yield [first]
   if (isDryRun) return
-  if (count > 0) await adminStates.set('rebalance', WHOLE_CLUSTER, NEVER_EXPIRES, { perSecond })
+  using arrivals = new Arrivals(deps, startedAt)
+  await arrivals.start(options)
+  const isRunning = adminStates.has('rebalance', WHOLE_CLUSTER)
+  // Even without moves of its own, the request makes the reconciler top pins up and restore their spread.
+  if (perSecond !== undefined || !isRunning)
+    await adminStates.set('rebalance', WHOLE_CLUSTER, NEVER_EXPIRES, { perSecond: perSecond ?? REBALANCE_PER_SECOND })
 
-  const receivers = peers.filter(({ pins, planned }) => planned > pins)
-  const sources = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))
+  const sources = peers.flatMap(({ peer, bytes, plannedBytes }) => (plannedBytes < bytes ? [peer] : []))
   let last = { moved: 0, at: clock.monotonic(), unfit: new PinTally().result }
   for await (const _ of polls(deps, options)) {
     const isMoving = adminStates.has('rebalance', WHOLE_CLUSTER)
     const isCancelled = adminStates.records.some((record) => record.what === 'rebalance' && record.isCancelled)
-    if (count > 0 && isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
+    if (isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
     await catchUp(deps, options)
-    const pinsNow = await pinsPerPeer(
-      deps,
-      receivers.map(({ peer }) => peer),
-      options,
-    )
-    const gained = receivers.reduce((sum, { peer, pins }) => sum + Math.max(0, (pinsNow.get(peer) ?? 0) - pins), 0)
-    const moved = Math.min(count, gained)
+    const { moved, movedBytes } = await arrivals.count(options)
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
       last = { moved, unfit: (await plan(deps, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
-    const { copying, stuck } = await transfersOf(deps, { startedAt, sources }, new PinTally(last.unfit), options)
-    const left = (isMoving ? Math.max(1, count - moved) : 0) + copying
-    yield [{ moved, left, peers, ...(stuck.count > 0 && { stuck }) }]
+    const scope = { startedAt, sources, isMoving }
+    const { pending, sample, stuck } = await transfersOf(deps, scope, new PinTally(last.unfit), options)
+    // The coordinator has a plan of its own, which may be longer than the one made here.
+    const left = isMoving && (count > 0 || isRunning) ? Math.max(1, Math.max(0, count - moved) + pending) : pending
+    const progress = estimator.fieldOf({
+      ...sample,
+      bytes: sample.bytes + (isMoving ? Math.max(0, bytes - movedBytes) : 0),
+    })
+    yield [{ moved, left, peers, ...progress, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
   }
 }
@@ -71,13 +81,58 @@ async function plan(deps: MoveDeps, options: AbortOptions & { checksRoom?: boole
   return await planRebalance(deps, survey, options)
 }
 
+/** Counts the pins that have got a new peer since the start. Totals would not do: a peer may both gain and lose pins. */
+class Arrivals implements Disposable {
+  readonly #deps: MoveDeps
+  readonly #startedAt: UnixNanos
+  readonly #seen = new Map<PeerId, CidSet>()
+  readonly #sizer: Sizer
+  readonly #total = { moved: 0, movedBytes: 0 }
+
+  constructor(deps: MoveDeps, startedAt: UnixNanos) {
+    this.#deps = deps
+    this.#startedAt = startedAt
+    this.#sizer = new Sizer(deps)
+  }
+
+  [Symbol.dispose](): void {
+    for (const cids of this.#seen.values()) cids.clear()
+  }
+
+  async start(options: AbortOptions): Promise<void> {
+    for await (const _ of this.#unseen(options));
+  }
+
+  async count(options: AbortOptions): Promise<{ moved: number; movedBytes: number }> {
+    for await (const pins of this.#unseen(options)) {
+      this.#total.moved += pins.length
+      for (const size of await this.#sizer.sizesOf(pins, options)) this.#total.movedBytes += size ?? this.#sizer.mean
+    }
+    return { ...this.#total }
+  }
+
+  async *#unseen(options: AbortOptions) {
+    for await (const chunk of this.#deps.state.list(options))
+      yield chunk.filter((pin) => {
+        if ((pin.timestamp ?? 0n) > this.#startedAt) return false
+        const added = pin.allocations.filter((peer) => !this.#seen.get(peer)?.has(pin.cid))
+        for (const peer of added) {
+          const cids = this.#seen.get(peer) ?? new CidSet()
+          this.#seen.set(peer, cids)
+          cids.add(pin.cid)
+        }
+        return added.length > 0
+      })
+  }
+}
+
 /**
- * Counts the pins that are still being copied to a new peer. Such a pin existed before the rebalance, and its new peer
- * has not confirmed a replica yet.
+ * Counts the pins whose move is not complete. Such a pin existed before the rebalance, and its new peer has not
+ * confirmed a replica yet. While the rebalance is running, the other copies that the reconciler plans count too.
  */
 async function transfersOf(
   deps: MoveDeps,
-  { startedAt, sources }: { startedAt: UnixNanos; sources: readonly PeerId[] },
+  { startedAt, sources, isMoving }: { startedAt: UnixNanos; sources: readonly PeerId[]; isMoving: boolean },
   stuck: PinTally,
   options: AbortOptions,
 ) {
@@ -87,25 +142,32 @@ async function transfersOf(
   const isSourceDown = [...survey.reports.values()].some(
     ({ peer, confirms }) => !confirms && (sources.includes(peer) || isExpectedBack(deps, peer)),
   )
-  let copying = 0
+  const planner = new Planner(deps, survey)
+  const backlog = new Backlog(deps)
+  const isOld = ({ pin }: ObservedPin) => !isEverywhere(pin) && (pin.timestamp ?? 0n) <= startedAt
+  let started = 0
   for await (const chunk of survey.exceptions()) {
-    for (const observed of chunk) {
-      const { pin, replicas } = observed
-      if (isEverywhere(pin) || (pin.timestamp ?? 0n) > startedAt) continue
-      if (confirmedOf(observed) === 0 && !isSourceDown) continue
-      const targets = pin.allocations.slice(0, factorsOf(pin).max)
-      const isRetained = [...replicas.values()].includes('retained')
-      const isOpen = (peer: string) => {
-        const state = replicas.get(peer) ?? 'unknown'
-        // If an allocated peer is down, its state is unknown. Assume that the pin is still moving to that peer only if
-        // a previously allocated peer still keeps a replica.
-        return state === 'unknown' ? isRetained : state !== 'pinned'
-      }
-      if (!targets.some(isOpen)) continue
-      copying++
+    const old = chunk.filter((observed) => isOld(observed) && (confirmedOf(observed) > 0 || isSourceDown))
+    await backlog.addPlanned(old, isMoving ? planner : undefined, options)
+    for (const observed of old) {
+      if (!isUnderWay(observed, planner)) continue
+      started++
+      const targets = stayingOf(observed.pin)
       const obstacle = obstacleOf(survey, observed, targets, targets.length)
-      if (obstacle !== undefined) stuck.add(pin, obstacle)
+      if (obstacle !== undefined) stuck.add(observed.pin, obstacle)
     }
   }
-  return { copying, stuck: stuck.result }
+  return { pending: started + backlog.waiting.pins, sample: backlog.sample, stuck: stuck.result }
+}
+
+function isUnderWay(observed: ObservedPin, planner: Planner): boolean {
+  const { pin, replicas } = observed
+  // If an allocated peer is down, its state is unknown. Assume that the pin is still moving to that peer only if the
+  // source is still allocated. A coordinator of an earlier release deallocates it at once, and it retains the replica.
+  const hasSource = hasSurplus(pin) || [...replicas.values()].includes('retained')
+  const isOpen = (peer: PeerId) => {
+    const state = replicas.get(peer) ?? 'unknown'
+    return state === 'unknown' ? hasSource : state !== 'pinned'
+  }
+  return stayingOf(pin).some(isOpen) || (hasSurplus(pin) && planner.draft(observed).move !== undefined)
 }

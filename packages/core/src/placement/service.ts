@@ -17,6 +17,7 @@ import { allocatePin, bestCandidates } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { failOver } from './failover.ts'
+import { MoveControl } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
@@ -27,11 +28,13 @@ import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 export class Placement {
   /** The background task that makes all moves. */
   readonly reconciler: Reconciler
+  readonly moves: MoveControl
   readonly #deps: PlacementDeps
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
     this.reconciler = new Reconciler(deps)
+    this.moves = new MoveControl(deps)
   }
 
   /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */

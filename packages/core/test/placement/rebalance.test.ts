@@ -89,8 +89,8 @@ describe('rebalancing', () => {
     await world.clock.advance(60_000)
     world.clock.schedule(2_500, () => world.crash(1))
     const { seen } = await run({ perSecond: 2 }, 20)
-    expect(pinsOf(1)).toBeGreaterThanOrEqual(20)
-    expect(pinsOf(1)).toBeLessThan(24)
+    expect(pinsOf(0) + pinsOf(2)).toBeLessThanOrEqual(4)
+    expect(pinsOf(0) + pinsOf(2)).toBeGreaterThan(0)
     expect(seen.at(-1)?.left).toBe(seen[0]?.left)
   })
 
@@ -105,11 +105,11 @@ describe('rebalancing', () => {
       return [...sizes.keys()]
     }
 
-    it('moves other pins instead of those that do not fit', async () => {
+    it('moves the pins that fit, and reports the others', async () => {
       const large = await withLargePins(20)
-      const { seen } = await run({})
-      expect(seen.at(-1)?.left).toBe(0)
-      expect((await run({ isDryRun: true })).seen[0]?.left).toBe(0)
+      const { seen } = await run({}, 30)
+      expect(seen.at(-1)?.stuck?.count).toBeGreaterThan(0)
+      expect(world.peer(3).ipfs.pinned.size).toBe(100)
       expect(large.filter((cid) => world.peer(3).ipfs.pinned.has(cid))).toEqual([])
     })
 

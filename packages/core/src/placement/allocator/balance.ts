@@ -1,16 +1,24 @@
 import type { PeerId, PeerShare } from '@cluster/interface'
 
-/** No pins are moved for an imbalance below this fraction of a peer's target pin count. */
+/** No pins are moved for an imbalance below this fraction of a peer's share of the bytes. */
 const TOLERANCE = 0.05
 
+/** What is allocated to a peer. */
+export interface Load {
+  readonly pins: number
+  readonly bytes: number
+}
+
 export interface BalanceFacts {
-  /** The pin count of each peer that takes part in rebalancing. */
-  readonly pins: ReadonlyMap<PeerId, number>
+  /** The load of each peer that takes part in rebalancing. */
+  readonly loads: ReadonlyMap<PeerId, Load>
   /** The total space (used and free) of each peer that takes part in rebalancing, in any unit. */
   readonly space: ReadonlyMap<PeerId, number>
+  /** The peers that only give up pins. */
+  readonly full: ReadonlySet<PeerId>
   /**
-   * For each grouping metric (such as a region tag), the group that each peer is in. A move must not reduce the number
-   * of groups that a pin's replicas span.
+   * For each grouping metric (such as a region tag), from the widest to the narrowest, the group that each peer is in.
+   * A move must not reduce the number of failure domains that a pin's replicas span.
    */
   readonly groups: readonly ReadonlyMap<PeerId, string>[]
 }
@@ -20,66 +28,76 @@ export interface Move {
   readonly to: PeerId
 }
 
-/** Decides which pins to move, so that each peer's pin count is proportional to its share of the total space. */
+const NO_LOAD: Load = { pins: 0, bytes: 0 }
+
+/** Decides which pins to move, so that each peer's bytes are proportional to its share of the total space. */
 export class Balance {
   readonly #facts: BalanceFacts
-  readonly #pins: Map<PeerId, number>
+  readonly #loads: Map<PeerId, Load>
   readonly #goals: ReadonlyMap<PeerId, number>
 
   constructor(facts: BalanceFacts) {
     this.#facts = facts
-    this.#pins = new Map(facts.pins)
+    this.#loads = new Map(facts.loads)
     const sum = (numbers: Iterable<number>) => [...numbers].reduce((a, b) => a + b, 0)
-    const perSpace = sum(facts.pins.values()) / sum(facts.space.values())
-    this.#goals = new Map([...facts.pins.keys()].map((peer) => [peer, (facts.space.get(peer) ?? 0) * perSpace]))
+    const perSpace = sum([...facts.loads.values()].map(({ bytes }) => bytes)) / (sum(facts.space.values()) || 1)
+    this.#goals = new Map([...facts.loads.keys()].map((peer) => [peer, (facts.space.get(peer) ?? 0) * perSpace]))
   }
 
-  /** The pin count of each peer, initially and after the moves planned so far. */
-  get shares(): readonly PeerShare[] {
-    return [...this.#pins].map(([peer, planned]) => ({ peer, pins: this.#facts.pins.get(peer) ?? 0, planned }))
+  /** The load of each peer, initially and after the moves planned so far. */
+  get shares(): readonly Required<PeerShare>[] {
+    return [...this.#loads].map(([peer, { pins: planned, bytes: plannedBytes }]) => ({
+      peer,
+      ...(this.#facts.loads.get(peer) ?? NO_LOAD),
+      planned,
+      plannedBytes,
+    }))
   }
 
   /**
-   * Returns the best move for a pin with these allocations, and updates the pin counts as if the move were done.
-   * Returns undefined if no move improves the balance.
+   * Returns the move of a pin that improves the balance most, or undefined if none does. With `isFromFull`, only full
+   * peers are sources.
    */
-  move(allocations: readonly PeerId[]): Move | undefined {
-    const move = this.best(allocations)
-    if (move === undefined) return undefined
-    this.#pins.set(move.from, this.#count(move.from) - 1)
-    this.#pins.set(move.to, this.#count(move.to) + 1)
-    return move
-  }
-
-  /** Like `move`, but leaves the pin counts unchanged. */
-  best(allocations: readonly PeerId[]): Move | undefined {
-    const sources = allocations.filter((peer) => this.#pins.has(peer))
-    const targets = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
-    let best: (Move & { gain: number }) | undefined
+  best(allocations: readonly PeerId[], bytes: number, { isFromFull = false } = {}): Move | undefined {
+    const { full } = this.#facts
+    const sources = allocations.filter((peer) => this.#loads.has(peer) && (!isFromFull || full.has(peer)))
+    if (bytes === 0 || sources.length === 0) return undefined
+    const targets = [...this.#loads.keys()].filter((peer) => !allocations.includes(peer) && !full.has(peer))
+    let best: (Move & { gap: number }) | undefined
     for (const from of sources) {
       for (const to of targets) {
-        const gain = this.#excess(from) - this.#excess(to)
-        // Skip a move that barely improves the balance. If two peers differed by only one pin, that pin would otherwise
-        // move back and forth between them forever.
-        if (gain <= 1 + TOLERANCE * (this.#goals.get(to) ?? 0) || gain <= (best?.gain ?? 0)) continue
-        if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
+        const gap = this.#excess(from) - this.#excess(to)
+        // A pin that is smaller than the gap reduces the sum of the squared excesses. So the moves come to an end, and
+        // none can undo another.
+        if (gap <= bytes + TOLERANCE * (this.#goals.get(to) ?? 0) || gap <= (best?.gap ?? 0)) continue
+        if (this.#keepsDomains(allocations, from, to)) best = { from, to, gap }
       }
     }
     return best && { from: best.from, to: best.to }
   }
 
-  #count(peer: PeerId): number {
-    return this.#pins.get(peer) ?? 0
+  /** Updates the loads as if the move were done. */
+  apply({ from, to }: Move, bytes: number): void {
+    const [source, target] = [this.#loadOf(from), this.#loadOf(to)]
+    this.#loads.set(from, { pins: source.pins - 1, bytes: source.bytes - bytes })
+    this.#loads.set(to, { pins: target.pins + 1, bytes: target.bytes + bytes })
+  }
+
+  #loadOf(peer: PeerId): Load {
+    return this.#loads.get(peer) ?? NO_LOAD
   }
 
   #excess(peer: PeerId): number {
-    return this.#count(peer) - (this.#goals.get(peer) ?? 0)
+    return this.#loadOf(peer).bytes - (this.#goals.get(peer) ?? 0)
   }
 
-  #keepsGroups(allocations: readonly PeerId[], from: PeerId, to: PeerId): boolean {
+  #keepsDomains(allocations: readonly PeerId[], from: PeerId, to: PeerId): boolean {
+    const { groups } = this.#facts
     const after = withPeerReplaced(allocations, from, to)
-    return this.#facts.groups.every((groups) => {
-      const count = (peers: readonly PeerId[]) => new Set(peers.map((peer) => groups.get(peer))).size
+    return groups.every((_, level) => {
+      // Racks with the same name in two regions are different domains.
+      const domainOf = (peer: PeerId) => JSON.stringify(groups.slice(0, level + 1).map((group) => group.get(peer)))
+      const count = (peers: readonly PeerId[]) => new Set(peers.map(domainOf)).size
       return count(after) >= count(allocations)
     })
   }

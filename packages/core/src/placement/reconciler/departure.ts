@@ -10,6 +10,7 @@ import { isCovered } from '../../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
+import { Backlog, fetchersOf, type Sample } from './backlog.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
 import type { Plan } from './plan.ts'
@@ -37,8 +38,12 @@ export interface Departure {
   readonly allocated: number
   /** The number of the departing peer's pins that have no replacement peer yet. */
   readonly unplaced: number
-  /** The number of the departing peer's pins whose allocations the reconciler can change but has not changed yet. */
+  /** The number of the departing peer's pins whose allocations the reconciler has yet to change. */
   readonly movable: number
+  /** The pins in `movable` that only wait for a replacement to finish fetching. */
+  readonly arriving: number
+  /** The bytes that other peers still have to copy. */
+  readonly backlog: Sample
   /** Pins with replication factor -1. */
   readonly everywhere: number
   /** Pins whose minimum replication factor exceeds the number of other peers. */
@@ -66,15 +71,20 @@ export async function assessDeparture(
   const planner = new Planner(deps, survey)
   const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
   const others = guard.staying(peer).filter(isAvailable).length
-  const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
+  const counts = { allocated: 0, unplaced: 0, movable: 0, arriving: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
+  const backlog = new Backlog(deps)
   let examined = 0
 
   const needsSize = ({ move }: Plan) => (move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
-  const countAllocation = ({ move, shortage }: Plan) => {
+  const countMove = (observed: ObservedPin, { move, shortage }: Plan, isAwaited: boolean) => {
+    if (isAwaited || move !== undefined) backlog.add(observed, move)
+    if (!observed.pin.allocations.includes(peer)) return
+    const isArriving = move === undefined && isAwaited && fetchersOf(observed).some((other) => other !== peer)
     counts.allocated++
-    if (move !== undefined) counts.movable++
+    if (move !== undefined || isArriving) counts.movable++
+    if (isArriving) counts.arriving++
     if (shortage !== undefined || (move?.added.length ?? 0) > 0) counts.unplaced++
   }
   const assess = async (observed: ObservedPin) => {
@@ -90,8 +100,9 @@ export async function assessDeparture(
     if (whyLast !== undefined) last.add(pin, whyLast)
     const draft = planner.draft(observed)
     const plan = needsSize(draft) ? await planner.final(observed, options) : draft
-    if (isListed) countAllocation(plan)
-    if (!holds || isCovered(cover) || (isShort && skipsShort)) return
+    const isAwaited = holds && !(isShort && skipsShort)
+    countMove(observed, plan, isAwaited)
+    if (!isAwaited || isCovered(cover)) return
     uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
     const obstacles = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
@@ -101,10 +112,13 @@ export async function assessDeparture(
   // pin that it might store. Without `readsAll`, the result only shows progress, so a few pins are enough.
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
-  for await (const chunk of readsAll ? survey.all() : survey.exceptions())
+  for await (const chunk of readsAll ? survey.all() : survey.exceptions()) {
     await Promise.all((await unreported.mark(chunk, options)).map(assess))
+    await backlog.flush(options)
+  }
   return {
     ...counts,
+    backlog: backlog.sample,
     short: short.result,
     uncovered: uncovered.result,
     waiting,

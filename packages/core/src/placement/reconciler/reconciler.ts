@@ -7,8 +7,10 @@ import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { PlacementDeps } from '../deps.ts'
 import { freshMetrics } from '../fresh-metrics.ts'
+import { targetsOf } from './backlog.ts'
 import { PinTally } from './blocked-pins.ts'
 import { coordinatorOf, moversOf } from './coordinator.ts'
+import { copyOf, Gate } from './gate.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
 import { hasHeardAll, Planner } from './planner.ts'
@@ -16,12 +18,20 @@ import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
 /**
- * Maximum number of moves per reconciler pass. A longer pass would act on outdated information, since the members
- * report their replicas only at the start of a pass.
+ * Maximum number of copies, and of other moves, per pass. A longer pass would act on outdated information, since
+ * the members report their replicas only at the start of a pass.
  */
 const MOVES_PER_PASS = 5_000
 /** Minimum delay between passes while a drain, removal or rebalance is in progress. */
 const BUSY_INTERVAL_MS = 1_000
+
+/** Copies have a quota of their own, so that those that wait at the gate do not crowd out the other moves. */
+function mostUrgent(moves: readonly Move[]): Move[] {
+  const sorted = moves.toSorted((a, b) => urgencyOf(a) - urgencyOf(b))
+  const kinds = Map.groupBy(sorted, (move) => targetsOf(move).length > 0)
+  const kept = new Set([...kinds.values()].flatMap((kind) => kind.slice(0, MOVES_PER_PASS)))
+  return sorted.filter((move) => kept.has(move))
+}
 
 /**
  * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
@@ -32,6 +42,7 @@ export class Reconciler implements Startable {
   readonly #deps: PlacementDeps
   readonly #moves: Loop
   readonly #leaves: Loop
+  readonly #gate: Gate
   readonly #rebalancer: Rebalancer
   readonly #closest = new Closest()
   #left = Promise.withResolvers<void>()
@@ -52,7 +63,8 @@ export class Reconciler implements Startable {
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
-    this.#rebalancer = new Rebalancer(deps)
+    this.#gate = new Gate(deps)
+    this.#rebalancer = new Rebalancer(deps, this.#gate)
     const { clock, logger, settings } = deps
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
     this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
@@ -87,7 +99,7 @@ export class Reconciler implements Startable {
 
   /**
    * Reconciles the allocations of one pin now, replacing its unreachable peers without waiting for
-   * `repin_grace_period`.
+   * `repin_grace_period`. Neither the pause nor the limit applies.
    */
   async repair(cid: CidText, options: AbortOptions): Promise<void> {
     const deps = this.#deps
@@ -117,15 +129,34 @@ export class Reconciler implements Startable {
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, movers, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
     const idleMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
-    const reconcile = ({ observed }: Move) => reconcilePin(deps, planner, observed, options)
-    const written = await runMoves(deps, moves, MOVES_PER_SECOND, reconcile, options)
+    const gate = this.#gate
+    await gate.refresh(survey, movers.length, options)
+    const { written, hasBacklog, isEager } = await this.#execute(moves, planner, options)
     if (written > 0) deps.logger.info('reallocated pins', { pins: written })
-    if (isCoordinator) await this.#rebalancer.step(survey, options)
-    this.#hasWork ||= written > 0 || adminStates.has('rebalance', WHOLE_CLUSTER)
-    const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
+    if (isCoordinator) await this.#rebalancer.step(survey, { ...options, hasBacklog })
+    this.#hasWork ||= written > 0 || gate.isBusy || adminStates.has('rebalance', WHOLE_CLUSTER)
+    const pauseMs = isEager ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
     this.#idleUntil = clock.monotonic() + idleMs
     if (written > 0) this.#leaves.trigger()
     return this.#hasWork ? pauseMs : undefined
+  }
+
+  /** Makes the moves that the gate admits. With `isEager`, the next pass should follow at once. */
+  async #execute(moves: readonly Move[], planner: Planner, options: AbortOptions) {
+    const gate = this.#gate
+    const reconcile = async (move: Move) =>
+      gate.isOpen(copyOf(move)) && reconcilePin(this.#deps, planner, move.observed, { ...options, gate })
+    let written = 0
+    const hasBacklog = () => gate.isHolding || moves.length >= MOVES_PER_PASS
+    // A trickle of copies must not keep this peer planning, so that takes a second's worth of writes.
+    const isEager = () => hasBacklog() && written >= MOVES_PER_SECOND
+    // The moves of a batch reach the gate in any order, so a batch must not mix urgencies.
+    for (const group of Map.groupBy(moves, urgencyOf).values()) {
+      // While copies use up the rate of writes, dropping the old allocations can wait.
+      if (isEager() && group.every(({ added }) => added.length === 0)) continue
+      written += await runMoves(this.#deps, group, MOVES_PER_SECOND, reconcile, options)
+    }
+    return { written, hasBacklog: hasBacklog(), isEager: isEager() }
   }
 
   /** Returns the most urgent moves of the pins to which this peer is the closest of the `movers`. */
@@ -135,17 +166,17 @@ export class Reconciler implements Startable {
     movers: readonly PeerId[],
     options: AbortOptions,
   ): Promise<readonly Move[]> {
-    const mostUrgent = (moves: Move[]) => moves.sort((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MOVES_PER_PASS)
     const short = new PinTally()
     let moves: Move[] = []
     for await (const chunk of survey.exceptions()) {
       for (const observed of chunk) {
         if (movers.length > 1 && !this.#closest.isClosest(this.#deps.self, observed.pin.cid, movers)) continue
+        this.#gate.notice(observed)
         const { move, shortage } = planner.draft(observed)
         if (move !== undefined) moves.push(move)
         if (shortage !== undefined) short.add(observed.pin, shortage)
       }
-      if (moves.length >= 2 * MOVES_PER_PASS) moves = mostUrgent(moves)
+      if (moves.length >= 4 * MOVES_PER_PASS) moves = mostUrgent(moves)
     }
     const { count, examples } = short.result
     const shortage = count === 0 ? '' : `${count}`

@@ -6,6 +6,7 @@ import { now } from '../../common/time.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { MoveDeps } from '../deps.ts'
+import { copyOf, type Gate } from './gate.ts'
 import type { Move } from './plan.ts'
 import type { Planner } from './planner.ts'
 
@@ -15,7 +16,7 @@ export const MOVES_PER_SECOND = 500
 /** Maximum fraction of time spent planning. */
 export const DUTY_CYCLE = 1 / 20
 
-/** Executes moves at a limited rate, and returns how many were written. */
+/** Executes moves, and returns how many were written. The rate limit applies to the writes. */
 export async function runMoves<T>(
   { clock }: MoveDeps,
   moves: readonly T[],
@@ -24,26 +25,31 @@ export async function runMoves<T>(
   { signal }: AbortOptions,
 ): Promise<number> {
   let written = 0
+  let last = 0
   for (let at = 0; at < moves.length; at += BATCH_SIZE) {
-    if (at > 0) await pause(clock, (BATCH_SIZE / perSecond) * 1_000, signal)
-    written += (await Promise.all(moves.slice(at, at + BATCH_SIZE).map(execute))).filter(Boolean).length
+    if (last > 0) await pause(clock, (last / perSecond) * 1_000, signal)
+    last = (await Promise.all(moves.slice(at, at + BATCH_SIZE).map(execute))).filter(Boolean).length
+    written += last
   }
   return written
 }
 
 /**
  * Plans the next step for a pin, taking its size into account, and executes it. Returns whether the pin was written.
+ * Without a gate, a copy starts at once.
  */
 export async function reconcilePin(
   deps: MoveDeps,
   planner: Planner,
   observed: ObservedPin,
-  options: AbortOptions,
+  { gate, ...options }: AbortOptions & { readonly gate?: Gate },
 ): Promise<boolean> {
-  const { move } = await planner.final(observed, options, (plan, size) =>
-    deps.inFlight.add(plan.move?.added ?? [], size),
-  )
-  if (move === undefined) return false
+  let isHeld = false
+  const { move } = await planner.final(observed, options, (plan, size) => {
+    isHeld = plan.move !== undefined && gate?.admit(copyOf(plan.move), size) === false
+    if (!isHeld) deps.inFlight.add(plan.move?.added ?? [], size)
+  })
+  if (move === undefined || isHeld) return false
   const { pin } = observed
   // Before deallocating a peer that may hold a replica, ask the other peers again whether they hold theirs. Their
   // earlier reports may be outdated, and a Go peer unpins as soon as it loses its allocation.
@@ -55,7 +61,9 @@ export async function reconcilePin(
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
   // Refresh the timestamp: trackers fetch recent pins first, and a repair is urgent.
   const timestamp = move.added.length > 0 ? now(deps.clock) : pin.timestamp
-  return writeAllocations(deps, pin, { allocations, timestamp }, options)
+  const isWritten = await writeAllocations(deps, pin, { allocations, timestamp }, options)
+  if (!isWritten) gate?.refund(copyOf(move))
+  return isWritten
 }
 
 /**
