@@ -45,6 +45,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
   topics: {
     peers: 'List and manage IPFS Cluster peers',
     pin: 'Pin and unpin and list items in IPFS Cluster',
+    moves: 'Show, pause or limit the copying of pins between peers',
     accounts: 'Manage accounts and their quotas',
     tokens: 'Manage the access tokens of accounts',
     requests: 'List and remove the pin requests of accounts',
@@ -59,7 +60,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
     'Add and read content': ['add', 'ls', 'cat', 'get'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
     'Back up and undo': ['backup', 'restore', 'history', 'undo'],
-    'Operate the cluster': ['peers', 'rebalance', 'config', 'ipfs'],
+    'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs'],
     'Monitor the cluster': ['health', 'dashboard', 'id', 'version', 'log'],
     'Share the cluster': ['accounts', 'tokens', 'requests'],
     'Set up this program': ['context', 'plugins', 'completion', 'help'],

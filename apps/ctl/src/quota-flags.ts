@@ -4,7 +4,7 @@ import type { QuotaChange, QuotaName } from '@cluster/interface'
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgtp])(i?)b?|b)?$/i
 
 /** Parses a size such as `10GB` (powers of 1,000) or `1.5GiB` (powers of 1,024). Returns NaN if it is invalid. */
-function bytesOf(text: string): number {
+export function bytesOf(text: string): number {
   const [, amount, prefix, binary] = SIZE.exec(text) ?? []
   if (prefix === undefined) return Number(amount)
   return Math.round(Number(amount) * (binary ? 1024 : 1000) ** ('kmgtp'.indexOf(prefix.toLowerCase()) + 1))

@@ -653,6 +653,7 @@ it('commands lists all commands', async () => {
       'verify',
       'dashboard',
       'rebalance',
+      ...['moves', 'moves pause', 'moves resume', 'moves limit'],
       'backup',
       'restore',
       'history',

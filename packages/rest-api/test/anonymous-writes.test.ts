@@ -17,6 +17,7 @@ const FILE = '--b\r\nContent-Disposition: form-data; name="file"; filename="a"\r
 const LOCAL: readonly Route[] = [ROUTES.login, ROUTES.logout, ROUTES.token, ROUTES.reloadConfig, ROUTES.setLogLevels]
 const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.setNamedPin, { query: `cid=${CID}` }],
+  [ROUTES.limitMoves, { query: 'bytes-per-second=1' }],
   [ROUTES.add, { body: FILE }],
   [ROUTES.peerAdd, { body: JSON.stringify({ peer_id: PEER }) }],
   [ROUTES.createAccount, { body: '{"name":"acme"}' }],

@@ -65,6 +65,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':operation', OPERATION.operation)
     .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
+    .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
     .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
@@ -83,6 +84,7 @@ export const CHECK: PinsetCheck = {
 
 const ENTRY = { name: 'ü "<a>".txt', cid: CID, size: 4n, isFolder: false }
 
+export const PROGRESS = { bytesLeft: 6, bytesPerSecond: 2, secondsLeft: 3, isPaused: false }
 export const BLOCKED: BlockedPins = { count: 7, examples: [{ cid: CID, name: 'ü "<a>"', why: 'no peer has <room>' }] }
 
 export const PEER_CHECK: PeerCheck = {
@@ -195,12 +197,13 @@ export const busyCluster = async (): Promise<BusyCluster> => {
           why: 'a <reason>',
           stuck: BLOCKED,
           waitingFor: 'a <quorum>',
+          progress: PROGRESS,
         },
       ]
       yield [{ isRemoved: true, moved: 3, pending: 0, short: 1, why: '', lastReplicas: BLOCKED }]
     },
     async *peerDrain() {
-      yield [{ moved: 3, pending: 2, short: 1, why: 'a <reason>', everywhere: 5, stuck: BLOCKED }]
+      yield [{ moved: 3, pending: 2, short: 1, why: 'a <reason>', everywhere: 5, stuck: BLOCKED, progress: PROGRESS }]
     },
     replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
     peerCheck: async () => PEER_CHECK,
@@ -218,8 +221,26 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       yield [{ peer: OTHER, peername: 'other', isDone: true, removed: 3, error: 'a <reason>', left: 1 }]
     },
     async rebalanceStop() {},
+    moves: async () => ({
+      copying: { pins: 1, bytes: 2 },
+      waiting: { pins: 3, bytes: 4 },
+      ...PROGRESS,
+      limit: 5,
+      ignoredBy: [OTHER],
+    }),
+    async movesPause() {},
+    async movesResume() {},
+    async movesLimit() {},
     async *rebalance() {
-      yield [{ moved: 1, left: 2, peers: [{ peer: OTHER, pins: 3, planned: 4 }], stuck: BLOCKED }]
+      yield [
+        {
+          moved: 1,
+          left: 2,
+          peers: [{ peer: OTHER, pins: 3, planned: 4, bytes: 5, plannedBytes: 6 }],
+          stuck: BLOCKED,
+          progress: PROGRESS,
+        },
+      ]
     },
   })
 }

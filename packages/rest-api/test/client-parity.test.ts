@@ -48,6 +48,7 @@ type Access = Omit<
   | ('folder' | 'cat' | 'download')
   | 'metricHistory'
   | ('peerCheck' | 'peerNames' | 'replicaHealth')
+  | ('moves' | 'movesPause' | 'movesResume' | 'movesLimit')
   | ('logLevels' | 'setLogLevels')
   | (
       | 'peerDrain'

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { PinType, pinOf, pinReader } from '@cluster/interface'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createClient, createRestClient } from '../src/client/index.ts'
-import { BLOCKED, busyCluster, CID, OTHER, OVERVIEW, PEER_CHECK } from './busy-cluster.ts'
+import { BLOCKED, busyCluster, CID, OTHER, OVERVIEW, PEER_CHECK, PROGRESS } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
@@ -19,6 +19,21 @@ test('replica counts, sizes, peer states and peer checks reach the client', asyn
   expect(await Array.fromAsync(client.allocations(PinType.all))).toEqual([...api.pinset.values()])
   expect(await client.overview()).toEqual(OVERVIEW)
   expect(await client.ready()).toEqual(api.readiness)
+})
+
+test('the progress of moves reaches the client', async () => {
+  const api = await busyCluster()
+  const client = createClient({ host: (await startServer(api)).url })
+  expect(await client.moves()).toMatchObject({
+    ...PROGRESS,
+    waiting: { pins: 3, bytes: 4 },
+    limit: 5,
+    ignoredBy: [OTHER],
+  })
+  const streams: AsyncIterable<object>[] = [client.peerRemoval(OTHER), client.peerDrain(OTHER), client.rebalance()]
+  for (const stream of streams) expect((await Array.fromAsync(stream))[0]).toMatchObject({ progress: PROGRESS })
+  for (const limit of [0, -1, 1.5, 1e15, Number.NaN])
+    await expect(client.movesLimit(limit)).rejects.toThrow('parameter bytes-per-second invalid')
 })
 
 test('the blockers of a removal, a drain or a rebalance reach the client', async () => {

@@ -14,7 +14,6 @@ import {
   type PeerStatus,
   PIN_TYPE_NAMES,
   type QuorumStatus,
-  type Rebalance,
   type RepoGc,
   requestersOf,
   type SizedPin,
@@ -22,7 +21,7 @@ import {
   withoutNamedPins,
   withoutRequesters,
 } from '@cluster/interface'
-import { countOf, humanBytes, relativeTime } from './human.ts'
+import { humanBytes, relativeTime } from './human.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
 import { statusLabel } from './status-label.ts'
 import { localTime, rfc3339 } from './time.ts'
@@ -114,7 +113,13 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
  * The names of the alerts whose `value` is printed, because it is a human-readable explanation. In other alerts,
  * `value` is only the last value of the metric, and is not printed.
  */
-const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
+const EXPLAINED: ReadonlySet<string> = new Set([
+  'too_few_copies',
+  'pins_unavailable',
+  'no_space',
+  'shared_ipfs',
+  'moves_paused',
+])
 
 export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {
   const expired = relativeTime(millisOf(expire), nowMs)
@@ -139,14 +144,6 @@ export const adminStateText = ({ peer, isDrained, isLeaving, maintenanceUntil }:
     ...(isDrained && !isLeaving ? ['drained: it gets no new pins'] : []),
     ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${localTime(nanosOf(maintenanceUntil))}`]),
   ].join(' | ')
-
-export const rebalanceText = ({ moved, left, peers }: Rebalance): string =>
-  [
-    ...peers.map(
-      ({ peer, pins, planned }) => `${peer} | ${countOf(pins, 'pin')}${pins === planned ? '' : ` -> ${planned}`}`,
-    ),
-    left > 0 ? `${countOf(left, 'pin')} to move` : moved > 0 ? `${countOf(moved, 'pin')} moved` : 'Nothing to move',
-  ].join('\n')
 
 export function gcText(peers: readonly RepoGc[]): string {
   const lines: string[] = []

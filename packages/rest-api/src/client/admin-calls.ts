@@ -1,5 +1,6 @@
 import type {
   DrainOptions,
+  Moves,
   NamedPeer,
   PeerAdminState,
   PeerCheck,
@@ -51,14 +52,24 @@ export interface AdminCalls {
   /** @deprecated Use `adminStates`. */
   upkeep(options?: CallOptions): AsyncIterable<PeerAdminState>
   /**
-   * Moves pins to peers that have few pins relative to their capacity, and reports progress. The first item describes
-   * the planned distribution.
+   * Moves pins to peers that have few bytes relative to their capacity, and reports progress. The first item describes
+   * the planned distribution. Without `perSecond`, a running rebalance keeps its rate.
    */
   rebalance(
     options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
   ): AsyncIterable<Rebalance>
   /** Stops a running rebalance. Moves that have already started are completed. */
   rebalanceStop(options?: CallOptions): Promise<void>
+  /** What the cluster is copying in the background, and what waits. The first call may take two seconds, for the rate. */
+  moves(options?: CallOptions): Promise<Moves>
+  /**
+   * Starts no further background copies, not even repairs, until `movesResume`. Rejects if the pins are moved by an
+   * earlier release, which ignores the pause.
+   */
+  movesPause(options?: CallOptions): Promise<void>
+  movesResume(options?: CallOptions): Promise<void>
+  /** Limits the background copying of the whole cluster, or with undefined removes the limit. Rejects like `movesPause`. */
+  movesLimit(bytesPerSecond: number | undefined, options?: CallOptions): Promise<void>
   /** Checks whether a peer can safely be stopped now, and whether its disk can safely be wiped. */
   peerCheck(peer: PeerId, options?: CallOptions): Promise<PeerCheck>
   /**
@@ -108,6 +119,13 @@ export const adminCalls = (exchange: Exchange): AdminCalls => ({
         ['rate', perSecond],
       ]),
     }),
+  moves: (o) => exchange.one('moves', o),
+  movesPause: (o) => exchange.one('pauseMoves', { ...o }),
+  movesResume: (o) => exchange.one('resumeMoves', { ...o }),
+  movesLimit: (limit, o) =>
+    limit === undefined
+      ? exchange.one('unlimitMoves', { ...o })
+      : exchange.one('limitMoves', { ...o, query: queryText([['bytes-per-second', limit]]) }),
   peerCheck: (peer, o) => exchange.one('peerCheck', { ...o, params: { peer } }),
   replicaHealth: (o) => exchange.one('replicaHealth', o),
 })

@@ -2,13 +2,14 @@ import type { GcProgress, NamedPeer, PeerAdminState, PeerDrain, PeerShare, Rebal
 import { jsonList, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asBoolean, asList, asNumber, asObject, asString, optionalField } from './json-values.ts'
+import { progressField } from './moves-json.ts'
 import { blockedPins } from './replica-json.ts'
 
 export const peerDrain: Codec<PeerDrain> = {
   name: 'PeerDrain',
-  encode: ({ moved, pending, short, why, everywhere, stuck }) =>
+  encode: ({ moved, pending, short, why, everywhere, stuck, progress }) =>
     `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}` +
-    `${optionalField('stuck', stuck, blockedPins.encode)}}`,
+    `${optionalField('stuck', stuck, blockedPins.encode)}${progressField.encode(progress)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -18,6 +19,7 @@ export const peerDrain: Codec<PeerDrain> = {
       why: asString(o.why),
       everywhere: asNumber(o.everywhere),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+      ...progressField.decode(o),
     }
   },
 }
@@ -40,18 +42,25 @@ export const peerAdminState: Codec<PeerAdminState> = {
   },
 }
 
-const encodeShare = ({ peer, pins, planned }: PeerShare): string =>
-  `{"peer":"${peer}","pins":${pins},"planned":${planned}}`
+const encodeShare = ({ peer, pins, planned, bytes, plannedBytes }: PeerShare): string =>
+  `{"peer":"${peer}","pins":${pins},"planned":${planned}${optionalField('bytes', bytes, String)}` +
+  `${optionalField('planned_bytes', plannedBytes, String)}}`
 const decodeShare = (json: unknown): PeerShare => {
   const o = asObject(json)
-  return { peer: asString(o.peer), pins: asNumber(o.pins), planned: asNumber(o.planned) }
+  return {
+    peer: asString(o.peer),
+    pins: asNumber(o.pins),
+    planned: asNumber(o.planned),
+    ...(o.bytes !== undefined && { bytes: asNumber(o.bytes) }),
+    ...(o.planned_bytes !== undefined && { plannedBytes: asNumber(o.planned_bytes) }),
+  }
 }
 
 export const rebalanceProgress: Codec<Rebalance> = {
   name: 'Rebalance',
-  encode: ({ moved, left, peers, stuck }) =>
+  encode: ({ moved, left, peers, stuck, progress }) =>
     `{"moved":${moved},"left":${left},"peers":${jsonList(peers, encodeShare)}` +
-    `${optionalField('stuck', stuck, blockedPins.encode)}}`,
+    `${optionalField('stuck', stuck, blockedPins.encode)}${progressField.encode(progress)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -59,6 +68,7 @@ export const rebalanceProgress: Codec<Rebalance> = {
       left: asNumber(o.left),
       peers: asList(o.peers).map(decodeShare),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+      ...progressField.decode(o),
     }
   },
 }

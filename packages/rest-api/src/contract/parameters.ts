@@ -26,7 +26,11 @@ export const INVITE_ADDRESSES = list(
 )
 export const LEVELS = string('set', 'levels to change, in the syntax of `--loglevel`: info,pintracker:debug')
 export const DRY_RUN = boolean('dry-run', 'report what would be done, but change nothing')
-export const RATE = integer('rate', 'maximum pins moved per second; the default is 32')
+export const RATE = integer(
+  'rate',
+  'maximum pins moved per second; the default is 32, or the rate of a running rebalance',
+)
+export const BYTES_PER_SECOND = integer('bytes-per-second', 'the limit for the whole cluster; required')
 export const REMOVE = boolean('remove', 'unpin pins that are not in the backup; by default they are kept')
 export const PURGE = boolean(
   'purge',

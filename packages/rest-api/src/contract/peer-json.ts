@@ -34,6 +34,7 @@ import {
   asStrings,
   optionalField,
 } from './json-values.ts'
+import { progressField } from './moves-json.ts'
 import { blockedPins, replicaHealth } from './replica-json.ts'
 
 const encodeIpfsId = (ipfs: IpfsId): string =>
@@ -232,11 +233,12 @@ export const peerStatus: Codec<PeerStatus> = {
 
 export const peerRemoval: Codec<PeerRemoval> = {
   name: 'PeerRemoval',
-  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember }) =>
+  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember, progress }) =>
     `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}` +
     optionalField('stuck', stuck, blockedPins.encode) +
     optionalField('waiting_for', waitingFor, jsonString) +
     optionalField('was_member', wasMember, String) +
+    progressField.encode(progress) +
     `${optionalField('last_replicas', lastReplicas, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -247,6 +249,7 @@ export const peerRemoval: Codec<PeerRemoval> = {
       short: asNumber(o.short),
       why: asString(o.why),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+      ...progressField.decode(o),
       ...(o.waiting_for !== undefined && { waitingFor: asString(o.waiting_for) }),
       ...(o.was_member !== undefined && { wasMember: asBoolean(o.was_member) }),
       ...(o.last_replicas !== undefined && { lastReplicas: blockedPins.decode(o.last_replicas) }),

@@ -20,9 +20,11 @@ import { pinExplanation } from './explain-json.ts'
 import { bulkResult, historyEntry, operationSummary, purged } from './history-json.ts'
 import { invitation, invitationList, newInvitation } from './invitation-json.ts'
 import { addedOutput, alerts, logLevels, logLines, metricNames, metrics, token, version } from './metric-json.ts'
+import { moves } from './moves-json.ts'
 import { clusterOverview, metricHistories } from './overview-json.ts'
 import {
   ADD_OPTIONS,
+  BYTES_PER_SECOND,
   CIDS,
   COMMAND,
   CONSISTENT,
@@ -114,7 +116,7 @@ export const ROUTES = {
     'Remove a peer from the cluster, once other peers hold its pins.',
     nothing,
   ),
-  // Go has no equivalent of the next seven routes. Declare them before the last DELETE route that Go has: as in Go's
+  // Go has no equivalent of the next routes. Declare them before the last DELETE route that Go has: as in Go's
   // router, the order of the routes decides whether a request with the wrong method gets 404 or 405.
   undrain: route(
     'DELETE /peers/:peer/drain',
@@ -129,6 +131,8 @@ export const ROUTES = {
     'Stop a running rebalance. Moves in progress are completed.',
     nothing,
   ),
+  resumeMoves: route('DELETE /moves/pause', 'admin', 'Resume background copying.', nothing),
+  unlimitMoves: route('DELETE /moves/limit', 'admin', 'Remove the limit on background copying.', nothing),
   revokeInvitation: route(
     'DELETE /invitations/:id',
     'admin',
@@ -293,10 +297,15 @@ export const ROUTES = {
   rebalance: route(
     'POST /rebalance',
     'admin',
-    'Move pins to peers that hold few pins relative to their capacity, such as new peers. Streams progress; disconnecting does not cancel the rebalance.',
+    'Move pins to peers that hold few bytes relative to their capacity, such as new peers. Streams progress; disconnecting does not cancel the rebalance.',
     stream(rebalanceProgress),
     { query: [DRY_RUN, RATE] },
   ),
+  moves: route('GET /moves', 'admin', 'Get what the cluster is copying in the background, and what waits.', one(moves)),
+  pauseMoves: route('POST /moves/pause', 'admin', 'Start no further background copies, not even repairs.', nothing),
+  limitMoves: route('POST /moves/limit', 'admin', 'Limit the rate of background copying.', nothing, {
+    query: [BYTES_PER_SECOND],
+  }),
   repoGcWithProgress: route(
     'POST /gc',
     'admin',

@@ -33,6 +33,15 @@ const stuck = BlockedPins.optional().meta({
     'reallocated pins that cannot be fetched, because the new peers lack space or no node provides the content',
 })
 
+const PROGRESS = {
+  bytes_left: count.meta({ description: 'bytes left to copy; pins of unknown size count with the average size' }),
+  bytes_per_second: count.optional().meta({ description: 'the recent rate; absent until a pin has been copied' }),
+  seconds_left: count.optional().meta({ description: 'absent while paused, and without a rate or a limit' }),
+  paused: z.boolean().meta({ description: 'no further copies start until `DELETE /moves/pause`' }),
+}
+const progress = z.strictObject(PROGRESS).optional().meta({ description: 'absent if nothing is left to copy' })
+const MoveCount = z.strictObject({ pins: count, bytes: count })
+
 const Verdict = z.strictObject({
   safe: z.boolean(),
   reasons: z.array(z.string()).meta({ description: 'why the action is unsafe, with one sentence per reason' }),
@@ -403,6 +412,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     }),
     why: z.string(),
     stuck,
+    progress,
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
     was_member: z.boolean().optional().meta({ description: 'false if the peer was not a member; absent otherwise' }),
     last_replicas: BlockedPins.optional().meta({
@@ -421,6 +431,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     why: z.string(),
     everywhere: count.meta({ description: 'pins that do not move because they are replicated on all peers' }),
     stuck,
+    progress,
   }),
   PeerAdminState: z.strictObject({
     peer: peerId,
@@ -439,9 +450,21 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
         peer: peerId,
         pins: count.meta({ description: 'pins allocated to the peer, excluding those replicated on all peers' }),
         planned: count.meta({ description: 'pins allocated to the peer after the rebalance' }),
+        bytes: count.optional().meta({ description: 'the size of `pins`' }),
+        planned_bytes: count.optional().meta({ description: 'the size of `planned`' }),
       }),
     ),
     stuck,
+    progress,
+  }),
+  Moves: z.strictObject({
+    copying: MoveCount.meta({ description: 'pins that one peer has and another is fetching, including new pins' }),
+    waiting: MoveCount.meta({ description: 'pins that are to get another peer, but are not reallocated yet' }),
+    ...PROGRESS,
+    limit: count.optional().meta({ description: 'in bytes per second; absent if there is no limit' }),
+    ignored_by: z.array(peerId).meta({
+      description: 'peers that move pins, but run an earlier release, which ignores the pause and the limit',
+    }),
   }),
   OpenApi: z.looseObject({ openapi: z.string() }),
   ContentEntry: z.strictObject({

@@ -1,5 +1,5 @@
 import { type ClusterApi, ClusterError, type PeerId, parseGoDuration } from '@cluster/interface'
-import { DRY_RUN, FOR, FORCE, RATE } from '../contract/parameters.ts'
+import { BYTES_PER_SECOND, DRY_RUN, FOR, FORCE, RATE } from '../contract/parameters.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import type { Handlers } from './handler-types.ts'
@@ -21,6 +21,11 @@ type AdminHandlers = Pick<
   | 'upkeep'
   | 'rebalance'
   | 'stopRebalance'
+  | 'moves'
+  | 'pauseMoves'
+  | 'resumeMoves'
+  | 'limitMoves'
+  | 'unlimitMoves'
   | 'repoGcWithProgress'
 >
 
@@ -44,7 +49,14 @@ const rateOf = ({ query }: RestRequest): { perSecond?: number } => {
   throw badRequest(`parameter ${RATE.name} invalid: ${JSON.stringify(text)} is not a number from 1 to ${RATE_MAX}`)
 }
 
-/** Handlers for drain, maintenance, rebalance and garbage collection. */
+const limitOf = ({ query }: RestRequest): number => {
+  const { name } = BYTES_PER_SECOND
+  const text = query.get(name) ?? ''
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
+  throw badRequest(`parameter ${name} invalid: ${JSON.stringify(text)} is not a positive number of up to 15 digits`)
+}
+
+/** Handlers for drain, maintenance, moves and garbage collection. */
 export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId): AdminHandlers => {
   const supported = <T>(method: T | undefined): T => {
     if (method === undefined) throw badRequest('this peer does not support this operation')
@@ -69,6 +81,11 @@ export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =>
     upkeep: adminStates,
     repoGcWithProgress: ({ signal }) => supported(api.repoGcWithProgress?.bind(api))({ signal }),
     stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))(request.write),
+    moves: ({ signal }) => supported(api.moves?.bind(api))({ signal }),
+    pauseMoves: (request) => supported(api.movesPause?.bind(api))(request.write),
+    resumeMoves: (request) => supported(api.movesResume?.bind(api))(request.write),
+    limitMoves: (request) => supported(api.movesLimit?.bind(api))(limitOf(request), request.write),
+    unlimitMoves: (request) => supported(api.movesLimit?.bind(api))(undefined, request.write),
     rebalance: (request) => {
       const { query, signal } = request
       const isDryRun = parseBoolean(query, DRY_RUN)

@@ -4,6 +4,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
+import { departureLine, pausedText } from '../../format/moves.ts'
 import { stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
@@ -45,9 +46,8 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerDrain> = {
-  line: ({ moved, pending }) =>
-    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
-  notices: ({ stuck }) => [stuckText(stuck)],
+  line: departureLine,
+  notices: ({ stuck, progress }) => [stuckText(stuck), pausedText(progress)],
   isFinal: ({ pending }) => pending === 0,
 }
 
