@@ -13,6 +13,7 @@ import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { AdminStates } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
+import type { LinksReport } from '../peers/links-report.ts'
 import type { MetricRelay } from './relay.ts'
 
 export interface MetricsPushDeps {
@@ -30,6 +31,7 @@ export interface MetricsPushDeps {
    * replicas it has.
    */
   isInSync: () => boolean
+  linksReport: () => LinksReport
   tracker: { readonly pinsCompleted: number }
   adminStates: AdminStates
   capacity: { readonly own: Pick<Capacity['own'], 'onNews' | 'report'> }
@@ -106,6 +108,11 @@ export class MetricsPush implements Startable {
     if (this.#claimedInSync) this.#ping.trigger()
   }
 
+  /** Publishes the ping again, because its value has changed. */
+  ping(): void {
+    if (this.#startedAt !== undefined) this.#ping.trigger()
+  }
+
   /** Publishes all metrics again, because their values have changed. */
   again(): void {
     // A joining peer is asked for its ID before it knows the members. Its ping would make all of them gossip.
@@ -120,6 +127,7 @@ const pingMetric = ({
   ipfs,
   leavesToOthers,
   isInSync,
+  linksReport,
   tracker,
   adminStates,
   capacity,
@@ -137,6 +145,7 @@ const pingMetric = ({
     isEmbedded: ipfs.isEmbedded === true,
     pinsCompleted: tracker.pinsCompleted,
     space: capacity.own.report(),
+    links: linksReport(),
   }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),
   valid: true,

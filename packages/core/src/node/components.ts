@@ -24,6 +24,7 @@ import type { History } from '../history/history.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
 import { AdminStates } from '../peers/admin-states.ts'
+import { Connectivity } from '../peers/connectivity.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import { hasEmbeddedNode, OwnIdentity } from '../peers/identity.ts'
 import { pingLifetimeMs } from '../peers/liveness.ts'
@@ -105,6 +106,7 @@ export class Components {
   readonly peerNames: PeerNames
   readonly links: SwarmLinks
   readonly replicas: ReplicaObserver
+  readonly connectivity: Connectivity
   readonly allocator: Allocator
   readonly inFlight: InFlight
   readonly metricsTimedOutAt = new Map<PeerId, number>()
@@ -190,6 +192,7 @@ export class Components {
       ipfsId: () => this.identity.current.ipfsId,
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
+    this.connectivity = new Connectivity(this)
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
   }

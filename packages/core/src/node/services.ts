@@ -6,6 +6,7 @@ import { InvitationService, PeerService } from '../peers/index.ts'
 import { skippedTasksOf } from '../peers/liveness.ts'
 import { PinService } from '../pins/index.ts'
 import { Placement } from '../placement/index.ts'
+import { appointeeOf } from '../placement/reconciler/coordinator.ts'
 import { StatusService } from '../status/index.ts'
 import type { Components } from './components.ts'
 
@@ -23,13 +24,14 @@ export interface Services {
 }
 
 export function servicesOf(components: Components): Services {
-  const { settings, replicas } = components
+  const { settings, replicas, connectivity } = components
   const peers = new PeerService(components)
   const monitoring = new MonitorService({
     ...components,
     pingIntervalMs: settings.monitorPingIntervalMs,
     leavesToOthers: () => skippedTasksOf(settings),
     isInSync: () => replicas.reporter.isInSync,
+    linksReport: () => ({ ...connectivity.report(), coordinator: appointeeOf(components) }),
   })
   const undo = new HistoryService(components)
   const placement = new Placement({ ...components, uploadsFinished: (options) => content.uploadsFinished(options) })

@@ -4,6 +4,7 @@ import type { Capacity } from '../capacity/capacity.ts'
 import { isLeaderless, type Mode } from '../common/consensus.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { AdminStates } from '../peers/admin-states.ts'
+import type { Connectivity } from '../peers/connectivity.ts'
 import { decodePing } from '../peers/identity.ts'
 import type { Placement } from '../placement/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -19,7 +20,8 @@ export interface TasksDeps {
   readonly consensus: Mode
   readonly adminStates: AdminStates
   readonly peerNames: Startable
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports' | 'onUnreachable'>
+  readonly connectivity: Pick<Connectivity, 'reportOf'>
   readonly capacity: Capacity
   readonly monitor: Pick<Monitor, 'onMetric'>
   readonly tracker: Pick<ControlledTracker, 'recoverAll'>
@@ -99,7 +101,7 @@ export class Tasks implements Startable {
   }
 
   #listen(): void {
-    const { self, monitor, peerSet, adminStates, replicas, capacity } = this.#deps
+    const { self, monitor, peerSet, adminStates, replicas, connectivity, capacity } = this.#deps
     monitor.onMetric((metric) => capacity.members.observe(metric))
     monitor.onMetric(({ name, peer, value }) => {
       if (name !== 'ping' || peer === self || !peerSet.isTrusted(peer)) return
@@ -107,8 +109,13 @@ export class Tasks implements Startable {
       adminStates.merge(ping.upkeep)
       const report = replicas.reports.get(peer)
       const hasChanged = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
-      if (report === undefined || hasChanged) this.#health.soon()
+      // The other peer may be waiting for this one to agree that a third has failed.
+      const isDisputed = connectivity
+        .reportOf(peer)
+        ?.unreachable?.some((other) => replicas.reports.get(other)?.isReachable)
+      if (report === undefined || hasChanged || isDisputed) this.#health.soon()
     })
+    replicas.onUnreachable(() => this.#push.ping())
     adminStates.onChange(() => {
       // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
       // other peers need its informer metrics again.

@@ -13,6 +13,7 @@ import { within } from '@cluster/runtime'
 import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { Identity } from '../tracker/deps.ts'
+import type { LinksReport } from './links-report.ts'
 
 /**
  * Timeout for the IPFS ID request. It is shorter than the RPC timeout, so that this peer can still reply to a remote
@@ -109,8 +110,10 @@ export const encodePing = (
     isEmbedded,
     pinsCompleted,
     space,
+    links,
   }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed' | 'isEmbedded' | 'pinsCompleted'> & {
     space?: SpaceReport | undefined
+    links?: LinksReport
   },
 ): string =>
   JSON.stringify({
@@ -124,6 +127,7 @@ export const encodePing = (
     ...(isEmbedded && { embedded: true }),
     pins_completed: pinsCompleted,
     space,
+    links,
   })
 
 /** Decodes another peer's ping. Invalid fields are left empty. */

@@ -14,7 +14,7 @@ import type {
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
-import type { AdminStates } from '../peers/index.ts'
+import type { AdminStates, Connectivity } from '../peers/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -28,9 +28,10 @@ export interface AllocationDeps {
   readonly settings: ClusterSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
   readonly adminStates: AdminStates
+  readonly connectivity: Connectivity
   readonly allocator: Allocator
   readonly inFlight: InFlight
-  readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'> & { absent(): readonly PeerId[] }
   readonly capacity: Capacity
   readonly remote: Pick<RemotePeers, 'id'>
   readonly clock: Clock

@@ -21,7 +21,7 @@ export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Pro
   for await (const _ of polls(deps, options)) {
     using survey = await replicas.survey(options)
     const planner = new Planner(deps, survey, { evictsAll: true })
-    const isLost = (peer: PeerId) => !survey.reports.get(peer)?.isReachable && !adminStates.has('maintenance', peer)
+    const isLost = (peer: PeerId) => planner.dispositions.isLost(peer) && !adminStates.has('maintenance', peer)
     const lost = new Set<PeerId>()
     for await (const chunk of survey.exceptions()) {
       const check = async (observed: (typeof chunk)[number]) => {

@@ -63,6 +63,7 @@ export class ReplicaObserver {
   readonly #collectDeps: CollectDeps
   readonly #written = new Set<CidSet>()
   readonly #listeners = new Set<() => void>()
+  #onUnreachable = () => {}
   #revision = 0
   /** The revision at which a pin was last written that is allocated to a peer, or to all of them. */
   readonly #writtenAt = new Map<PeerId, number>()
@@ -110,6 +111,17 @@ export class ReplicaObserver {
   /** The most recently collected replica report of each member. */
   get reports(): ReadonlyMap<PeerId, Report> {
     return this.#latest
+  }
+
+  /** The members that did not reply to the latest survey. Undefined if this peer has asked no other. */
+  get unreachable(): readonly PeerId[] | undefined {
+    const reports = [...this.#latest.values()]
+    return reports.length < 2 ? undefined : reports.flatMap(({ peer, isReachable }) => (isReachable ? [] : [peer]))
+  }
+
+  /** Calls the listener when a member has become unreachable, or reachable again. */
+  onUnreachable(listener: () => void): void {
+    this.#onUnreachable = listener
   }
 
   /**
@@ -229,7 +241,9 @@ export class ReplicaObserver {
   }
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
+    const before = `${this.unreachable ?? []}`
     this.#latest = reports
+    if (`${this.unreachable ?? []}` !== before) this.#onUnreachable()
     for (const peer of reports.keys()) {
       if (this.#deps.sync === undefined) this.#everMembers.add(peer)
       else this.#awaitedSince.delete(peer)

@@ -24,16 +24,17 @@ import { countOf } from '../replicas/observed.ts'
 import type { ReplicaObserver, SurveyOptions } from '../replicas/observer.ts'
 import type { Report } from '../replicas/report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
+import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
 import { type Tally, tallyOf } from './tally.ts'
 
-export interface HealthDeps {
+export interface HealthDeps extends FaultAlertsDeps {
   readonly self: PeerId
-  readonly settings: Pick<ClusterSettings, 'monitorPingIntervalMs' | 'followerMode'>
+  readonly settings: ClusterSettings
   readonly consensus: Mode
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly replicas: ReplicaObserver
-  readonly monitor: Pick<Monitor, 'latest'>
+  readonly monitor: Pick<Monitor, 'latest'> & FaultAlertsDeps['monitor']
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -180,14 +181,14 @@ export class HealthMonitor implements Startable {
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
     // Without a membership, this peer cannot tell whether it has heard from all others. A follower asks none of them.
     const hasHeardAll = !isLeaderless(this.#deps) && reports.every(({ confirms }) => confirms)
-    if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, reports)
+    if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, survey.reports)
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasAdminWork) this.#onExceptions()
     return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 
-  #publish(tally: Tally, reports: readonly Report[]): void {
+  #publish(tally: Tally, reports: ReadonlyMap<PeerId, Report>): void {
     const { self, clock, logger } = this.#deps
     const { underReplicated, unavailable, example } = tally
     if (this.#latest !== tally) this.#latest?.cids.clear()
@@ -204,9 +205,7 @@ export class HealthMonitor implements Startable {
     this.#alerts = [
       ...alertsOf('pins_unavailable', unavailable, 'unavailable', example.unavailable),
       ...alertsOf('too_few_copies', underReplicated, 'under-replicated', example.underReplicated),
-      ...reports
-        .filter(({ sharesWith }) => sharesWith !== undefined)
-        .map(({ peer, error }) => raise('shared_ipfs', peer, `${error}. Give each peer an IPFS node of its own`)),
+      ...faultAlerts(this.#deps, reports, tally).map(({ name, peer, value }) => raise(name, peer, value)),
     ]
     if (underReplicated === 0) {
       if (this.#unhealthy?.hasWarned) logger.info('no pin is under-replicated any more')

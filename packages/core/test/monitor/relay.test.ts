@@ -95,6 +95,7 @@ class Group {
       pingIntervalMs: this.ttlMs / 2,
       leavesToOthers: () => [],
       isInSync: () => this.member(self).isInSync,
+      linksReport: () => ({}),
       tracker: { pinsCompleted: 0 },
       capacity: { own: { onNews: () => {}, report: () => undefined } },
       settings: { followerMode: false },

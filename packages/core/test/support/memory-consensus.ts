@@ -12,6 +12,7 @@ import {
 import { encodePinRecord, pinWrite } from '@cluster/pinset'
 import { quorumRefusal } from '@cluster/raft'
 import { unlessAborted } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
 import { MemoryState } from './memory-state.ts'
 
 export interface ProviderOptions {
@@ -39,11 +40,16 @@ export class MemoryConsensus {
   readonly untrusted = new Set<PeerId>()
   /** Peers that are cut off from all others. */
   readonly down = new Set<PeerId>()
+  /** Peers that stay connected but do nothing, like a suspended process. */
+  readonly frozen = new Set<PeerId>()
+  /** For each broken link, the time at which it broke. */
+  readonly #cuts = new Map<string, number>()
   /** The peers that lag behind, each with the committed writes that it applies at its next read barrier. */
   readonly lagging = new Map<PeerId, Write[]>()
   readonly log: string[] = []
+  readonly clock = new VirtualClock()
   hasLeader = true
-  /** The leader that all peers report. By default, each reports itself. */
+  /** The leader that all peers report. By default, it is the lowest ID that is not down. */
   leader: PeerId | undefined
   /** If set, the next write fails as if the leader had changed, and this callback runs before the write is retried. */
   beforeRetry: (() => Promise<unknown>) | undefined
@@ -63,6 +69,30 @@ export class MemoryConsensus {
       },
       stop: nothing,
     }
+  }
+
+  /** Breaks the link between two peers. Gossip still gets through, by way of the others. */
+  cut(a: PeerId, b: PeerId): void {
+    for (const link of [a + b, b + a]) this.#cuts.set(link, this.clock.monotonic())
+    for (const peer of [a, b]) if (this.#cutOffAt(peer) !== undefined) this.lagging.set(peer, [])
+  }
+
+  heal(): void {
+    for (const peer of this.members) if (this.#cutOffAt(peer) !== undefined) this.sync(peer)
+    this.#cuts.clear()
+  }
+
+  isLinked(a: PeerId, b: PeerId): boolean {
+    return !this.down.has(a) && !this.down.has(b) && !this.#cuts.has(a + b)
+  }
+
+  #cutOffAt(peer: PeerId): number | undefined {
+    return this.#cuts.get(peer + this.leader)
+  }
+
+  #leaderOf(self: PeerId): PeerId | undefined {
+    if (this.#cutOffAt(self) !== undefined) return undefined
+    return this.leader ?? this.#sortedMembers().find((peer) => !this.down.has(peer) && !this.frozen.has(peer))
   }
 
   /** Applies the writes that a lagging peer has missed. */
@@ -149,10 +179,10 @@ export class MemoryConsensus {
       status: () => ({
         ready: true,
         role: 'leader',
-        leader: this.leader ?? self,
+        leader: this.#leaderOf(self),
         appliedIndex: pinset.appliedIndex(),
         commitIndex: pinset.appliedIndex(),
-        leaderContactMs: 0,
+        leaderContactMs: this.clock.monotonic() - (this.#cutOffAt(self) ?? this.clock.monotonic()),
         cluster: 'c1',
       }),
       stateAge: () => ({ appliedIndex: pinset.appliedIndex(), ageMs: 0 }),
@@ -218,7 +248,8 @@ export class MemoryConsensus {
   }
 
   #commit(self: PeerId, line: string, write: Write = () => {}): void {
-    if (!this.hasLeader || this.down.has(self)) throw new ClusterError('NO_LEADER', { waitedMs: 0, missing: [] })
+    if (!this.hasLeader || this.down.has(self) || this.#cutOffAt(self) !== undefined)
+      throw new ClusterError('NO_LEADER', { waitedMs: 0, missing: [] })
     this.log.push(line)
     for (const peer of this.members) {
       const later = this.lagging.get(peer)

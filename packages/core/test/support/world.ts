@@ -3,7 +3,7 @@ import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
-import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import type { MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
 import type { Cluster } from '../../src/node/cluster.ts'
@@ -37,6 +37,8 @@ export const peerIdAt = (index: number): PeerId => PEERS[index] ?? hashedId(`pee
 export interface WorldOptions extends Omit<ProviderOptions, 'ready'> {
   /** Observes each call. IPFS nodes then get valid IDs instead of readable ones, so that replies can be encoded. */
   readonly tap?: (client: PeerClient) => PeerClient
+  /** The `region` tag of each peer, by which pins are then allocated. */
+  readonly regions?: readonly string[]
 }
 
 export const testSettings: ClusterSettings = {
@@ -80,11 +82,8 @@ export interface Peer {
 
 /** Cluster peers in one process, started with `createPeer`. Only consensus, the network and IPFS are fakes. */
 export class World extends MemoryConsensus {
-  readonly clock = new VirtualClock()
   readonly peers = new Map<PeerId, Peer>()
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
-  /** Peers that stay connected but do nothing, like a suspended process. */
-  readonly frozen = new Set<PeerId>()
   /** How far all wall clocks have been set ahead. */
   setAheadMs = 0
   /** If set, writing the peerstore files fails. */
@@ -195,13 +194,14 @@ export class World extends MemoryConsensus {
         },
       },
       host: { addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`], bandwidth: () => new Map() },
-      isConnected: (peer) => !this.down.has(peer) && !this.down.has(id),
+      isConnected: (peer) => this.isLinked(id, peer),
     }
+    const region = options.regions?.[this.peers.size]
     const settings: PeerOptions['settings'] = {
       cluster,
-      allocateBy: ['freespace'],
+      allocateBy: region === undefined ? ['freespace'] : ['tag:region', 'freespace'],
       disk: { metric_ttl: 30_000, metric_type: 'freespace' },
-      tags: undefined,
+      tags: region === undefined ? undefined : { metric_ttl: 30_000, tags: { region } },
       pinQueue: undefined,
       monitorCheckIntervalMs: 15_000,
       connectSwarmsIntervalMs: 0,
@@ -239,7 +239,7 @@ export class World extends MemoryConsensus {
   #client(self: PeerId): PeerClient {
     const reach = (peer: PeerId): LocalPeer => {
       const local = this.peers.get(peer)?.local
-      if (local === undefined || this.down.has(peer) || this.down.has(self) || peer === self)
+      if (local === undefined || !this.isLinked(self, peer) || peer === self)
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       return local
     }

@@ -5,25 +5,42 @@ import { RECONCILER_ROLES, type ReconcilerRole } from '../../rpc/replica-report.
 import type { ClusterSettings } from '../../settings/cluster.ts'
 import type { MoveDeps } from '../deps.ts'
 
+type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'connectivity' | 'replicas'>
+
 export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
 
-/**
- * Returns the coordinator, the one peer that reallocates pins. It is the reachable member whose settings allow the most
- * reallocation; ties are broken by peer ID. It is harmless if peers briefly disagree about the coordinator, because a
- * move is written only if the pin's allocations have not changed since it was planned.
- */
-export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
-  const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
-  const willing = [...reports.values()].filter(({ isReachable, role }) => isReachable && role !== 'none')
-  return willing.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))[0]?.peer
+/** The members that could coordinate and whose settings allow the most reallocation, sorted by ID. */
+function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
+  const isAble = ({ peer, isReachable }: Report) => isReachable && !connectivity.isCutOff(peer)
+  const able = [...replicas.reports.values()].filter(isAble)
+  const best = RECONCILER_ROLES.find((role) => role !== 'none' && able.some((report) => report.role === role))
+  return able.flatMap(({ peer, role }) => (role === best ? [peer] : [])).sort()
 }
 
-/** The peers that move pins: the coordinator and, without a leader, all others that have the same role. */
-export function moversOf(deps: MoveDeps, reports: ReadonlyMap<PeerId, Report>): readonly PeerId[] {
-  const coordinator = coordinatorOf(reports)
-  if (coordinator === undefined) return []
-  if (!isLeaderless(deps)) return [coordinator]
-  const role = reports.get(coordinator)?.role
-  return [...reports.values()].flatMap((report) => (report.isReachable && report.role === role ? report.peer : []))
+/** The peer that a leader appoints in its pings, if the settings of another peer allow more than its own. */
+export function appointeeOf(deps: Deps): PeerId | undefined {
+  if (deps.consensus.status().leader !== deps.self) return undefined
+  const candidates = candidatesOf(deps)
+  return candidates.includes(deps.self) ? undefined : candidates[0]
+}
+
+/**
+ * Returns the coordinator, the one peer that reallocates pins: the leader, or the peer that it appoints. Without a
+ * leader, or with one that runs Go or an earlier release, it is the first candidate. Peers may then disagree about it,
+ * but not about who has failed, and a move is written only if the pin's allocations are still those that it planned for.
+ */
+export function coordinatorOf(deps: Deps): PeerId | undefined {
+  const { leader } = deps.consensus.status()
+  const candidates = candidatesOf(deps)
+  if (leader === deps.self && candidates.includes(leader)) return leader
+  const ofLeader = leader === undefined || leader === deps.self ? undefined : deps.connectivity.reportOf(leader)
+  return ofLeader === undefined ? candidates[0] : (ofLeader.coordinator ?? leader)
+}
+
+/** The peers that move pins: the coordinator or, without a leader, all candidates. */
+export function moversOf(deps: Deps): readonly PeerId[] {
+  if (isLeaderless(deps)) return candidatesOf(deps)
+  const coordinator = coordinatorOf(deps)
+  return coordinator === undefined ? [] : [coordinator]
 }

@@ -1,27 +1,22 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId, requestersOf } from '@cluster/interface'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
-import { hasEmbeddedNode, peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
+import { hasEmbeddedNode } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
-import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
-
-/** Whether this peer has run for long enough to have a ping of every peer that is online. */
-export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
-  replicas.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
+import { Dispositions } from './dispositions.ts'
+import { type Desired, type Plan, plan } from './plan.ts'
 
 /**
  * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
  * members).
  */
 export class Planner {
+  readonly dispositions: Dispositions
   readonly #deps: MoveDeps
   readonly #survey: Survey
-  readonly #evictsAll: boolean
-  readonly #dispositions = new Map<PeerId, Disposition>()
-  readonly #awaited = new Set<PeerId>()
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
   /**
@@ -31,7 +26,7 @@ export class Planner {
   constructor(deps: MoveDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
-    this.#evictsAll = evictsAll
+    this.dispositions = new Dispositions(deps, survey.reports, evictsAll)
   }
 
   /**
@@ -40,12 +35,11 @@ export class Planner {
    */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
-    const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
     // Without a membership, a peer that is offline has no report.
     const excused = isLeaderless(this.#deps) ? JSON.stringify(adminStates.list()) : ''
     return [
       this.#survey.fingerprint,
-      dispositions,
+      this.dispositions.fingerprint,
       adminStates.peers('evict'),
       settings.disableRepinning,
       excused,
@@ -65,7 +59,7 @@ export class Planner {
    * case the peers join.
    */
   get awaited(): readonly PeerId[] {
-    return [...this.#awaited].sort()
+    return this.dispositions.awaited
   }
 
   /** Plans cheaply, to see whether a pin needs a move. It ignores the pin's size, so the targets are provisional. */
@@ -94,7 +88,7 @@ export class Planner {
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
     const { guard } = this.#deps.replicas
     const desired: Desired = {
-      dispositionOf: (peer) => this.#dispositionOf(peer),
+      dispositionOf: (peer) => this.dispositions.of(peer, observed.pin),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
     }
@@ -151,45 +145,5 @@ export class Planner {
         return { why: errorText(err) }
       }
     }
-  }
-
-  #dispositionOf(peer: PeerId): Disposition {
-    const disposition = this.#dispositions.get(peer) ?? this.#decide(peer)
-    this.#dispositions.set(peer, disposition)
-    return disposition
-  }
-
-  #decide(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas, peerSet } = this.#deps
-    const isEvicted = adminStates.has('evict', peer)
-    const report = this.#survey.reports.get(peer)
-    if (report === undefined) {
-      // A member that has no replica report must have joined after the reports were collected.
-      if (peerSet.storagePeers().includes(peer)) return 'active'
-      if (isLeaderless(this.#deps)) return this.#decideOffline(peer)
-      if (isEvicted || this.#evictsAll) return 'removed'
-      if (settings.disableRepinning) return 'active'
-      if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
-      this.#awaited.add(peer)
-      return 'active'
-    }
-    const state = peerStateOf(this.#deps, peer)
-    if (report.confirms || report.isRefused || (state !== 'active' && state !== 'full')) return state
-    if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
-    return !settings.disableRepinning && (replicas.downtimeOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
-  }
-
-  /** Without a membership, a peer without a ping has failed at worst: it is never known to be gone for good. */
-  #decideOffline(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas, consensus } = this.#deps
-    const state = peerStateOf(this.#deps, peer)
-    if (state !== 'active' && state !== 'full') return state
-    const isEvicted = this.#evictsAll || adminStates.has('evict', peer)
-    if (!isEvicted && settings.disableRepinning) return 'active'
-    // A move rewrites the whole pin, and so could undo what users change on the other side of a partition.
-    const isOverdue = (replicas.absenceOf(peer) ?? 0) >= settings.repinGraceMs && !consensus.sync?.isInMinority
-    if ((isEvicted || isOverdue) && hasHeardAll(this.#deps)) return 'failed'
-    this.#awaited.add(peer)
-    return 'active'
   }
 }

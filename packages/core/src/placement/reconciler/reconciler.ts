@@ -9,9 +9,10 @@ import type { PlacementDeps } from '../deps.ts'
 import { freshMetrics } from '../fresh-metrics.ts'
 import { PinTally } from './blocked-pins.ts'
 import { coordinatorOf, moversOf } from './coordinator.ts'
+import { hasHeardAll } from './dispositions.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
-import { hasHeardAll, Planner } from './planner.ts'
+import { Planner } from './planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
@@ -104,12 +105,12 @@ export class Reconciler implements Startable {
   async #pass(options: AbortOptions): Promise<number | undefined> {
     const deps = this.#deps
     const { self, replicas, adminStates, clock } = deps
-    if (!this.#hasWork || !moversOf(deps, replicas.reports).includes(self)) return undefined
+    if (!this.#hasWork || !moversOf(deps).includes(self)) return undefined
     this.#hasWork = false
     using survey = await replicas.survey(options)
-    const movers = moversOf(deps, survey.reports)
+    const movers = moversOf(deps)
     if (!movers.includes(self)) return undefined
-    const isCoordinator = coordinatorOf(survey.reports) === self
+    const isCoordinator = coordinatorOf(deps) === self
     if (isCoordinator) await this.#endEvictions(survey)
     const planner = new Planner(deps, survey)
     const startedAt = clock.monotonic()
@@ -200,7 +201,7 @@ export class Reconciler implements Startable {
     const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>
       report === undefined || (report.isReachable && report.kind === 'current')
-    const isCoordinator = coordinatorOf(replicas.reports) === self
+    const isCoordinator = coordinatorOf(this.#deps) === self
     for (const peer of leaving) {
       if (peer !== self && (!isCoordinator || leavesByItself(replicas.reports.get(peer)))) continue
       if (!(await tryLeave(this.#deps, peer, options)) || peer !== self) continue

@@ -1,0 +1,97 @@
+import type { Clock, ConsensusSession, Metric, PeerId, PeerSet } from '@cluster/interface'
+import type { ClusterSettings } from '../settings/cluster.ts'
+import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
+import { pingLifetimeMs } from './liveness.ts'
+
+export interface ConnectivityDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'monitorPingIntervalMs'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
+  readonly consensus: Pick<ConsensusSession, 'status'>
+  readonly monitor: {
+    isValid(name: string, peer: PeerId): boolean
+    latestOf(name: string, peer: PeerId): Metric | undefined
+  }
+  readonly replicas: { readonly unreachable: readonly PeerId[] | undefined }
+  readonly clock: Clock
+}
+
+/** Two live peers, at least one of which cannot reach the other. */
+export type Link = readonly [PeerId, PeerId]
+
+/**
+ * Who can reach whom (docs/replication.md#failure-detection). It is read from the pings, which other peers relay, so it
+ * includes the view of a peer that this one cannot reach.
+ */
+export class Connectivity {
+  readonly #deps: ConnectivityDeps
+  readonly #decoded = new WeakMap<Metric, LinksReport | undefined>()
+  /** Since when each link has been broken, in monotonic milliseconds. */
+  #brokenSince = new Map<string, number>()
+  #cutOffAt: number | undefined
+
+  constructor(deps: ConnectivityDeps) {
+    this.#deps = deps
+  }
+
+  /** This peer's own view, for its pings. */
+  report(): LinksReport {
+    const { consensus, settings, replicas, clock } = this.#deps
+    const { leaderContactMs = 0 } = consensus.status()
+    const isCutOff = leaderContactMs >= settings.monitorPingIntervalMs
+    this.#cutOffAt = isCutOff ? (this.#cutOffAt ?? Math.round(clock.now() - leaderContactMs)) : undefined
+    return { unreachable: replicas.unreachable?.slice(0, UNREACHABLE_MAX), cutOffAt: this.#cutOffAt }
+  }
+
+  /** The view of a live, trusted peer. */
+  reportOf(peer: PeerId): LinksReport | undefined {
+    const { self, monitor, peerSet } = this.#deps
+    if (peer === self) return this.report()
+    const ping = monitor.isValid('ping', peer) ? monitor.latestOf('ping', peer) : undefined
+    if (ping === undefined) return undefined
+    if (!this.#decoded.has(ping))
+      this.#decoded.set(ping, peerSet.isTrusted(peer) ? linksReportOf(ping.value) : undefined)
+    return this.#decoded.get(ping)
+  }
+
+  /** Whether a live peer hears from no leader, and so learns of no new pins. */
+  isCutOff(peer: PeerId): boolean {
+    return peer !== this.#deps.self && this.reportOf(peer)?.cutOffAt !== undefined
+  }
+
+  /**
+   * Whether a third peer reaches `peer`. If there is none, or one that does not say what it reaches, a ping of `peer`
+   * is the evidence: somebody has passed it on.
+   */
+  isReachedByOthers(peer: PeerId): boolean {
+    const views = this.#live()
+      .filter((other) => other !== peer && other !== this.#deps.self)
+      .map((other) => this.reportOf(other)?.unreachable)
+    if (views.some((unreachable) => unreachable?.includes(peer) === false)) return true
+    return (views.length === 0 || views.includes(undefined)) && this.#deps.monitor.isValid('ping', peer)
+  }
+
+  /**
+   * The links between live peers that have been broken for longer than a ping is valid. A shorter time may only mean
+   * that one end has just stopped or started. Call this regularly, since it also takes the times.
+   */
+  brokenLinks(): readonly Link[] {
+    const { settings, clock } = this.#deps
+    const live = new Set(this.#live())
+    const links = new Map<string, Link>()
+    for (const from of live)
+      for (const to of this.reportOf(from)?.unreachable ?? [])
+        if (live.has(to)) links.set([from, to].sort().join(), from < to ? [from, to] : [to, from])
+    const now = clock.monotonic()
+    this.#brokenSince = new Map([...links.keys()].map((key) => [key, this.#brokenSince.get(key) ?? now]))
+    const limitMs = pingLifetimeMs(settings.monitorPingIntervalMs)
+    return [...links].flatMap(([key, link]) => (now - (this.#brokenSince.get(key) ?? now) > limitMs ? [link] : []))
+  }
+
+  #live(): readonly PeerId[] {
+    const { self, peerSet, monitor } = this.#deps
+    return peerSet
+      .storagePeers()
+      .filter((peer) => peer === self || (peerSet.isTrusted(peer) && monitor.isValid('ping', peer)))
+  }
+}
