@@ -50,7 +50,7 @@ describe('in a cluster of three', () => {
     world.peer(2).ipfs.stuck.add(cidOf('moved'))
     await world.first.cluster.pin({ ...pinOf(cidOf('moved'), on(PEERS[2])), allocations: [PEERS[2]] })
     await world.clock.advance(1_500)
-    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 0, unavailable: 0 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 0, unavailable: 0 })
   })
 
   describe('a frozen peer', () => {

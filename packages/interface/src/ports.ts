@@ -63,6 +63,10 @@ export interface PinListOptions extends ListOptions {
   readonly isUnderReplicated?: boolean
   /** Only pins without any confirmed replica. */
   readonly isUnavailable?: boolean
+  /** Only pins that have their minimum of replicas, but not their maximum. */
+  readonly isDegraded?: boolean
+  /** Only pins whose replicas could span more failure domains. */
+  readonly isMisplaced?: boolean
   /** @deprecated Use `isUnderReplicated`. */
   readonly isScarce?: boolean
 }

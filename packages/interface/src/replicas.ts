@@ -15,12 +15,16 @@ export interface ReplicaCount {
 
 export const isUnderReplicated = ({ confirmed, required }: ReplicaCount): boolean => confirmed < required
 
-/** The numbers of under-replicated and unavailable pins in the whole pinset. */
+/** The numbers of unhealthy pins in the whole pinset. */
 export interface ReplicaHealth {
   /** Pins with fewer confirmed replicas than required. Includes the unavailable ones. */
   readonly underReplicated: number
   /** Pins without any confirmed replica. */
   readonly unavailable: number
+  /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from earlier releases. */
+  readonly degraded?: number
+  /** Pins whose replicas could span more failure domains. Missing from earlier releases. */
+  readonly misplaced?: number
 }
 
 /** The administrative state of a member. Only `active` and `maintenance` peers get new pins. */

@@ -32,6 +32,8 @@ const FILTERS = [
   'unpinning',
 ]
 
+const CONDITIONS = ['under-replicated', 'unavailable', 'degraded', 'misplaced'] as const
+
 export class Status extends BaseCommand {
   static override summary = 'Retrieve the status of tracked items'
   static override description = `
@@ -59,6 +61,8 @@ fails, it prints the cause, and the exit code is 1.`
     }),
     'under-replicated': Flags.boolean({ description: 'only items with fewer confirmed replicas than required' }),
     unavailable: Flags.boolean({ description: 'only items without any confirmed replica' }),
+    degraded: Flags.boolean({ description: 'only items that have their minimum of replicas, but not their maximum' }),
+    misplaced: Flags.boolean({ description: 'only items whose replicas could span more failure domains' }),
     scarce: Flags.boolean({ description: 'deprecated: use --under-replicated' }),
     ...selectionFlags,
     ...consistentFlag,
@@ -70,29 +74,39 @@ fails, it prints the cause, and the exit code is 1.`
     const { argv, flags } = await this.parse(Status)
     refuseSearch(flags, argv)
     const filter = filterOf(flags.filter)
-    const needsCounts = flags['under-replicated'] || flags.unavailable
-    if (needsCounts && argv.length > 0)
-      throw new ClientError(
-        '',
-        '--under-replicated and --unavailable filter the whole pinset and cannot be combined with CIDs',
-      )
+    const conditions = CONDITIONS.filter((name) => flags[name])
+    const [condition] = conditions
+    if (condition !== undefined && argv.length > 0)
+      throw new ClientError('', `--${condition} filters the whole pinset and cannot be combined with CIDs`)
+    if (conditions.length > 1 && (flags.degraded || flags.misplaced))
+      throw new ClientError('', `--${conditions.join(' and --')} cannot be combined: list them one at a time`)
     if (flags.wait && argv.length === 0) throw new ClientError('', '--wait needs the CIDs to wait for')
     const session = await this.session(flags)
     const { client, out } = session
     const cids = argv.length === 0 ? [] : await resolveCids(session, argv)
     if (flags.wait) for (const cid of cids) await waitUntilPinned(client, cid, flags['wait-timeout'])
-    const { local, consistent, unavailable: isUnavailable } = flags
+    const { local, consistent, unavailable: isUnavailable, degraded: isDegraded, misplaced: isMisplaced } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
-    const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
+    const options = {
+      local,
+      consistent,
+      isUnderReplicated,
+      isUnavailable,
+      isDegraded,
+      isMisplaced,
+      ...selectionArgument(flags),
+    }
     // Fail if the contacted peer does not support replica counts. Such a peer would not apply the replica filters
     // correctly, and an empty result would wrongly suggest that all pins are healthy.
-    if (needsCounts) await requireReplicaCounts(client.replicaHealth())
+    const counts = condition && (await requireReplicaCounts(client.replicaHealth()))
+    if ((isDegraded || isMisplaced) && counts?.degraded === undefined)
+      throw new ClientError('', `the peer runs an earlier release, which does not count ${condition} pins: upgrade it`)
     const infos = hintAtSearch(checkSearch(checked(statuses(client, cids, filter, options)), flags), flags)
     const columns = flags.table ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
     await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
       for await (const info of infos) await print(info)
     })
-    if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
+    if (cids.length === 0 && !isUnderReplicated && condition === undefined) await warnAboutReplicas(client)
   }
 }
 
@@ -117,6 +131,8 @@ async function warnAboutReplicas(client: RestClient): Promise<void> {
   if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
   warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
   warn(replicas.unavailable, 'unavailable', 'unavailable')
+  warn(replicas.degraded ?? 0, 'below the maximum replication factor', 'degraded')
+  warn(replicas.misplaced ?? 0, 'in too few failure domains', 'misplaced')
 }
 
 async function* statuses(

@@ -30,6 +30,8 @@ export function registerPinGauges(registry: Registry, deps: PinGaugeDeps): void 
   const underReplicated = () => replicas()?.underReplicated
   gauge('pins_under_replicated', 'Pins with fewer confirmed replicas than required', underReplicated)
   gauge('pins_unavailable', 'Pins without any confirmed replica', () => replicas()?.unavailable)
+  gauge('pins_degraded', 'Pins that have their minimum of replicas, but not their maximum', () => replicas()?.degraded)
+  gauge('pins_misplaced', 'Pins whose replicas could span more failure domains', () => replicas()?.misplaced)
   gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)
 
   const pending = perScrape(deps, (options) => countPending(cluster, options))

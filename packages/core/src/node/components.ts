@@ -36,6 +36,7 @@ import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { BalancedAllocator } from '../placement/allocator/balanced.ts'
 import { InFlight } from '../placement/allocator/in-flight.ts'
 import { roleOf } from '../placement/reconciler/coordinator.ts'
+import { domainsOf } from '../replicas/domains.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -190,6 +191,7 @@ export class Components {
       tracker,
       adminStates,
       ipfsId: () => this.identity.current.ipfsId,
+      domains: () => domainsOf(this),
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
     this.connectivity = new Connectivity(this)

@@ -25,7 +25,7 @@ export interface WriteDeps {
   readonly state: StateReader
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly placement: Pick<Placement, 'allocate' | 'reserve'>
+  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id'>

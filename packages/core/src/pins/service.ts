@@ -17,7 +17,7 @@ import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
-import type { StatusService } from '../status/index.ts'
+import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
 import { applyChanges } from './bulk/changes.ts'
 import { backupOf, restorePins } from './bulk/restore.ts'
@@ -54,8 +54,8 @@ export class PinService {
 
   async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
     const { status, capacity } = this.#deps
-    const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
-    const chunks = isUnhealthyOnly ? status.health.list(options) : listWithVersions(this.#deps, options)
+    const condition = conditionAskedBy(options)
+    const chunks = condition ? status.health.list(condition, options) : listWithVersions(this.#deps, options)
     for await (const chunk of showAllNames(this.#deps, chunks, options)) {
       const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
       if (matching.length > 0) yield await capacity.sizes.ofPins(matching)
@@ -77,7 +77,7 @@ export class PinService {
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return pinCid(this.#deps, pin, options)
+    return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
   }
 
   /** Returns the pin that `pin` would write. */

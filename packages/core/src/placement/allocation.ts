@@ -1,5 +1,6 @@
 import { type AbortOptions, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
+import { domainsOf, PLACEMENT_KEY } from '../replicas/domains.ts'
 import { allocate } from './allocator/allocate.ts'
 import type { AllocationDeps } from './deps.ts'
 import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
@@ -56,11 +57,13 @@ function allocateBySize(
 
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
 export function allocateNow(
-  { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates }: AllocationDeps,
+  deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
+  holders?: readonly PeerId[],
 ): readonly PeerId[] {
+  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity } = deps
   const members = peerSet.storagePeers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
   // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
@@ -82,6 +85,9 @@ export function allocateNow(
       current,
       inMaintenance: current.filter((peer) => adminStates.has('maintenance', peer) && !adminStates.has('drain', peer)),
       wanted: pin.userAllocations,
+      holders,
+      domains: () => domainsOf(deps),
+      lastResort: members.filter((peer) => connectivity.isCutOff(peer)),
       excluded: rejected,
       metrics,
     },
@@ -89,11 +95,23 @@ export function allocateNow(
   )
 }
 
+/**
+ * Marks a pin whose named peers share a failure domain although they need not, so that the reconciler leaves it there.
+ * The pinset does not store which peers were named.
+ */
+export function withPlacement(deps: AllocationDeps, pin: Pin): Pin {
+  if (pin.userAllocations.length < 2 || pin.replicationFactorMax < 0) return pin
+  const isManual = domainsOf(deps).areConcentrated([...new Set(pin.userAllocations)])
+  return isManual ? { ...pin, metadata: { ...pin.metadata, [PLACEMENT_KEY]: 'manual' } } : pin
+}
+
 export interface CandidateRequest {
   /** At least 1. */
   readonly count: number
   /** Peers that must not be chosen, with the reason. Holders of the pin are candidates unless they are listed here. */
   readonly excluded: Excluded
+  /** The peers that keep the pin. Candidates in other failure domains come first. */
+  readonly holders?: readonly PeerId[]
   /** The pin's size in bytes, or undefined if it is unknown. */
   readonly size: number | undefined
 }
@@ -105,13 +123,13 @@ export interface CandidateRequest {
 export function candidatesFor(
   deps: AllocationDeps,
   pin: Pin,
-  { count, excluded, size }: CandidateRequest,
+  { count, excluded, holders, size }: CandidateRequest,
 ): readonly PeerId[] {
   const rejected = new Map([
     ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
     ...excluded,
   ])
-  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected)
+  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, holders)
 }
 
 export function bestCandidates(deps: AllocationDeps, count: number): readonly PeerId[] {

@@ -13,7 +13,7 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import { allocatePin, bestCandidates } from './allocation.ts'
+import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { failOver } from './failover.ts'
@@ -41,6 +41,11 @@ export class Placement {
     options: { size?: number | undefined } & AbortOptions,
   ): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
+  }
+
+  /** Records in a user's pin that its named peers take precedence over its spread. */
+  asRequested(pin: Pin): Pin {
+    return withPlacement(this.#deps, pin)
   }
 
   /** Up to `count` peers that a new pin would be allocated to, best first. */

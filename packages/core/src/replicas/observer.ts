@@ -16,6 +16,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
+import type { FailureDomains } from './domains.ts'
 import { ReplicaGuard } from './guard.ts'
 import { discountSharedNodes, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
@@ -38,6 +39,7 @@ export interface ObserverDeps {
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
+  readonly domains: () => FailureDomains
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
@@ -188,7 +190,8 @@ export class ReplicaObserver {
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
-      const healthy = { peers, doAllConfirm: all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn) }
+      const doAllConfirm = all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
+      const healthy = { peers, doAllConfirm, domains: this.#deps.domains() }
       return new Survey(this.#surveyDeps, { reports, healthy, revision, written, unpublished, release }, options)
     } catch (err) {
       release()

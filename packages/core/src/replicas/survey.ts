@@ -12,6 +12,7 @@ import { cidToBytes } from '@cluster/interface/forms'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { FailureDomains } from './domains.ts'
 import { type ObservedPin, type ReplicaState, withoutMembership } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
@@ -48,12 +49,14 @@ export interface SurveyResult {
 /** The replicas of all pins at one moment: the pinset, combined with the report of each member. */
 export class Survey implements Disposable {
   readonly reports: ReadonlyMap<PeerId, Report>
+  readonly domains: FailureDomains
   readonly #deps: SurveyDeps
   readonly #result: SurveyResult
   readonly #options: AbortOptions
 
   constructor(deps: SurveyDeps, result: SurveyResult, { signal }: AbortOptions) {
     this.reports = result.reports
+    this.domains = result.healthy.domains
     this.#deps = deps
     this.#result = result
     this.#options = signal === undefined ? {} : { signal }
@@ -70,7 +73,7 @@ export class Survey implements Disposable {
   get fingerprint(): string {
     const { revision, healthy, unpublished } = this.#result
     const reports = [...this.reports.values()].map(({ fingerprint }) => fingerprint)
-    return [revision, unpublished.size, ...healthy.peers, ...reports].join()
+    return [revision, unpublished.size, ...healthy.peers, this.domains.poolSize, this.domains.key, ...reports].join()
   }
 
   /** Every pin that needs replicas, in key order. */

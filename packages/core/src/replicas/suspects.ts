@@ -8,6 +8,7 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
+import { type FailureDomains, isPlacedByUser } from './domains.ts'
 
 /** The healthy members. */
 export interface HealthyPeers {
@@ -15,6 +16,7 @@ export interface HealthyPeers {
   readonly peers: ReadonlySet<PeerId>
   /** Every member confirms its replicas. */
   readonly doAllConfirm: boolean
+  readonly domains: FailureDomains
 }
 
 /** Maximum number of CIDs to track. Beyond it, scanning the pinset is cheaper than storing and looking up each CID. */
@@ -22,22 +24,26 @@ export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Ma
 
 /**
  * Whether a pin may need reallocating even if no peer reports a problem with it: it has too few or too many
- * allocations, or is allocated to an unhealthy peer.
+ * allocations, is misplaced, or is allocated to an unhealthy peer.
  */
-export function isSuspect(pin: Pin, { peers, doAllConfirm }: HealthyPeers): boolean {
+export function isSuspect(pin: Pin, { peers, doAllConfirm, domains }: HealthyPeers): boolean {
   const { allocations, replicationFactorMin: min, replicationFactorMax: max } = pin
   if (pin.type === PinType.meta) return false
   if (isEverywhere(pin)) return !doAllConfirm || min > peers.size
-  return allocations.length < min || (max > 0 && allocations.length > max) || !allocations.every((p) => peers.has(p))
+  if (allocations.length < Math.max(min, Math.min(max, domains.poolSize)) || (max > 0 && allocations.length > max))
+    return true
+  return !allocations.every((peer) => peers.has(peer)) || (domains.areConcentrated(allocations) && !isPlacedByUser(pin))
 }
 
 /**
  * An index of the pins that may need reallocating (see `isSuspect`). It is updated incrementally, and rebuilt only when
- * a peer becomes unhealthy.
+ * a peer becomes unhealthy, or when pins could be placed better than before.
  */
 export class Suspects {
   readonly #state: StateReader
   #index: { healthy: HealthyPeers; cids: Set<CidText> } | undefined
+  /** The highest maximum factor that was seen. If there were that many peers, no pin is waiting for another. */
+  #highestMax = 0
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(state: StateReader) {
@@ -52,7 +58,7 @@ export class Suspects {
       else if (change.type === 'unpin') index.cids.delete(change.cid)
       // Add a rewritten pin to the index if needed, but never remove it here: the pin's new peers have not reported on
       // it yet. If the pin has become healthy, `review` removes it later.
-      else if (isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
+      else if (this.#isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
     }
   }
 
@@ -74,7 +80,7 @@ export class Suspects {
   }
 
   async #list(healthy: HealthyPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
-    if (this.#index !== undefined && !isWorse(healthy, this.#index.healthy)) this.#index.healthy = healthy
+    if (this.#index !== undefined && !this.#mayHaveMore(healthy, this.#index.healthy)) this.#index.healthy = healthy
     else await this.#rebuild(healthy, options)
     return this.#index && [...this.#index.cids]
   }
@@ -84,7 +90,7 @@ export class Suspects {
     this.#index = index
     try {
       for await (const pins of this.#state.list(options)) {
-        for (const pin of pins) if (isSuspect(pin, healthy)) this.#add(index.cids, pin.cid)
+        for (const pin of pins) if (this.#isSuspect(pin, healthy)) this.#add(index.cids, pin.cid)
         if (this.#index !== index) return
       }
     } catch (err) {
@@ -93,11 +99,19 @@ export class Suspects {
     }
   }
 
+  #isSuspect(pin: Pin, healthy: HealthyPeers): boolean {
+    this.#highestMax = Math.max(this.#highestMax, pin.replicationFactorMax)
+    return isSuspect(pin, healthy)
+  }
+
+  #mayHaveMore(now: HealthyPeers, before: HealthyPeers): boolean {
+    if (now.domains.key !== before.domains.key || (before.doAllConfirm && !now.doAllConfirm)) return true
+    if (before.domains.poolSize < Math.min(now.domains.poolSize, this.#highestMax)) return true
+    return [...before.peers].some((peer) => !now.peers.has(peer))
+  }
+
   #add(cids: Set<CidText>, cid: CidText): void {
     cids.add(cid)
     if (cids.size > listedMaxOf(this.#state)) this.#index = undefined
   }
 }
-
-const isWorse = (now: HealthyPeers, before: HealthyPeers): boolean =>
-  (before.doAllConfirm && !now.doAllConfirm) || [...before.peers].some((peer) => !now.peers.has(peer))

@@ -43,7 +43,14 @@ const status = z
     differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
     diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).optional(),
     scarcePins: count.optional(),
-    replicas: z.object({ underReplicated: count, unavailable: count }).optional(),
+    replicas: z
+      .object({
+        underReplicated: count,
+        unavailable: count,
+        degraded: count.exactOptional(),
+        misplaced: count.exactOptional(),
+      })
+      .optional(),
   })
   .transform(({ quorum, sync, differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
     ...rest,

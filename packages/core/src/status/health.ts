@@ -1,31 +1,28 @@
-import {
-  type AbortOptions,
-  type Alert,
-  type CidText,
-  type Clock,
-  type GlobalPinInfo,
-  isUnderReplicated,
-  type Logger,
-  type Monitor,
-  type PeerId,
-  type PeerSet,
-  type Pin,
-  type PinListOptions,
-  type ReplicaCount,
-  type ReplicaHealth,
-  type Startable,
-  type Timer,
+import type {
+  AbortOptions,
+  Alert,
+  CidText,
+  Clock,
+  GlobalPinInfo,
+  Logger,
+  Monitor,
+  PeerId,
+  PeerSet,
+  Pin,
+  PinListOptions,
+  ReplicaHealth,
+  Startable,
+  Timer,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
 import { isLeaderless, type Mode, onlyFollows } from '../common/consensus.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../peers/index.ts'
-import { countOf } from '../replicas/observed.ts'
 import type { ReplicaObserver, SurveyOptions } from '../replicas/observer.ts'
 import type { Report } from '../replicas/report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
-import { type Tally, tallyOf } from './tally.ts'
+import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
 
 export interface HealthDeps extends FaultAlertsDeps {
   readonly self: PeerId
@@ -91,9 +88,9 @@ export class HealthMonitor implements Startable {
     return this.#loop.stop()
   }
 
-  /** The latest numbers of under-replicated and unavailable pins. Undefined until the first count has finished. */
+  /** The latest numbers of unhealthy pins. Undefined until the first count has finished. */
   get counts(): ReplicaHealth | undefined {
-    return this.#latest && { underReplicated: this.#latest.underReplicated, unavailable: this.#latest.unavailable }
+    return this.#latest?.counts
   }
 
   get alerts(): readonly Alert[] {
@@ -114,35 +111,35 @@ export class HealthMonitor implements Startable {
 
   /** Recounts now, querying all members. */
   async refresh(options: AbortOptions = {}): Promise<ReplicaHealth> {
-    const { underReplicated, unavailable } = await this.#count(options)
-    if (underReplicated > 0) this.soon()
-    return { underReplicated, unavailable }
+    const { counts } = await this.#count(options)
+    if (counts.underReplicated > 0) this.soon()
+    return counts
   }
 
-  /** The under-replicated pins, or only the unavailable ones, in key order. */
-  async *list({ isUnavailable = false, after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
+  /** The pins that are in a condition, in key order. */
+  async *list(condition: Condition, { after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
     const { replicas, adminStates } = this.#deps
     using survey = await replicas.survey(options.signal ? { signal: options.signal } : {})
     const inMaintenance = adminStates.peers('maintenance')
-    const isWanted = (count: ReplicaCount) => (isUnavailable ? count.confirmed === 0 : isUnderReplicated(count))
     const start = after === undefined ? undefined : cidToBytes(after)
     let skipped = 0
     let total = 0
     for await (const chunk of survey.exceptions({ inKeyOrder: true })) {
-      const wanted = chunk.filter((observed) => isWanted(countOf(observed, inMaintenance)))
+      const wanted = chunk.filter((observed) =>
+        conditionsOf(observed, survey.domains, inMaintenance).includes(condition),
+      )
       total += wanted.length
       yield wanted
         .map(({ pin }) => pin)
         .filter(({ cid }) => start === undefined || Buffer.compare(cidToBytes(cid), start) > 0)
         .filter(() => skipped++ >= skip)
     }
-    if (total !== (isUnavailable ? this.#latest?.unavailable : this.#latest?.underReplicated))
-      await this.refresh(options)
+    if (total !== this.counts?.[condition]) await this.refresh(options)
   }
 
   /** Whether the last count found the pin under-replicated. */
   wasUnderReplicated({ cid }: Pick<GlobalPinInfo, 'cid'>): boolean {
-    return this.#latest !== undefined && this.#latest.underReplicated > 0 && this.#latest.cids.has(cid)
+    return this.#latest !== undefined && this.#latest.counts.underReplicated > 0 && this.#latest.cids.has(cid)
   }
 
   get #shortestMs(): number {
@@ -155,42 +152,43 @@ export class HealthMonitor implements Startable {
    */
   async #run(signal: AbortSignal): Promise<number> {
     const { monitor, settings, clock } = this.#deps
-    const before = this.#latest?.underReplicated
+    const before = this.counts?.underReplicated
     const pings = monitor
       .latest('ping')
       .filter(({ peer, value }) => peer !== this.#deps.self && decodePing(value).isInSync)
-    const { underReplicated, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
-    const backedOff = underReplicated === before ? 2 * this.#intervalMs : 0
+    const { counts, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
+    const backedOff = counts.underReplicated === before ? 2 * this.#intervalMs : 0
     const wantedMs = isSettled ? Number.POSITIVE_INFINITY : Math.max(this.#shortestMs, backedOff)
     this.#intervalMs = Math.min(settings.monitorPingIntervalMs, wantedMs)
     return Math.max(this.#intervalMs, this.#idleUntil - clock.monotonic())
   }
 
-  async #count(options: SurveyOptions): Promise<ReplicaHealth & { isSettled: boolean }> {
+  async #count(options: SurveyOptions): Promise<{ counts: ReplicaHealth; isSettled: boolean }> {
     const { replicas, adminStates, clock, settings } = this.#deps
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
     const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
-    const { exceptions } = tally
+    const { counts, exceptions } = tally
     const now = clock.monotonic()
     this.#idleUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
     // Right after startup, do not report pins as under-replicated until all members have replied. Connections are still
     // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
-    const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
+    const isEarly = this.#latest === undefined && isStarting && counts.underReplicated > 0
     // Without a membership, this peer cannot tell whether it has heard from all others. A follower asks none of them.
     const hasHeardAll = !isLeaderless(this.#deps) && reports.every(({ confirms }) => confirms)
     if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, survey.reports)
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasAdminWork) this.#onExceptions()
-    return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
+    return { counts, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 
   #publish(tally: Tally, reports: ReadonlyMap<PeerId, Report>): void {
     const { self, clock, logger } = this.#deps
-    const { underReplicated, unavailable, example } = tally
+    const { counts, example } = tally
+    const { underReplicated, unavailable } = counts
     if (this.#latest !== tally) this.#latest?.cids.clear()
     this.#latest = tally
     const raise = (name: string, peer: PeerId, value: string): Alert => {
@@ -205,7 +203,7 @@ export class HealthMonitor implements Startable {
     this.#alerts = [
       ...alertsOf('pins_unavailable', unavailable, 'unavailable', example.unavailable),
       ...alertsOf('too_few_copies', underReplicated, 'under-replicated', example.underReplicated),
-      ...faultAlerts(this.#deps, reports, tally).map(({ name, peer, value }) => raise(name, peer, value)),
+      ...faultAlerts(this.#deps, reports, counts).map(({ name, peer, value }) => raise(name, peer, value)),
     ]
     if (underReplicated === 0) {
       if (this.#unhealthy?.hasWarned) logger.info('no pin is under-replicated any more')

@@ -1,3 +1,4 @@
 /** Reports on pins, peers and the cluster. */
 
 export { StatusService } from './service.ts'
+export { conditionAskedBy } from './tally.ts'

@@ -197,6 +197,8 @@ describe('repinning', () => {
     await cluster.pin(pinOf(a, { ...factors(3), userAllocations: [PEERS[0], PEERS[2], PEERS[3]] }))
     world.crash(2)
     world.crash(3)
+    await world.clock.advance(60_000)
+    await world.run(Array.fromAsync(cluster.recoverAll({})))
     await world.clock.advance(300_000)
     expect(state.pins.get(a)?.allocations.slice(0, 2)).toEqual([PEERS[0], PEERS[1]])
     // The two crashed peers stay in the allocations, because the pin still needs their replicas when they return.

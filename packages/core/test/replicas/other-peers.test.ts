@@ -30,13 +30,13 @@ describe.each([
     await start()
     world.peer(2).ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, onThird))
-    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 1 })
+    expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({ underReplicated: 1, unavailable: 1 })
     world.peer(2).ipfs.release(a)
     await world.clock.advance(20_000)
-    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 0, unavailable: 0 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 0, unavailable: 0 })
     world.peer(2).ipfs.away = true
     await world.clock.advance(35_000)
-    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 1, unavailable: 1 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 1, unavailable: 1 })
   })
 
   it('is recognized', async () => {

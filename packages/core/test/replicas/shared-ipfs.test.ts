@@ -24,7 +24,7 @@ describe('two members on one IPFS node', () => {
   it('have one replica between them, and an alert says why', async () => {
     await pinOn(2, first, second)
     const { cluster } = world.peer(2)
-    expect(await world.run(cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 0 })
+    expect(await world.run(cluster.replicaHealth())).toMatchObject({ underReplicated: 1, unavailable: 0 })
     expect((await world.run(cluster.status(a))).replicas).toEqual({ confirmed: 1, required: 2 })
     expect(cluster.alerts().filter(({ name }) => name === 'shared_ipfs')).toMatchObject([
       { value: expect.stringContaining('the same IPFS node') },
@@ -47,6 +47,6 @@ describe('two members on one IPFS node', () => {
     await pinOn(2, first, second)
     await world.clock.advance(world.first.deps.settings.repinGraceMs + 60_000)
     expect(world.first.state.pins.get(a)?.allocations).toContain(third)
-    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 0, unavailable: 0 })
+    expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({ underReplicated: 0, unavailable: 0 })
   })
 })

@@ -20,13 +20,13 @@ const listed = async (options: PinListOptions, index = 0) =>
 async function expectHealth(index: number, underReplicated: string[], unavailable: string[]): Promise<void> {
   const { cluster } = world.peer(index)
   const counts = { underReplicated: underReplicated.length, unavailable: unavailable.length }
-  expect(cluster.peerStatus().replicas).toEqual(counts)
+  expect(cluster.peerStatus().replicas).toMatchObject(counts)
   expect(cluster.peerStatus().scarcePins).toBe(underReplicated.length || undefined)
   const alerts = cluster.alerts().map(({ name }) => name)
   expect(alerts.includes('too_few_copies')).toBe(underReplicated.length > 0)
   expect(alerts.includes('pins_unavailable')).toBe(unavailable.length > 0)
   expect(await world.run(cluster.overview())).toMatchObject({ replicas: counts, scarcePins: counts.underReplicated })
-  expect(await world.run(cluster.replicaHealth())).toEqual(counts)
+  expect(await world.run(cluster.replicaHealth())).toMatchObject(counts)
   expect(await listed({ isUnderReplicated: true }, index)).toEqual(underReplicated.toSorted(compareCids))
   expect(await listed({ isScarce: true }, index)).toEqual(underReplicated.toSorted(compareCids))
   expect(await listed({ isUnavailable: true }, index)).toEqual(unavailable.toSorted(compareCids))
@@ -151,7 +151,7 @@ describe('counting', () => {
     world.peer(1).ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, on(PEERS[1])))
     await world.clock.advance(50_000)
-    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 1, unavailable: 1 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 1, unavailable: 1 })
     expect(list).not.toHaveBeenCalled()
     expect(new Set(get.mock.calls.flat())).toEqual(new Set([a]))
   })
@@ -160,7 +160,7 @@ describe('counting', () => {
     await withHealthyPins()
     world.crash(2)
     await world.clock.advance(60_000)
-    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 300, unavailable: 0 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 300, unavailable: 0 })
     const spies = [vi.spyOn(world.first.state, 'list'), vi.spyOn(world.first.state, 'get')]
     await world.clock.advance(50_000)
     for (const spy of spies) expect(spy).not.toHaveBeenCalled()
@@ -171,7 +171,7 @@ describe('counting', () => {
     const pins = Array.from({ length: 10_100 }, (_, n) => pinOf(cidOf(`pin ${n}`), { ...on(PEERS[1]) }))
     world.crash(1)
     world.first.state.pin(...pins.map((pin) => ({ ...pin, allocations: [PEERS[1]] })))
-    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({
+    expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({
       underReplicated: 10_100,
       unavailable: 10_100,
     })

@@ -246,7 +246,7 @@ export class World extends MemoryConsensus {
     const handlerOf = (peer: PeerId, name: keyof PeerMethods) => {
       const callee = this.peers.get(peer)?.deps
       const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
-      if (isRefused) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
+      if (isRefused && this.isLinked(self, peer)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
       return Reflect.get(
         rpcHandlers(() => reach(peer)),
         name as string,

@@ -3,7 +3,16 @@ import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
 import { FAILED, replicaStatusOf } from './replica-status.ts'
 
-export const PIN_STATES = ['', 'waiting', 'error', 'under-replicated', 'unavailable', 'expiring'] as const
+export const PIN_STATES = [
+  '',
+  'waiting',
+  'error',
+  'under-replicated',
+  'unavailable',
+  'degraded',
+  'misplaced',
+  'expiring',
+] as const
 export type PinState = (typeof PIN_STATES)[number]
 
 export interface PinFilter {
@@ -52,6 +61,8 @@ const statusMaskOf = ({ state }: PinFilter): number => (state === 'error' ? FAIL
 const replicasOf = ({ state }: PinFilter) => ({
   isUnderReplicated: state === 'under-replicated',
   isUnavailable: state === 'unavailable',
+  isDegraded: state === 'degraded',
+  isMisplaced: state === 'misplaced',
 })
 
 /** Streams every pin that matches a filter. A status lacks most options, so the pins always come from the pinset. */

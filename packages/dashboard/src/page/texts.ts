@@ -93,6 +93,8 @@ export const texts = {
       error: 'Pin errors',
       'under-replicated': 'Under-replicated',
       unavailable: 'Unavailable',
+      degraded: 'Below the maximum',
+      misplaced: 'Misplaced',
       expiring: 'Expiring within a week',
     },
     peer: 'Peer',

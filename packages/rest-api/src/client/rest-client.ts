@@ -92,6 +92,10 @@ export interface StatusSelection extends StatusOptions, SelectionOptions {
    * pins instead.
    */
   readonly isUnavailable?: boolean
+  /** Only pins that have their minimum of replicas, but not their maximum. */
+  readonly isDegraded?: boolean
+  /** Only pins whose replicas could span more failure domains. */
+  readonly isMisplaced?: boolean
   /** @deprecated Use `isUnderReplicated`. */
   readonly isScarce?: boolean
 }
@@ -245,12 +249,20 @@ const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local
 
 /**
  * Builds the query parameters that filter by replica count. The deprecated `scarce` parameter is sent too, because
- * older peers ignore `under-replicated` and `unavailable` and would list every pin.
+ * older peers ignore the others and would list every pin.
  */
-const replicaEntries = ({ isUnderReplicated, isUnavailable, isScarce }: StatusSelection): readonly Entry[] => [
+const replicaEntries = ({
+  isUnderReplicated,
+  isUnavailable,
+  isDegraded,
+  isMisplaced,
+  isScarce,
+}: StatusSelection): readonly Entry[] => [
   ['under-replicated', isUnderReplicated || undefined],
   ['unavailable', isUnavailable || undefined],
-  ['scarce', isUnderReplicated || isUnavailable || isScarce || undefined],
+  ['degraded', isDegraded || undefined],
+  ['misplaced', isMisplaced || undefined],
+  ['scarce', isUnderReplicated || isUnavailable || isDegraded || isMisplaced || isScarce || undefined],
 ]
 
 const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: readonly Entry[] = []) => {

@@ -23,10 +23,16 @@ export const replicaCount: Codec<ReplicaCount> = {
 
 export const replicaHealth: Codec<ReplicaHealth> = {
   name: 'ReplicaHealth',
-  encode: ({ underReplicated, unavailable }) => `{"under_replicated":${underReplicated},"unavailable":${unavailable}}`,
+  encode: ({ underReplicated, unavailable, degraded, misplaced }) =>
+    JSON.stringify({ under_replicated: underReplicated, unavailable, degraded, misplaced }),
   decode: (json) => {
     const o = asObject(json)
-    return { underReplicated: asNumber(o.under_replicated), unavailable: asNumber(o.unavailable) }
+    return {
+      underReplicated: asNumber(o.under_replicated),
+      unavailable: asNumber(o.unavailable),
+      ...(o.degraded !== undefined && { degraded: asNumber(o.degraded) }),
+      ...(o.misplaced !== undefined && { misplaced: asNumber(o.misplaced) }),
+    }
   },
 }
 

@@ -17,6 +17,8 @@ const ReplicaHealth = z.strictObject({
     description: 'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
   }),
   unavailable: count.meta({ description: 'pins without any confirmed replica' }),
+  degraded: count.optional().meta({ description: 'pins that have their minimum of replicas, but not their maximum' }),
+  misplaced: count.optional().meta({ description: 'pins whose replicas could span more failure domains' }),
 })
 const latestCounts = ReplicaHealth.optional().meta({
   description: 'the latest replica counts; absent until the peer has counted replicas for the first time',

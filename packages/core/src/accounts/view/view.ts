@@ -16,6 +16,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { catchUp } from '../../common/consensus.ts'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
+import { conditionAskedBy } from '../../status/index.ts'
 import { accountUndo } from '../restore.ts'
 import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { bulkSteps } from './bulk.ts'
@@ -122,7 +123,7 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
   return {
     async *pins(filter, options = {}) {
       // Replica counts describe the combined pin, which others may have a share in.
-      if (options.isUnderReplicated || options.isUnavailable || options.isScarce) adminOnly()
+      if (conditionAskedBy(options) !== undefined) adminOnly()
       for await (const chunk of listed(options))
         if (filter === 0 || (filter & PinType.data) !== 0)
           yield chunk.map(({ request, names }) => withNamedPins(pinOfRequest(request), names))

@@ -1,4 +1,5 @@
 import { type Allocator, ClusterError, type Metric, type PeerId } from '@cluster/interface'
+import { type FailureDomains, ONE_DOMAIN } from '../../replicas/domains.ts'
 
 export interface AllocationInput {
   replicationFactorMin: number
@@ -10,6 +11,12 @@ export interface AllocationInput {
   inMaintenance?: readonly PeerId[]
   /** Peers that the user asked for. */
   wanted: readonly PeerId[]
+  /** Peers that hold the pin, and whose domains the new peers should avoid. By default, the eligible of `current`. */
+  holders?: readonly PeerId[] | undefined
+  /** Called only if the pin has peers already, since the allocator itself spreads the replicas of a new one. */
+  domains?: () => FailureDomains
+  /** Peers that are chosen only if there are not enough others. */
+  lastResort?: readonly PeerId[]
   /** Peers that must not be chosen, each with the reason. */
   excluded: ReadonlyMap<PeerId, string>
   /** The valid metrics of all peers, by metric name. */
@@ -21,20 +28,29 @@ export interface AllocationInput {
  * kept if they are still eligible. Throws NOT_ENOUGH_PEERS, which lists each rejected peer.
  */
 export function allocate(input: AllocationInput, allocator: Allocator): readonly PeerId[] {
-  const { replicationFactorMin: min, replicationFactorMax: max } = input
+  const { replicationFactorMin: min, replicationFactorMax: max, domains = () => ONE_DOMAIN, lastResort = [] } = input
   if (min < 0 && max < 0) return []
   if (min + max === 0) throw new ClusterError('PIN_INVALID', { why: `bad replication factors: ${min}/${max}` })
 
   const { current, priority, candidates, refused } = classify(input, allocator.metricNames)
   const needed = min - current.length
   const wanted = max - current.length
-  if (wanted < 0) return current.slice(0, max)
+  if (wanted < 0) return domains().trim(current, max)
   if (needed <= 0) return input.current
 
   const available = priority.length + candidates.length
   const chosen = available < needed ? [] : allocator.order({ priority, candidates, metrics: input.metrics })
   if (chosen.length < needed) throw new ClusterError('NOT_ENOUGH_PEERS', { needed, wanted, available, refused })
-  return [...current, ...chosen.slice(0, wanted)]
+  const holders = input.holders ?? current
+  if (holders.length + current.length + priority.length + lastResort.length === 0) return chosen.slice(0, wanted)
+  const tierOf = (peer: PeerId) => (priority.includes(peer) ? 0 : lastResort.includes(peer) ? 2 : 1)
+  const known = domains()
+  const added: PeerId[] = []
+  for (const tier of [0, 1, 2]) {
+    const peers = chosen.filter((peer) => tierOf(peer) === tier)
+    added.push(...known.pick(peers, wanted - added.length, [...holders, ...added]))
+  }
+  return [...current, ...added]
 }
 
 interface Classes {

@@ -1,8 +1,8 @@
-import { type AbortOptions, errorText, isClusterError, type PeerId, requestersOf } from '@cluster/interface'
+import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
-import { hasEmbeddedNode } from '../../peers/index.ts'
+import { hasEmbeddedNode, WHOLE_CLUSTER } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
-import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -17,6 +17,7 @@ export class Planner {
   readonly dispositions: Dispositions
   readonly #deps: MoveDeps
   readonly #survey: Survey
+  readonly #restores: boolean
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
   /**
@@ -26,6 +27,7 @@ export class Planner {
   constructor(deps: MoveDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
+    this.#restores = evictsAll || !deps.settings.disableRepinning || deps.adminStates.has('rebalance', WHOLE_CLUSTER)
     this.dispositions = new Dispositions(deps, survey.reports, evictsAll)
   }
 
@@ -42,6 +44,7 @@ export class Planner {
       this.dispositions.fingerprint,
       adminStates.peers('evict'),
       settings.disableRepinning,
+      this.#restores,
       excused,
     ].join(' ')
   }
@@ -64,9 +67,9 @@ export class Planner {
 
   /** Plans cheaply, to see whether a pin needs a move. It ignores the pin's size, so the targets are provisional. */
   draft(observed: ObservedPin): Plan {
-    return this.#plan(observed, (pin, count, excluded) => {
-      const key = `${count} ${excluded.toSorted()}`
-      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, count, excluded)
+    return this.#plan(observed, (pin, request) => {
+      const key = `${request.count} ${request.excluded.toSorted()} ${request.holders.toSorted()}`
+      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, request)
       this.#chosen.set(key, chosen)
       return chosen
     })
@@ -86,24 +89,19 @@ export class Planner {
   }
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
-    const { guard } = this.#deps.replicas
+    const {
+      replicas: { guard },
+      monitor,
+    } = this.#deps
     const desired: Desired = {
       dispositionOf: (peer) => this.dispositions.of(peer, observed.pin),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
+      areAlike: (peer, other) => hasEmbeddedNode(monitor, peer) === hasEmbeddedNode(monitor, other),
+      domains: this.#survey.domains,
+      restores: this.#restores,
     }
-    if (isLeaderless(this.#deps)) return this.#planWithUntrusted(observed, desired)
-    return plan(observed, { ...desired, unsuitable: this.#unsuitableFor(observed) })
-  }
-
-  /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold (see `failOver`). */
-  #unsuitableFor({ pin, replicas }: ObservedPin): readonly PeerId[] {
-    const isKubo = (peer: PeerId) => !hasEmbeddedNode(this.#deps.monitor, peer)
-    const failed = pin.allocations.filter((peer) => replicas.get(peer) === 'failed')
-    if (failed.length === 0 || requestersOf(pin).length === 0) return []
-    const members = [...replicas.keys()]
-    const holders = members.filter((peer) => isConfirmed(replicas.get(peer)))
-    return holders.length > 0 && !holders.some(isKubo) && failed.some(isKubo) ? members.filter(isKubo) : []
+    return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
   }
 
   /** Plans so that no trusted peer gives up its replica for one on an untrusted peer. */
@@ -118,7 +116,8 @@ export class Planner {
     const planned = plan(observed, {
       ...desired,
       dispositionOf: (peer) => (untrusted.includes(peer) ? 'failed' : desired.dispositionOf(peer)),
-      choose: (_, count, taken) => desired.choose(pin, count, [...new Set([...taken, ...untrusted])]),
+      choose: (_, request) =>
+        desired.choose(pin, { ...request, excluded: [...new Set([...request.excluded, ...untrusted])] }),
     })
     const { move, shortage } = planned
     const dropping = move?.removed.filter(isTrustedHolder) ?? []
@@ -131,7 +130,7 @@ export class Planner {
   }
 
   #choose(size: number | undefined): Desired['choose'] {
-    return (pin, count, taken) => {
+    return (pin, { count, excluded: taken, holders }) => {
       const reasonOf = (peer: PeerId) => {
         if (pin.allocations.includes(peer)) return 'the pin is allocated to it already'
         return isUntrusted(this.#deps, peer) ? 'it is not trusted' : 'it has the content already, or cannot pin it'
@@ -139,7 +138,7 @@ export class Planner {
       const excluded = new Map(taken.map((peer) => [peer, reasonOf(peer)]))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
-        return candidatesFor(this.#deps, pin, { count, excluded, size })
+        return candidatesFor(this.#deps, pin, { count, excluded, holders, size })
       } catch (err) {
         if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
         return { why: errorText(err) }

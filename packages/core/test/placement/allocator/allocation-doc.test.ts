@@ -4,6 +4,7 @@ import { SeededRandom } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { allocate } from '../../../src/placement/allocator/allocate.ts'
 import { BalancedAllocator } from '../../../src/placement/allocator/balanced.ts'
+import { FailureDomains } from '../../../src/replicas/domains.ts'
 
 const PAGE = readFileSync(new URL('../../../../../docs/allocation.md', import.meta.url), 'utf8').replaceAll('`', '')
 const peers = [...PAGE.matchAll(/^\| (\w) \| (\w+) \| (\d+) GB \|$/gm)]
@@ -25,6 +26,7 @@ function outcomeOf(flags: string): string {
     members: peers.map(([, peer = '']) => peer),
     current: [],
     wanted: flag('allocations')?.split(',') ?? [],
+    domains: () => new FailureDomains(new Map(peers.map(([, peer = '', region = '']) => [peer, [region]])), []),
     excluded: new Map(),
     metrics: Map.groupBy(all, ({ name }) => name),
   }

@@ -2,6 +2,7 @@ import { type PeerId, pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/placement/reconciler/plan.ts'
+import { FailureDomains } from '../../../src/replicas/domains.ts'
 import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/replicas/observed.ts'
 import { DEVIATIONS } from '../../../src/tracker/deviations.ts'
 import { cidOf } from '../../support/cids.ts'
@@ -14,10 +15,26 @@ interface Case {
   readonly allocations: readonly PeerId[]
   readonly states?: Readonly<Record<PeerId, ReplicaState>>
   readonly dispositions?: Readonly<Record<PeerId, Disposition>>
-  readonly unsuitable?: readonly PeerId[]
+  /** The peers that run Kubo. */
+  readonly kubo?: readonly PeerId[]
+  /** One letter for the region of each peer. */
+  readonly regions?: string
+  readonly restores?: boolean
 }
 
-function planOf({ min, max, allocations, states = {}, dispositions = {}, unsuitable = [] }: Case) {
+const domainsOf = (regions: string, pool: readonly PeerId[]) =>
+  new FailureDomains(new Map(PEERS.map((peer, at) => [peer, [regions.charAt(at)]])), pool)
+
+function planOf({
+  min,
+  max,
+  allocations,
+  states = {},
+  dispositions = {},
+  kubo = [],
+  regions = 'eeeee',
+  restores = false,
+}: Case) {
   const dispositionOf = (peer: PeerId) => dispositions[peer] ?? 'active'
   const stateOf = (peer: PeerId): ReplicaState =>
     dispositionOf(peer) === 'failed' ? 'unknown' : (states[peer] ?? (allocations.includes(peer) ? 'pinned' : 'absent'))
@@ -26,12 +43,18 @@ function planOf({ min, max, allocations, states = {}, dispositions = {}, unsuita
     pin: { ...pinOf(cidOf('a'), { replicationFactorMin: min, replicationFactorMax: max }), allocations },
     replicas: new Map(members.map((peer) => [peer, stateOf(peer)])),
   }
+  const domains = domainsOf(
+    regions,
+    members.filter((peer) => !['draining', 'leaving'].includes(dispositionOf(peer))),
+  )
   const desired: Desired = {
     dispositionOf,
-    unsuitable,
-    choose: (_, count, excluded) => {
+    domains,
+    restores,
+    areAlike: (peer, other) => kubo.includes(peer) === kubo.includes(other),
+    choose: (_, { count, excluded, holders }) => {
       const free = members.filter((peer) => dispositionOf(peer) === 'active' && !excluded.includes(peer))
-      return free.length === 0 ? { why: 'no room' } : free.slice(0, count)
+      return free.length === 0 ? { why: 'no room' } : domains.pick(free, count, holders)
     },
     isCovered: ({ pin, replicas }) => pin.allocations.filter((peer) => replicas.get(peer) === 'pinned').length >= min,
   }
@@ -51,34 +74,26 @@ describe('a move', () => {
     },
   )
 
-  it.each(['no-space', 'damaged'] as const)('replaces a peer that reports %s, and tries each peer once', (state) => {
-    expect(next({ ...one, allocations: ['A'], states: { A: state } })).toBe('BA')
-    expect(next({ ...one, allocations: ['B', 'A'], states: { A: state, B: state } })).toBe('CBA')
-    expect(next({ ...one, allocations: ['C', 'B', 'A'], states: { A: state, B: state } })).toBe('C')
+  it.each(['no-space', 'read-only', 'damaged'] as const)(
+    'replaces a peer that reports %s, and tries each peer once',
+    (state) => {
+      expect(next({ ...one, allocations: ['A'], states: { A: state } })).toBe('BA')
+      expect(next({ ...one, allocations: ['B', 'A'], states: { A: state, B: state } })).toBe('CBA')
+      expect(next({ ...one, allocations: ['C', 'B', 'A'], states: { A: state, B: state } })).toBe('C')
+    },
+  )
+
+  it('replaces a target whose IPFS node rejects the content, and skips the others of its kind', () => {
+    const drain: Omit<Case, 'allocations'> = { ...one, dispositions: { A: 'draining' }, kubo: ['B', 'C'] }
+    expect(next({ ...drain, allocations: ['B', 'A'], states: { B: 'rejected' } })).toBe('DBA')
+    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'rejected', D: 'fetching' } })).toBeUndefined()
+    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'rejected' } })).toBe('D')
   })
 
-  it('replaces a target whose IPFS node cannot pin the content, and skips the others of its kind', () => {
-    const drain: Omit<Case, 'allocations'> = { ...one, dispositions: { A: 'draining' }, unsuitable: ['B', 'C'] }
-    expect(next({ ...drain, allocations: ['B', 'A'], states: { B: 'failed' } })).toBe('DBA')
-    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'failed', D: 'fetching' } })).toBeUndefined()
-    expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'failed' } })).toBe('D')
-  })
-
-  it('uses a peer of the kind that has failed if there is no other', () => {
-    const drain: Case = { min: 1, max: 2, allocations: ['A', 'B'], dispositions: { A: 'draining' } }
-    expect(next({ ...drain, states: { B: 'failed' }, unsuitable: PEERS.slice(1) })).toBe('BCA')
-  })
-
-  it('does not alternate between a damaged peer and one that rejects the content', () => {
-    const pin: Case = {
-      min: 1,
-      max: 2,
-      allocations: ['A', 'C'],
-      states: { B: 'damaged', C: 'failed' },
-      unsuitable: PEERS.slice(2),
-    }
-    expect(next(pin)).toBe('ABC')
-    expect(next({ ...pin, allocations: ['A', 'B', 'C'] })).toBeUndefined()
+  it('is not made once both kinds of IPFS node have rejected the content', () => {
+    expect(
+      next({ ...one, allocations: ['A', 'B'], states: { A: 'rejected', B: 'rejected' }, kubo: ['B', 'C'] }),
+    ).toBeUndefined()
   })
 
   it('prefers a peer that still retains the pin, even if it is full', () => {
@@ -86,10 +101,39 @@ describe('a move', () => {
     expect(next({ ...one, allocations: ['A'], states, dispositions: { D: 'full' } })).toBe('DA')
   })
 
-  it('repairs a failure only below the minimum, but keeps the number of replicas in a drain', () => {
-    const pin = { min: 1, max: 2, allocations: ['A', 'B'] }
-    expect(next({ ...pin, dispositions: { A: 'failed' } })).toBeUndefined()
-    expect(next({ ...pin, dispositions: { A: 'draining' } })).toBe('BC')
+  it('tops a pin up to its maximum only if pins are restored, and if there is a source', () => {
+    const pin = { min: 1, max: 2, allocations: ['A', 'B'], dispositions: { A: 'failed' } } as const
+    expect(next(pin)).toBeUndefined()
+    expect(next({ ...pin, restores: true })).toBe('BCA')
+    expect(next({ ...pin, restores: true, states: { B: 'fetching' } })).toBeUndefined()
+  })
+
+  it('keeps a draining peer until its replacement has the pin, even if the others have the minimum', () => {
+    const pin = { min: 1, max: 2, dispositions: { A: 'draining' } } as const
+    expect(next({ ...pin, allocations: ['A', 'B'] })).toBe('BCA')
+    for (const C of ['fetching', 'unknown'] as const)
+      expect(next({ ...pin, allocations: ['B', 'C', 'A'], states: { C } })).toBeUndefined()
+    expect(next({ ...pin, allocations: ['B', 'C', 'A'], states: { B: 'unknown' } })).toBe('BC')
+  })
+
+  it('prefers a region that the pin lacks, even to a peer that retains the pin', () => {
+    const pin = { min: 2, max: 2, regions: 'eeeuu', allocations: ['A', 'D'], states: { B: 'retained' } } as const
+    for (const D of ['failed', 'draining'] as const) expect(next({ ...pin, dispositions: { D } })).toBe('AED')
+  })
+
+  it('keeps the only peer of a region until another one of that region has the pin', () => {
+    const pin = { min: 2, max: 2, regions: 'eeeeu', allocations: ['A', 'B', 'E'], restores: true }
+    expect(next({ ...pin, dispositions: { E: 'failed' } })).toBeUndefined()
+    expect(next({ ...pin, states: { E: 'no-space' } })).toBeUndefined()
+    expect(next(pin)).toBe('AE')
+  })
+
+  it('restores the spread of a pin, and copies before it drops', () => {
+    const pin = { min: 1, max: 2, regions: 'eeeuu', restores: true }
+    expect(next({ ...pin, allocations: ['A', 'B'], restores: false })).toBeUndefined()
+    expect(next({ ...pin, allocations: ['A', 'B'] })).toBe('ABD')
+    expect(next({ ...pin, allocations: ['A', 'B', 'D'], states: { D: 'fetching' } })).toBeUndefined()
+    expect(next({ ...pin, allocations: ['A', 'B', 'D'] })).toBe('AD')
   })
 
   it('follows a changed replication factor', () => {
@@ -134,6 +178,9 @@ describe('any plan', () => {
       allocations: fc.shuffledSubarray(PEERS, { minLength: 1 }),
       states: forEachPeer(fc.constantFrom<ReplicaState>('pinned', 'pinned', 'unknown', ...DEVIATIONS)),
       dispositions,
+      regions: fc.constantFrom('eeeee', 'eeeuu', 'eeeeu', 'euaeu'),
+      kubo: fc.subarray(PEERS),
+      restores: fc.boolean(),
     })
     .map(({ extra, states, ...rest }) => {
       const own = Object.entries(states).filter(
@@ -158,11 +205,43 @@ describe('any plan', () => {
     )
   })
 
+  it('lowers the number of regions only if the last peer of one leaves it', () => {
+    fc.assert(
+      fc.property(cases, (of) => {
+        const { move, observed } = planOf(of)
+        const stays = (peer: PeerId) => !['draining', 'leaving', 'removed'].includes(of.dispositions[peer] ?? '')
+        const regionsOf = (peers: readonly PeerId[]) => {
+          const holders = peers.filter((peer) => stays(peer) && observed.replicas.get(peer) === 'pinned')
+          return Math.min(of.max, domainsOf(of.regions, PEERS).spreadOf(holders))
+        }
+        expect(regionsOf(move?.allocations ?? of.allocations)).toBeGreaterThanOrEqual(regionsOf(of.allocations))
+      }),
+      { numRuns: 5_000 },
+    )
+  })
+
+  it('comes to an end even if no new peer can store the pin', () => {
+    fc.assert(
+      fc.property(cases, fc.constantFrom<ReplicaState>('no-space', 'rejected', 'damaged'), (of, fault) => {
+        let { allocations, states } = of
+        for (let step = 0; step < 12; step++) {
+          const { move } = planOf({ ...of, allocations, states })
+          allocations = [...(move?.allocations ?? allocations)]
+          states = { ...states }
+          for (const peer of move?.added ?? []) states[peer] = states[peer] === 'retained' ? 'pinned' : fault
+          for (const peer of move?.removed ?? []) states[peer] = 'absent'
+        }
+        expect(next({ ...of, allocations, states })).toBeUndefined()
+      }),
+      { numRuns: 5_000 },
+    )
+  })
+
   it('converges when the new peers fetch the pin', () => {
     fc.assert(
       fc.property(cases, (of) => {
         let { allocations, states } = of
-        for (let step = 0; step < 3; step++) {
+        for (let step = 0; step < 8; step++) {
           const { move } = planOf({ ...of, allocations, states })
           allocations = [...(move?.allocations ?? allocations)]
           states = Object.fromEntries(Object.entries(states).filter(([peer]) => !move?.added.includes(peer)))
