@@ -24,6 +24,7 @@ import type { History } from '../history/history.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
 import { AdminStates } from '../peers/admin-states.ts'
+import { Connectivity } from '../peers/connectivity.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import { hasEmbeddedNode, OwnIdentity } from '../peers/identity.ts'
 import { pingLifetimeMs } from '../peers/liveness.ts'
@@ -35,6 +36,7 @@ import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { BalancedAllocator } from '../placement/allocator/balanced.ts'
 import { InFlight } from '../placement/allocator/in-flight.ts'
 import { roleOf } from '../placement/reconciler/coordinator.ts'
+import { domainsOf } from '../replicas/domains.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -105,6 +107,7 @@ export class Components {
   readonly peerNames: PeerNames
   readonly links: SwarmLinks
   readonly replicas: ReplicaObserver
+  readonly connectivity: Connectivity
   readonly allocator: Allocator
   readonly inFlight: InFlight
   readonly metricsTimedOutAt = new Map<PeerId, number>()
@@ -188,8 +191,10 @@ export class Components {
       tracker,
       adminStates,
       ipfsId: () => this.identity.current.ipfsId,
+      domains: () => domainsOf(this),
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
+    this.connectivity = new Connectivity(this)
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
   }

@@ -2,7 +2,6 @@ import { type AbortOptions, ClusterError, type Moves, type PeerId } from '@clust
 import { callAll, pause } from '@cluster/runtime'
 import { assertWritable } from '../common/consensus.ts'
 import { adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
-import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
 import { Estimator, RATE_FROM_MS } from './estimator.ts'
 import { Backlog } from './reconciler/backlog.ts'
@@ -68,13 +67,14 @@ export class MoveControl {
     }
     const { sample } = backlog
     const { limit } = sample
-    const ignoredBy = await this.#ignoring(survey, options)
+    const ignoredBy = await this.#ignoring(options)
     return { copying, waiting, ...this.#estimator.of(sample), ...(limit !== undefined && { limit }), ignoredBy }
   }
 
   async #assertObeyed(what: (typeof THROTTLES)[number], options: AbortOptions): Promise<void> {
-    using survey = await this.#deps.replicas.survey(options)
-    const [peer] = await this.#ignoring(survey, options)
+    // The latest reports determine who moves the pins.
+    using _ = await this.#deps.replicas.survey(options)
+    const [peer] = await this.#ignoring(options)
     if (peer === undefined) return
     throw new ClusterError('BAD_REQUEST', {
       why: `the ${what} is stored, but is not in effect: ${peer} moves the pins, and runs an earlier release, which ignores it. Upgrade that peer`,
@@ -85,7 +85,7 @@ export class MoveControl {
    * Returns the peers that move pins, but know neither the pause nor the limit. A replica report starts with the admin
    * records of its peer, merged with those of the request. An earlier release leaves out the kinds that it cannot read.
    */
-  async #ignoring({ reports }: Survey, options: AbortOptions): Promise<readonly PeerId[]> {
+  async #ignoring(options: AbortOptions): Promise<readonly PeerId[]> {
     const { self, adminStates, remote, clock } = this.#deps
     if (!THROTTLES.some((what) => adminStates.has(what, WHOLE_CLUSTER))) return []
     const isThrottle = (note: unknown) => THROTTLES.some((what) => what === adminRecord.safeParse(note).data?.what)
@@ -96,7 +96,7 @@ export class MoveControl {
       return false
     }
     // A record that is not shared yet cannot be echoed.
-    const others = notes.length === 0 ? [] : moversOf(this.#deps, reports).filter((peer) => peer !== self)
+    const others = notes.length === 0 ? [] : moversOf(this.#deps).filter((peer) => peer !== self)
     const replies = await Array.fromAsync(callAll(others, knows, { clock, ...options }))
     return replies.flatMap((reply) => ('value' in reply && !reply.value ? [reply.peer] : [])).sort()
   }

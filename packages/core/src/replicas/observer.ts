@@ -16,6 +16,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
+import type { FailureDomains } from './domains.ts'
 import { ReplicaGuard } from './guard.ts'
 import { discountSharedNodes, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
@@ -38,6 +39,7 @@ export interface ObserverDeps {
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
+  readonly domains: () => FailureDomains
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
@@ -63,6 +65,7 @@ export class ReplicaObserver {
   readonly #collectDeps: CollectDeps
   readonly #written = new Set<CidSet>()
   readonly #listeners = new Set<() => void>()
+  #onUnreachable = () => {}
   #revision = 0
   /** The revision at which a pin was last written that is allocated to a peer, or to all of them. */
   readonly #writtenAt = new Map<PeerId, number>()
@@ -110,6 +113,17 @@ export class ReplicaObserver {
   /** The most recently collected replica report of each member. */
   get reports(): ReadonlyMap<PeerId, Report> {
     return this.#latest
+  }
+
+  /** The members that did not reply to the latest survey. Undefined if this peer has asked no other. */
+  get unreachable(): readonly PeerId[] | undefined {
+    const reports = [...this.#latest.values()]
+    return reports.length < 2 ? undefined : reports.flatMap(({ peer, isReachable }) => (isReachable ? [] : [peer]))
+  }
+
+  /** Calls the listener when a member has become unreachable, or reachable again. */
+  onUnreachable(listener: () => void): void {
+    this.#onUnreachable = listener
   }
 
   /**
@@ -176,7 +190,8 @@ export class ReplicaObserver {
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
-      const healthy = { peers, doAllConfirm: all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn) }
+      const doAllConfirm = all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
+      const healthy = { peers, doAllConfirm, domains: this.#deps.domains() }
       return new Survey(this.#surveyDeps, { reports, healthy, revision, written, unpublished, release }, options)
     } catch (err) {
       release()
@@ -229,7 +244,9 @@ export class ReplicaObserver {
   }
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
+    const before = `${this.unreachable ?? []}`
     this.#latest = reports
+    if (`${this.unreachable ?? []}` !== before) this.#onUnreachable()
     for (const peer of reports.keys()) {
       if (this.#deps.sync === undefined) this.#everMembers.add(peer)
       else this.#awaitedSince.delete(peer)

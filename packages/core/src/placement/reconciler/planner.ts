@@ -1,27 +1,23 @@
-import { type AbortOptions, errorText, isClusterError, type PeerId, requestersOf } from '@cluster/interface'
+import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
-import { hasEmbeddedNode, peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
+import { hasEmbeddedNode, WHOLE_CLUSTER } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
-import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
+import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
-import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
-
-/** Whether this peer has run for long enough to have a ping of every peer that is online. */
-export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
-  replicas.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
+import { Dispositions } from './dispositions.ts'
+import { type Desired, type Plan, plan } from './plan.ts'
 
 /**
  * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
  * members).
  */
 export class Planner {
+  readonly dispositions: Dispositions
   readonly #deps: MoveDeps
   readonly #survey: Survey
-  readonly #evictsAll: boolean
-  readonly #dispositions = new Map<PeerId, Disposition>()
-  readonly #awaited = new Set<PeerId>()
+  readonly #restores: boolean
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
   /**
@@ -31,7 +27,8 @@ export class Planner {
   constructor(deps: MoveDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
-    this.#evictsAll = evictsAll
+    this.#restores = evictsAll || !deps.settings.disableRepinning || deps.adminStates.has('rebalance', WHOLE_CLUSTER)
+    this.dispositions = new Dispositions(deps, survey.reports, evictsAll)
   }
 
   /**
@@ -40,14 +37,14 @@ export class Planner {
    */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
-    const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
     // Without a membership, a peer that is offline has no report.
     const excused = isLeaderless(this.#deps) ? JSON.stringify(adminStates.list()) : ''
     return [
       this.#survey.fingerprint,
-      dispositions,
+      this.dispositions.fingerprint,
       adminStates.peers('evict'),
       settings.disableRepinning,
+      this.#restores,
       excused,
     ].join(' ')
   }
@@ -65,14 +62,14 @@ export class Planner {
    * case the peers join.
    */
   get awaited(): readonly PeerId[] {
-    return [...this.#awaited].sort()
+    return this.dispositions.awaited
   }
 
   /** Plans cheaply, to see whether a pin needs a move. It ignores the pin's size, so the targets are provisional. */
   draft(observed: ObservedPin): Plan {
-    return this.#plan(observed, (pin, count, excluded) => {
-      const key = `${count} ${excluded.toSorted()}`
-      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, count, excluded)
+    return this.#plan(observed, (pin, request) => {
+      const key = `${request.count} ${request.excluded.toSorted()} ${request.holders.toSorted()}`
+      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, request)
       this.#chosen.set(key, chosen)
       return chosen
     })
@@ -92,24 +89,19 @@ export class Planner {
   }
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
-    const { guard } = this.#deps.replicas
+    const {
+      replicas: { guard },
+      monitor,
+    } = this.#deps
     const desired: Desired = {
-      dispositionOf: (peer) => this.#dispositionOf(peer),
+      dispositionOf: (peer) => this.dispositions.of(peer, observed.pin),
       choose,
       isCovered: (next) => isCovered(guard.observed(next)),
+      areAlike: (peer, other) => hasEmbeddedNode(monitor, peer) === hasEmbeddedNode(monitor, other),
+      domains: this.#survey.domains,
+      restores: this.#restores,
     }
-    if (isLeaderless(this.#deps)) return this.#planWithUntrusted(observed, desired)
-    return plan(observed, { ...desired, unsuitable: this.#unsuitableFor(observed) })
-  }
-
-  /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold (see `failOver`). */
-  #unsuitableFor({ pin, replicas }: ObservedPin): readonly PeerId[] {
-    const isKubo = (peer: PeerId) => !hasEmbeddedNode(this.#deps.monitor, peer)
-    const failed = pin.allocations.filter((peer) => replicas.get(peer) === 'failed')
-    if (failed.length === 0 || requestersOf(pin).length === 0) return []
-    const members = [...replicas.keys()]
-    const holders = members.filter((peer) => isConfirmed(replicas.get(peer)))
-    return holders.length > 0 && !holders.some(isKubo) && failed.some(isKubo) ? members.filter(isKubo) : []
+    return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
   }
 
   /** Plans so that no trusted peer gives up its replica for one on an untrusted peer. */
@@ -124,7 +116,8 @@ export class Planner {
     const planned = plan(observed, {
       ...desired,
       dispositionOf: (peer) => (untrusted.includes(peer) ? 'failed' : desired.dispositionOf(peer)),
-      choose: (_, count, taken) => desired.choose(pin, count, [...new Set([...taken, ...untrusted])]),
+      choose: (_, request) =>
+        desired.choose(pin, { ...request, excluded: [...new Set([...request.excluded, ...untrusted])] }),
     })
     const { move, shortage } = planned
     const dropping = move?.removed.filter(isTrustedHolder) ?? []
@@ -137,7 +130,7 @@ export class Planner {
   }
 
   #choose(size: number | undefined): Desired['choose'] {
-    return (pin, count, taken) => {
+    return (pin, { count, excluded: taken, holders }) => {
       const reasonOf = (peer: PeerId) => {
         if (pin.allocations.includes(peer)) return 'the pin is allocated to it already'
         return isUntrusted(this.#deps, peer) ? 'it is not trusted' : 'it has the content already, or cannot pin it'
@@ -145,51 +138,11 @@ export class Planner {
       const excluded = new Map(taken.map((peer) => [peer, reasonOf(peer)]))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
-        return candidatesFor(this.#deps, pin, { count, excluded, size })
+        return candidatesFor(this.#deps, pin, { count, excluded, holders, size })
       } catch (err) {
         if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
         return { why: errorText(err) }
       }
     }
-  }
-
-  #dispositionOf(peer: PeerId): Disposition {
-    const disposition = this.#dispositions.get(peer) ?? this.#decide(peer)
-    this.#dispositions.set(peer, disposition)
-    return disposition
-  }
-
-  #decide(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas, peerSet } = this.#deps
-    const isEvicted = adminStates.has('evict', peer)
-    const report = this.#survey.reports.get(peer)
-    if (report === undefined) {
-      // A member that has no replica report must have joined after the reports were collected.
-      if (peerSet.storagePeers().includes(peer)) return 'active'
-      if (isLeaderless(this.#deps)) return this.#decideOffline(peer)
-      if (isEvicted || this.#evictsAll) return 'removed'
-      if (settings.disableRepinning) return 'active'
-      if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
-      this.#awaited.add(peer)
-      return 'active'
-    }
-    const state = peerStateOf(this.#deps, peer)
-    if (report.confirms || report.isRefused || (state !== 'active' && state !== 'full')) return state
-    if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
-    return !settings.disableRepinning && (replicas.downtimeOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
-  }
-
-  /** Without a membership, a peer without a ping has failed at worst: it is never known to be gone for good. */
-  #decideOffline(peer: PeerId): Disposition {
-    const { settings, adminStates, replicas, consensus } = this.#deps
-    const state = peerStateOf(this.#deps, peer)
-    if (state !== 'active' && state !== 'full') return state
-    const isEvicted = this.#evictsAll || adminStates.has('evict', peer)
-    if (!isEvicted && settings.disableRepinning) return 'active'
-    // A move rewrites the whole pin, and so could undo what users change on the other side of a partition.
-    const isOverdue = (replicas.absenceOf(peer) ?? 0) >= settings.repinGraceMs && !consensus.sync?.isInMinority
-    if ((isEvicted || isOverdue) && hasHeardAll(this.#deps)) return 'failed'
-    this.#awaited.add(peer)
-    return 'active'
   }
 }
