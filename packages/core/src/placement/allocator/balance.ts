@@ -1,4 +1,5 @@
 import type { PeerId, PeerShare } from '@cluster/interface'
+import type { FailureDomains } from '../../replicas/domains.ts'
 
 /** No pins are moved for an imbalance below this fraction of a peer's share of the bytes. */
 const TOLERANCE = 0.05
@@ -16,11 +17,8 @@ export interface BalanceFacts {
   readonly space: ReadonlyMap<PeerId, number>
   /** The peers that only give up pins. */
   readonly full: ReadonlySet<PeerId>
-  /**
-   * For each grouping metric (such as a region tag), from the widest to the narrowest, the group that each peer is in.
-   * A move must not reduce the number of failure domains that a pin's replicas span.
-   */
-  readonly groups: readonly ReadonlyMap<PeerId, string>[]
+  /** A move must not reduce the spread of a pin's replicas. */
+  readonly domains: FailureDomains
 }
 
 export interface Move {
@@ -59,7 +57,7 @@ export class Balance {
    * peers are sources.
    */
   best(allocations: readonly PeerId[], bytes: number, { isFromFull = false } = {}): Move | undefined {
-    const { full } = this.#facts
+    const { full, domains } = this.#facts
     const sources = allocations.filter((peer) => this.#loads.has(peer) && (!isFromFull || full.has(peer)))
     if (bytes === 0 || sources.length === 0) return undefined
     const targets = [...this.#loads.keys()].filter((peer) => !allocations.includes(peer) && !full.has(peer))
@@ -70,7 +68,8 @@ export class Balance {
         // A pin that is smaller than the gap reduces the sum of the squared excesses. So the moves come to an end, and
         // none can undo another.
         if (gap <= bytes + TOLERANCE * (this.#goals.get(to) ?? 0) || gap <= (best?.gap ?? 0)) continue
-        if (this.#keepsDomains(allocations, from, to)) best = { from, to, gap }
+        if (domains.spreadOf(withPeerReplaced(allocations, from, to)) >= domains.spreadOf(allocations))
+          best = { from, to, gap }
       }
     }
     return best && { from: best.from, to: best.to }
@@ -89,17 +88,6 @@ export class Balance {
 
   #excess(peer: PeerId): number {
     return this.#loadOf(peer).bytes - (this.#goals.get(peer) ?? 0)
-  }
-
-  #keepsDomains(allocations: readonly PeerId[], from: PeerId, to: PeerId): boolean {
-    const { groups } = this.#facts
-    const after = withPeerReplaced(allocations, from, to)
-    return groups.every((_, level) => {
-      // Racks with the same name in two regions are different domains.
-      const domainOf = (peer: PeerId) => JSON.stringify(groups.slice(0, level + 1).map((group) => group.get(peer)))
-      const count = (peers: readonly PeerId[]) => new Set(peers.map(domainOf)).size
-      return count(after) >= count(allocations)
-    })
   }
 }
 

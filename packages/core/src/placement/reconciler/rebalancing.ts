@@ -201,8 +201,10 @@ async function factsOf(deps: MoveDeps, survey: Survey, sizer: Sizer, options: Ab
     const left = free.get(reply.peer)
     if ('value' in reply && left !== undefined) space.set(reply.peer, Number(reply.value.repoSize) + left)
   }
-  const groups = levels
-    .map((level) => new Map([...level].flatMap(([peer, m]) => (m.partitionable ? [[peer, m.value] as const] : []))))
-    .filter((level) => level.size > 0)
-  return { loads, full, space: space.size === peers.length ? space : new Map(peers.map((peer) => [peer, 1])), groups }
+  return {
+    loads,
+    full,
+    space: space.size === peers.length ? space : new Map(peers.map((peer) => [peer, 1])),
+    domains: survey.domains,
+  }
 }

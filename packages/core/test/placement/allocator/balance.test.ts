@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Balance, withPeerReplaced } from '../../../src/placement/allocator/balance.ts'
+import { FailureDomains } from '../../../src/replicas/domains.ts'
 
 interface Options {
   /** The size of each pin. By default, 1. */
@@ -27,7 +28,10 @@ function settled(
     loads: loadsOf(pins),
     space: new Map(Object.entries(space)),
     full: new Set(full),
-    groups: [groups, racks].map((level) => new Map(Object.entries(level))),
+    domains: new FailureDomains(
+      new Map(Object.entries(groups).map(([peer, group]) => [peer, [group, racks[peer] ?? '']])),
+      Object.keys(space),
+    ),
   })
   let moves = 0
   const after = pins.map((pin, i) => {
