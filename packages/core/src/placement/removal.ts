@@ -9,8 +9,8 @@ import { removalRefusal } from './reconciler/obstacles.ts'
 import type { Reconciler } from './reconciler/reconciler.ts'
 import { polls } from './watch.ts'
 
-/** A forced removal stops waiting when no pin was reallocated for this long. The reconciler continues afterwards. */
-const NO_PROGRESS_MS = 30_000
+/** A forced removal waits at most this long for reallocations, which may be limited. The reconciler continues afterwards. */
+const FORCED_WAIT_MS = 10_000
 const LAST_STEP = 'uploads to or through the leaving peer must finish, and then all members verify their replicas'
 const LAST_STEP_NOTICE_MS = 5_000
 /**
@@ -198,15 +198,14 @@ async function* gracefully(deps: PlacementDeps, peer: PeerId, options: Departure
 
 /** Removes a peer as soon as its pins have been reallocated where possible, without waiting for the new replicas. */
 async function* abruptly(deps: PlacementDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
-  let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
+  const until = deps.clock.monotonic() + FORCED_WAIT_MS
   for await (const _ of polls(deps, options)) {
     const seen = await assess(deps, peer, options)
     const { departure, refusal } = seen
     if (refusal !== undefined) throw refusal
     yield { ...seen, waitingFor: undefined }
-    const now = deps.clock.monotonic()
-    if (departure.movable < fewest.movable) fewest = { movable: departure.movable, at: now }
-    if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(deps, peer, options)
+    const isDone = departure.movable === departure.arriving || departure.backlog.isPaused
+    if (isDone || deps.clock.monotonic() >= until) return await expel(deps, peer, options)
     await catchUp(deps, options)
   }
 }

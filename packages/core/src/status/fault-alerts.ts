@@ -1,5 +1,5 @@
 import type { Alert, PeerId, ReplicaHealth } from '@cluster/interface'
-import type { Connectivity, PeerNames } from '../peers/index.ts'
+import { type Connectivity, type PeerNames, WHOLE_CLUSTER } from '../peers/index.ts'
 import { massFailureOf, type OutageDeps } from '../replicas/outage.ts'
 import type { Report } from '../replicas/report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -41,6 +41,10 @@ export function faultAlerts(
     const who = mass.down.length > 0 ? `${mass.down.length} of ${mass.total} peers (${list(mass.down)})` : 'most peers'
     const value = `${who} are down at once, so their pins are not moved to other peers. Bring them back, or move the pins now with \`ipfs-cluster-ctl recover\``
     faults.push({ name: 'repairs_held', peer: deps.self, value })
+  }
+  if (deps.adminStates.has('pause', WHOLE_CLUSTER)) {
+    const value = 'no pin is repaired or moved until `ipfs-cluster-ctl moves resume`'
+    faults.push({ name: 'moves_paused', peer: deps.self, value })
   }
   return faults
 }

@@ -384,6 +384,7 @@ export const texts = {
     unreachable: (name: string) => `${name} became unreachable`,
     metric: (name: string, metric: string) => `${name} stopped reporting its ${metric} metric`,
     splitBrain: (name: string) => `The pinset of ${name} diverged from that of this peer`,
+    movesPaused: 'Moves are paused',
     sharedIpfs: (name: string) => `${name} shares its IPFS node with another peer`,
     noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'The peer is in maintenance. No action needed.',

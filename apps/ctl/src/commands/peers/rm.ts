@@ -3,6 +3,7 @@ import type { PeerId, PeerRemoval } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
+import { departureLine, pausedText } from '../../format/moves.ts'
 import { lastReplicasText, stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { isUnknownRoute } from '../../unknown-route.ts'
@@ -44,14 +45,14 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerRemoval> = {
-  line: ({ moved, pending }) =>
-    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
-  notices: ({ lastReplicas, stuck, waitingFor }) => [
+  line: departureLine,
+  notices: ({ lastReplicas, stuck, waitingFor, progress }) => [
     lastReplicasText(lastReplicas),
     stuckText(stuck),
     stuck?.count
       ? 'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
       : '',
+    lastReplicas === undefined ? pausedText(progress) : '',
     waitingFor ? `waiting for: ${waitingFor}` : '',
   ],
   isFinal: ({ isRemoved }) => isRemoved,
