@@ -37,7 +37,7 @@ function slowDown(index: number): void {
   const { ipfs } = world.peer(index)
   for (const cid of sizes.keys()) ipfs.stuck.add(cid)
   const deliver = (blocks: number) => {
-    for (const cid of ipfs.busy) ipfs.progress.get(cid)?.({ blocks })
+    for (const cid of ipfs.busy) ipfs.progress.get(cid)?.({ blocks, bytes: blocks })
     world.clock.schedule(1_000, () => deliver(blocks + 1))
   }
   deliver(1)
