@@ -11,9 +11,8 @@ import {
 } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import type { AdminStates } from '../peers/index.ts'
+import type { AdminStates, LinksReport } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
-import type { LinksReport } from '../peers/links-report.ts'
 import type { MetricRelay } from './relay.ts'
 
 export interface MetricsPushDeps {

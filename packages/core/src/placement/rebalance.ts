@@ -3,13 +3,13 @@ import {
   ClusterError,
   isEverywhere,
   type PeerId,
+  type Pin,
   type Rebalance,
-  type UnixNanos,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { catchUp } from '../common/consensus.ts'
-import { now } from '../common/time.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
+import type { FailureDomains } from '../replicas/domains.ts'
 import { confirmedOf, type ObservedPin } from '../replicas/observed.ts'
 import type { MoveDeps } from './deps.ts'
 import { Estimator } from './estimator.ts'
@@ -39,13 +39,12 @@ export async function* rebalance(
 ): AsyncIterable<readonly Rebalance[]> {
   const { adminStates, clock } = deps
   await catchUp(deps, options)
-  const startedAt = now(clock)
   const { count, bytes, peers } = await plan(deps, options)
   const estimator = new Estimator()
   const first = { moved: 0, left: count, peers, ...estimator.fieldOf({ ...new Backlog(deps).sample, bytes }) }
   if (isDryRun || count > 0) yield [first]
   if (isDryRun) return
-  using arrivals = new Arrivals(deps, startedAt)
+  using arrivals = new Arrivals(deps)
   await arrivals.start(options)
   const isRunning = adminStates.has('rebalance', WHOLE_CLUSTER)
   // Even without moves of its own, the request makes the reconciler top pins up and restore their spread.
@@ -63,7 +62,7 @@ export async function* rebalance(
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
       last = { moved, unfit: (await plan(deps, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
-    const scope = { startedAt, sources, isMoving }
+    const scope = { arrivals, sources, isMoving }
     const { pending, sample, stuck } = await transfersOf(deps, scope, new PinTally(last.unfit), options)
     // The coordinator has a plan of its own, which may be longer than the one made here.
     const left = isMoving && (count > 0 || isRunning) ? Math.max(1, Math.max(0, count - moved) + pending) : pending
@@ -84,14 +83,12 @@ async function plan(deps: MoveDeps, options: AbortOptions & { checksRoom?: boole
 /** Counts the pins that have got a new peer since the start. Totals would not do: a peer may both gain and lose pins. */
 class Arrivals implements Disposable {
   readonly #deps: MoveDeps
-  readonly #startedAt: UnixNanos
   readonly #seen = new Map<PeerId, CidSet>()
   readonly #sizer: Sizer
   readonly #total = { moved: 0, movedBytes: 0 }
 
-  constructor(deps: MoveDeps, startedAt: UnixNanos) {
+  constructor(deps: MoveDeps) {
     this.#deps = deps
-    this.#startedAt = startedAt
     this.#sizer = new Sizer(deps)
   }
 
@@ -100,28 +97,33 @@ class Arrivals implements Disposable {
   }
 
   async start(options: AbortOptions): Promise<void> {
-    for await (const _ of this.#unseen(options));
+    for await (const _ of this.#unseen(() => true, options));
+  }
+
+  /** Whether a pin existed at the start. Its timestamp does not tell, since a top-up renews that. */
+  isOld({ cid }: Pin): boolean {
+    return this.#seen.values().some((cids) => cids.has(cid))
   }
 
   async count(options: AbortOptions): Promise<{ moved: number; movedBytes: number }> {
-    for await (const pins of this.#unseen(options)) {
+    for await (const pins of this.#unseen((pin) => this.isOld(pin), options)) {
       this.#total.moved += pins.length
       for (const size of await this.#sizer.sizesOf(pins, options)) this.#total.movedBytes += size ?? this.#sizer.mean
     }
     return { ...this.#total }
   }
 
-  async *#unseen(options: AbortOptions) {
+  async *#unseen(includes: (pin: Pin) => boolean, options: AbortOptions) {
     for await (const chunk of this.#deps.state.list(options))
       yield chunk.filter((pin) => {
-        if ((pin.timestamp ?? 0n) > this.#startedAt) return false
         const added = pin.allocations.filter((peer) => !this.#seen.get(peer)?.has(pin.cid))
+        if (added.length === 0 || !includes(pin)) return false
         for (const peer of added) {
           const cids = this.#seen.get(peer) ?? new CidSet()
           this.#seen.set(peer, cids)
           cids.add(pin.cid)
         }
-        return added.length > 0
+        return true
       })
   }
 }
@@ -132,7 +134,7 @@ class Arrivals implements Disposable {
  */
 async function transfersOf(
   deps: MoveDeps,
-  { startedAt, sources, isMoving }: { startedAt: UnixNanos; sources: readonly PeerId[]; isMoving: boolean },
+  { arrivals, sources, isMoving }: { arrivals: Arrivals; sources: readonly PeerId[]; isMoving: boolean },
   stuck: PinTally,
   options: AbortOptions,
 ) {
@@ -144,15 +146,15 @@ async function transfersOf(
   )
   const planner = new Planner(deps, survey)
   const backlog = new Backlog(deps)
-  const isOld = ({ pin }: ObservedPin) => !isEverywhere(pin) && (pin.timestamp ?? 0n) <= startedAt
+  const isOld = ({ pin }: ObservedPin) => !isEverywhere(pin) && arrivals.isOld(pin)
   let started = 0
   for await (const chunk of survey.exceptions()) {
     const old = chunk.filter((observed) => isOld(observed) && (confirmedOf(observed) > 0 || isSourceDown))
     await backlog.addPlanned(old, isMoving ? planner : undefined, options)
     for (const observed of old) {
-      if (!isUnderWay(observed, planner)) continue
+      if (!isUnderWay(observed, planner, survey.domains)) continue
       started++
-      const targets = stayingOf(observed.pin)
+      const targets = stayingOf(observed.pin, survey.domains)
       const obstacle = obstacleOf(survey, observed, targets, targets.length)
       if (obstacle !== undefined) stuck.add(observed.pin, obstacle)
     }
@@ -160,7 +162,7 @@ async function transfersOf(
   return { pending: started + backlog.waiting.pins, sample: backlog.sample, stuck: stuck.result }
 }
 
-function isUnderWay(observed: ObservedPin, planner: Planner): boolean {
+function isUnderWay(observed: ObservedPin, planner: Planner, domains: FailureDomains): boolean {
   const { pin, replicas } = observed
   // If an allocated peer is down, its state is unknown. Assume that the pin is still moving to that peer only if the
   // source is still allocated. A coordinator of an earlier release deallocates it at once, and it retains the replica.
@@ -169,5 +171,5 @@ function isUnderWay(observed: ObservedPin, planner: Planner): boolean {
     const state = replicas.get(peer) ?? 'unknown'
     return state === 'unknown' ? hasSource : state !== 'pinned'
   }
-  return stayingOf(pin).some(isOpen) || (hasSurplus(pin) && planner.draft(observed).move !== undefined)
+  return stayingOf(pin, domains).some(isOpen) || (hasSurplus(pin) && planner.draft(observed).move !== undefined)
 }

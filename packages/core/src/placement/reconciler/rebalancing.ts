@@ -11,6 +11,7 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
+import type { FailureDomains } from '../../replicas/domains.ts'
 import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
@@ -148,11 +149,13 @@ export function lackOfRoom(deps: MoveDeps, { pin, to }: Transfer, size: number |
 }
 
 /** The allocations of a pin, without the peer that it is leaving. */
-export const stayingOf = (pin: Pin): readonly PeerId[] => pin.allocations.slice(0, factorsOf(pin).max)
+export const stayingOf = (pin: Pin, domains: FailureDomains): readonly PeerId[] =>
+  domains.trim(pin.allocations, factorsOf(pin).max)
 
 /** Sums up what is allocated to each of these peers, as if the running moves were complete. */
 async function loadsOf(
   { state }: MoveDeps,
+  { domains }: Survey,
   peers: readonly PeerId[],
   sizer: Sizer,
   options: AbortOptions,
@@ -162,7 +165,7 @@ async function loadsOf(
     const pins = chunk.filter(({ allocations }) => allocations.length > 0)
     const sizes = await sizer.sizesOf(pins, options)
     for (const [i, pin] of pins.entries()) {
-      for (const sum of stayingOf(pin).flatMap((peer) => sums.get(peer) ?? [])) {
+      for (const sum of stayingOf(pin, domains).flatMap((peer) => sums.get(peer) ?? [])) {
         sum.pins++
         sum.bytes += sizes[i] ?? 0
         if (sizes[i] === undefined) sum.unsized++
@@ -191,7 +194,7 @@ async function factsOf(deps: MoveDeps, survey: Survey, sizer: Sizer, options: Ab
     .filter((peer) => takesPart(deps, peer))
     .filter((peer) => capacity.isFull(peer) || levels.every((level) => level.has(peer)))
   const full = new Set(peers.filter((peer) => capacity.isFull(peer)))
-  const loads = await loadsOf(deps, peers, sizer, options)
+  const loads = await loadsOf(deps, survey, peers, sizer, options)
   const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))
   // A full peer publishes no `freespace`, and a metric that is still valid is outdated.
   for (const peer of full) free.set(peer, 0)

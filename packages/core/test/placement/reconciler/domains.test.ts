@@ -92,6 +92,11 @@ describe('pins that were added while a peer was down', () => {
   it('are only listed with disable_repinning, until a rebalance', async () => {
     await addWithoutThird(true)
     expect((await listed({ isDegraded: true })).sort()).toEqual(CIDS.toSorted())
+    const { stuck } = world.peer(2).ipfs
+    for (const cid of CIDS) stuck.add(cid)
+    world.clock.schedule(20_000, () => {
+      for (const cid of CIDS) world.peer(2).ipfs.release(cid)
+    })
     await world.run(Array.fromAsync(world.first.cluster.rebalance({})))
     expect(copies()).toEqual(CIDS.map(() => 3))
   })
