@@ -1,10 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN_VALUE } from '@cluster/interface'
 import * as z from 'zod'
-import { modeOf } from './consensus.ts'
 import { formatJson } from './json.ts'
 import { publicJson } from './redact.ts'
-import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
+import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { isObject, type Json, type JsonObject, leaves, valueAt } from './walk.ts'
 
 /** Sorts the keys of maps, as Go does when it writes JSON. */
@@ -34,12 +33,12 @@ export function fileOf(config: ServiceConfig): JsonObject {
 /** Formats service.json exactly as Go does. The entries of `first` and `last` go at the top and the end. */
 export function formatConfig(config: ServiceConfig, first: JsonObject = {}, last: JsonObject = {}): string {
   const file = fileOf(config)
-  const defaults = fileOf(serviceSchema.parse(initFile('kubo', modeOf(config).name)))
-  for (const { path, meta } of FIELDS) {
+  for (const { path, schema, meta } of FIELDS) {
     const parent = valueAt(file, path.slice(0, -1))
     const key = path.at(-1)
     if (!meta.hidden || key === undefined || !isObject(parent)) continue
-    if (isDeepStrictEqual(parent[key], valueAt(defaults, path))) delete parent[key]
+    const absent = z.safeParse(schema, undefined)
+    if (absent.success && isDeepStrictEqual(parent[key], z.encode(schema, absent.data))) delete parent[key]
   }
   for (const [group, sections] of Object.entries(file)) {
     if (isObject(sections) && Object.keys(sections).length === 0) delete file[group]

@@ -2,6 +2,7 @@
 export const LIVE_KEYS: ReadonlySet<string> = new Set([
   ...['replication_factor_min', 'replication_factor_max', 'disable_repinning', 'repin_grace_period'].map(inCluster),
   ...['state_sync_interval', 'pin_recover_interval', 'log_level'].map(inCluster),
+  ...['scrub_interval', 'scrub_bytes_per_second'].map(inCluster),
   ...['backup_interval', 'backup_folder', 'backups_keep', 'backup_pin'].map(inCluster),
   ...['webhooks', 'webhook_alert_delay'].map(inCluster),
   'informer.tags.tags',

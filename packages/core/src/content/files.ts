@@ -28,6 +28,7 @@ const CHUNK = 20
 interface Deps {
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve' | 'sourceCount'>
   readonly clock: Clock
+  readonly onCorrupt?: () => Promise<void>
 }
 
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
@@ -80,7 +81,7 @@ export async function dagAt(deps: Deps, path: string, options: AbortOptions = {}
 }
 
 /** Reads a block and checks its hash, which Kubo does not do for the blocks on its disk. */
-async function blockOf({ ipfs, clock }: Deps, cid: CID, options: AbortOptions): Promise<Uint8Array> {
+async function blockOf({ ipfs, clock, onCorrupt }: Deps, cid: CID, options: AbortOptions): Promise<Uint8Array> {
   if (cid.multihash.code === identity.code) return cid.multihash.digest
   options.signal?.throwIfAborted()
   const text = cid.toString()
@@ -88,9 +89,11 @@ async function blockOf({ ipfs, clock }: Deps, cid: CID, options: AbortOptions): 
     new ClusterError('IPFS_NO_PROGRESS', { cid: text, afterMs: BLOCK_TIMEOUT_MS, asked: ipfs.sourceCount?.() })
   using deadline = new Deadline(clock, BLOCK_TIMEOUT_MS, { signal: options.signal, expired })
   const bytes = await unlessAborted(ipfs.blockGet(text, { signal: deadline.signal }), deadline.signal)
-  if (!isIntact(cid, bytes))
-    throw new Error(`block ${cid} is corrupt on this peer: run "ipfs-cluster-ctl verify --full"`)
-  return bytes
+  if (isIntact(cid, bytes)) return bytes
+  await onCorrupt?.()
+  throw new Error(
+    `block ${cid} is corrupt on this peer, which now checks and repairs its pins: retry, or use another peer`,
+  )
 }
 
 /** A blockstore for the UnixFS exporter, which may use a different copy of the CID class. */

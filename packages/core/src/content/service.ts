@@ -8,42 +8,35 @@ import type {
   ContentEntry,
   ContentFile,
   GcProgress,
+  IpfsConnector,
   PinsetCheck,
   RepoGc,
   RepoStat,
-  Startable,
   VerifyOptions,
 } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import { parseCid } from '@cluster/interface/forms'
 import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable } from '../common/consensus.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
-import { AUDIT_INTERVAL_MS, Auditor, type AuditorDeps } from './auditor.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
+import type { Scrubber } from './scrub/scrubber.ts'
 import { uploadsFinished } from './uploads.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
 export type ContentDeps = AddDeps &
   GcDeps &
   VerifyDeps &
-  AuditorDeps &
-  RepoStatDeps & { readonly capacity: Pick<Capacity, 'forDownload'> }
+  RepoStatDeps & { readonly capacity: Pick<Capacity, 'forDownload'>; readonly scrubber: Pick<Scrubber, 'lost'> }
 
 /** The blocks in IPFS: adds, reads, verifies and garbage-collects them. */
 export class ContentService {
-  /** The background task that looks for lost blocks. */
-  readonly auditor: Startable
   readonly #deps: ContentDeps
 
   constructor(deps: ContentDeps) {
-    const { clock, logger } = deps
-    const auditor = new Auditor(deps)
-    const run = async (signal: AbortSignal) => void (await auditor.run(signal))
     this.#deps = deps
-    this.auditor = new Loop({ name: 'verify', intervalMs: AUDIT_INTERVAL_MS, clock, logger, run })
   }
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
@@ -64,17 +57,16 @@ export class ContentService {
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Imported lazily, so that only peers that serve content load the UnixFS library.
-    return (await import('./files.ts')).fileAt(this.#deps, path, options)
+    return (await import('./files.ts')).fileAt(this.#reading(path, this.#deps.ipfs), path, options)
   }
 
   async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    const { capacity, clock } = this.#deps
-    const ipfs = await capacity.forDownload(options ?? {})
-    return (await import('./files.ts')).dagAt({ ipfs, clock }, path, options)
+    const ipfs = await this.#deps.capacity.forDownload(options ?? {})
+    return (await import('./files.ts')).dagAt(this.#reading(path, ipfs), path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('./files.ts')).entriesAt(this.#deps, path, options)
+    yield* (await import('./files.ts')).entriesAt(this.#reading(path, this.#deps.ipfs), path, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
@@ -107,5 +99,16 @@ export class ContentService {
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {
     return totalRepoStat(this.#deps, options)
+  }
+
+  /** The dependencies of a download. A corrupt block starts the repair of the path's root, and a check of all pins. */
+  #reading(path: string, ipfs: IpfsConnector) {
+    const { tracker, scrubber, clock } = this.#deps
+    const onCorrupt = async (): Promise<void> => {
+      const [, namespace, root = ''] = path.split('/')
+      scrubber.lost()
+      if (namespace !== 'ipns') await tracker.repair(parseCid(root).toString())
+    }
+    return { ipfs, clock, onCorrupt }
   }
 }

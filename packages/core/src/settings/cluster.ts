@@ -18,10 +18,22 @@ export interface ClusterSettings {
   followerMode: boolean
   /** Defaults to a retention of 7 days and 1 GiB, with a grace period of 24 hours. */
   history?: HistorySettings
+  /** How often every block is verified. With 0 or without it, only samples are, until a block is lost. */
+  scrubIntervalMs?: number
+  scrubBytesPerSecond?: number
 }
 
 const SECOND_MS = 1_000
 const MINUTE_MS = 60 * SECOND_MS
+
+/** Enough for 25 TB in 30 days, and a small part of what a hard disk can read. */
+export const SCRUB_BYTES_PER_SECOND = 10_000_000
+
+export const scrubSettingsOf = ({
+  scrubIntervalMs: intervalMs = 0,
+  scrubBytesPerSecond: bytesPerSecond = SCRUB_BYTES_PER_SECOND,
+}: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>) => ({ intervalMs, bytesPerSecond })
+export type ScrubSettings = ReturnType<typeof scrubSettingsOf>
 
 /** By default every peer pins everything. */
 export const defaultClusterSettings: ClusterSettings = {
@@ -37,12 +49,14 @@ export const defaultClusterSettings: ClusterSettings = {
   disableRepinning: false,
   repinGraceMs: 10 * MINUTE_MS,
   followerMode: false,
+  scrubIntervalMs: 30 * 24 * 60 * MINUTE_MS,
+  scrubBytesPerSecond: SCRUB_BYTES_PER_SECOND,
 }
 
 /** Settings that can change while a peer runs. */
 export const LIVE_SETTINGS = [
   ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
-  ...(['disableRepinning', 'repinGraceMs'] as const),
+  ...(['disableRepinning', 'repinGraceMs', 'scrubIntervalMs', 'scrubBytesPerSecond'] as const),
 ] as const satisfies readonly (keyof ClusterSettings)[]
 /** The interval settings that can change while a peer runs. */
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'

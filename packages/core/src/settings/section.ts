@@ -2,7 +2,12 @@ import { hostname } from 'node:os'
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
 import { about, durationAtLeast, orDefault, refuseKey } from '@cluster/interface/settings'
 import * as z from 'zod'
-import { type ClusterSettings, defaultClusterSettings as defaults, replicationFault } from './cluster.ts'
+import {
+  type ClusterSettings,
+  defaultClusterSettings as defaults,
+  replicationFault,
+  SCRUB_BYTES_PER_SECOND,
+} from './cluster.ts'
 import { defaultHistorySettings as history } from './history.ts'
 
 const factor = orDefault(-1).refine((n) => n >= -1, {
@@ -89,6 +94,15 @@ export const clusterKeys = z.object({
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
     'How long this peer protects the content of a bulk removal from garbage collection. `0s` turns this protection off.',
   ),
+  scrub_interval: about(
+    durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault('0s'),
+    'How often this peer reads and verifies every block of its pins.',
+    'With `0s`, it reads only samples, and scrubs only after it has lost a block.',
+  ),
+  scrub_bytes_per_second: about(
+    z.int().positive().meta({ hidden: true }).prefault(SCRUB_BYTES_PER_SECOND),
+    'Limit on the reads of scrubs and samples. If it is too low for `scrub_interval`, the peer raises the alert `scrub_behind`.',
+  ),
   follower_mode: about(
     z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),
     'Reject all requests that would change the cluster, and leave pin expiry and reallocation to other peers.',
@@ -124,6 +138,8 @@ export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({
   disableRepinning: keys.disable_repinning,
   repinGraceMs: keys.repin_grace_period,
   followerMode: keys.follower_mode,
+  scrubIntervalMs: keys.scrub_interval,
+  scrubBytesPerSecond: keys.scrub_bytes_per_second,
   history: {
     retentionMs: keys.history_retention,
     maxBytes: keys.history_max_bytes,

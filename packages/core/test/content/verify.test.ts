@@ -1,7 +1,7 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { AUDIT_INTERVAL_MS } from '../../src/content/auditor.ts'
+import { SAMPLE_INTERVAL_MS } from '../../src/content/scrub/scrubber.ts'
 import { decodePinsetCheck, encodePinsetCheck } from '../../src/rpc/pinset-check.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -98,7 +98,7 @@ describe('comparing the pinset with what IPFS holds', () => {
 
   it.each([
     ['verify', () => verified({ cid: a })],
-    ['the auditor', () => world.clock.advance(600_000)],
+    ['a sample', () => world.clock.advance(600_000)],
   ])('%s repairs a corrupt block that prevents pinning', async (_, run) => {
     world = await World.start(1)
     const { ipfs, cluster } = world.first
@@ -116,7 +116,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(0)).toBe(TrackerStatus.pinned)
   })
 
-  it('the auditor records corruption in a pin that is queued again', async () => {
+  it('a sample records corruption in a pin that is queued again', async () => {
     world = await World.start(1)
     const { ipfs, cluster, tracker } = world.first
     await cluster.pin(pinOf(a))
@@ -124,7 +124,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     ipfs.lost.add(a)
     const resume = await tracker.pause({ untilIdle: false })
     await cluster.pin(pinOf(a, { name: 'renamed' }))
-    await world.clock.advance(AUDIT_INTERVAL_MS)
+    await world.clock.advance(SAMPLE_INTERVAL_MS)
     resume()
     await settle()
     expect(await statusOn(0)).toBe(TrackerStatus.pinError)
@@ -155,12 +155,12 @@ describe('comparing the pinset with what IPFS holds', () => {
   })
 })
 
-describe('the background auditor', () => {
-  it('detects and logs lost blocks within a week', async () => {
+describe('the background samples', () => {
+  it('detect and log lost blocks within a week', async () => {
     await pinned(2)
     const { ipfs, logger } = world.peer(1)
     ipfs.lost.add(a)
-    // The auditor checks one of the two pins per minute, so three minutes cover both.
+    // A sample checks one of the two pins per minute, so three minutes cover both.
     await world.clock.advance(180_000)
     await settle()
     expect(ipfs.lost.size).toBe(0)

@@ -133,7 +133,7 @@ describe('counting', () => {
     for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
     // Stop the capacity tracker. It reads pins to look up their sizes, and these tests must not count those reads.
     await world.first.deps.capacity.stop()
-    // Advance to a point between two runs of the auditor, which also reads the pinset.
+    // Advance to a point between two samples of the scrubber, which also reads the pinset.
     await world.clock.advance(61_000)
   }
 

@@ -40,6 +40,8 @@ const keys = z.strictObject({
   history_retention: peer.history_retention,
   history_max_bytes: peer.history_max_bytes,
   removal_grace_period: peer.removal_grace_period,
+  scrub_interval: peer.scrub_interval,
+  scrub_bytes_per_second: peer.scrub_bytes_per_second,
   follower_mode: peer.follower_mode,
   require_credentials: about(
     z.boolean().meta({ hidden: true }).prefault(false),

@@ -1,0 +1,66 @@
+import { join } from 'node:path'
+import { parseCid } from '@cluster/interface/forms'
+import { onDisk, readJson, writeDurably } from '@cluster/runtime/files'
+import * as z from 'zod'
+
+const DATE_MAX = 8.64e15
+const time = z.number().nonnegative().max(DATE_MAX)
+const count = z.int().nonnegative()
+const cid = z.string().refine((text) => {
+  try {
+    return parseCid(text) !== undefined
+  } catch {
+    return false
+  }
+}, 'is not a CID')
+
+const scrub = z.object({
+  startedAt: time,
+  /** Whether a lost block started it, rather than `scrub_interval`. */
+  isExtra: z.boolean(),
+  /** The last pin that it has begun, and how far it got if that pin is unfinished. */
+  after: cid.optional(),
+  position: z.array(count).optional(),
+  /** Pins of the pinset that it has passed, including those of other peers. */
+  passed: count,
+  bytes: count,
+  /** The number of pins that IPFS failed to read, and the first of them, which are retried. */
+  skipped: count,
+  retries: z.array(cid),
+  unverifiable: count,
+  /** Set once it has passed all pins, but has skipped some. */
+  retriedAt: time.optional(),
+})
+
+const record = z.object({
+  /** The scrub in progress. */
+  scrub: scrub.optional(),
+  /** The last complete scrub. */
+  last: z.object({ startedAt: time, completedAt: time, bytes: count, unverifiable: count }).optional(),
+  /** The quick check that is due or in progress. */
+  quick: z.object({ after: cid.optional() }).optional(),
+  isExtraDue: z.boolean(),
+  extraEndedAt: time.optional(),
+  corruptBlocks: count,
+  repairedBlocks: count,
+  corruptAt: time.optional(),
+})
+
+export type Scrub = z.output<typeof scrub>
+/** What a peer remembers about scrubbing across restarts. Times are Unix milliseconds. */
+export type ScrubRecord = z.output<typeof record>
+
+export interface ScrubStore {
+  /** Returns undefined if nothing was written yet. Throws DATA_DAMAGED. */
+  read(): Promise<ScrubRecord | undefined>
+  write(record: ScrubRecord): Promise<void>
+}
+
+/** Stores the record in `scrub.json`, in the data directory of the pinset. */
+export function scrubFile(folder: string): ScrubStore {
+  const file = join(folder, 'scrub.json')
+  return {
+    read: () => readJson(file, record),
+    write: (value) => onDisk(file, () => writeDurably(file, `${JSON.stringify(value)}\n`)),
+  }
+}
