@@ -125,3 +125,17 @@ test.each([
     expected,
   )
 })
+
+test.each([
+  ['repairs_held', 'bad', 'Repairs are on hold: too many peers are down'],
+  ['moves_paused', 'warn', 'Background copying is paused'],
+  ['partial_partition', 'warn', 'b has a broken link to another peer'],
+  ['ipfs_read_only', 'warn', 'IPFS on b cannot write'],
+  ['state_disk_low', 'warn', 'The state disk of b is nearly full'],
+  ['corrupt_blocks', 'warn', 'b has lost blocks'],
+  ['scrub_behind', 'warn', 'The scrub of b is behind'],
+])('the alert %s is one finding, however many peers raise it', (name, level, title) => {
+  const alerts = [name, 'too_few_copies'].map((each) => ({ name: each, peer: 'id of b', value: 'Do this.' }))
+  for (const a of [peer('a'), peer('a', { alerts })])
+    expect(findingsOf(cluster(a, peer('b', { alerts })), NOW)).toMatchObject([{ level, title, fix: 'Do this.' }])
+})

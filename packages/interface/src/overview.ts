@@ -14,6 +14,21 @@ export interface PeerWork {
   readonly oldest: UnixNanos | undefined
 }
 
+/** How well a peer has verified the blocks that it stores. */
+export interface ScrubStatus {
+  /** The peer's `scrub_interval`. With 0, it scrubs only after it has lost a block. */
+  readonly intervalMs: number
+  /** When the last complete scrub ended. */
+  readonly completedAt: UnixNanos | undefined
+  /** Pins that this scrub could verify only in part, because their codec or hash function is not supported. */
+  readonly unverifiablePins: number
+  /** The fraction of the pinset that the current scrub has covered. Undefined if no scrub is in progress. */
+  readonly progress: number | undefined
+  /** Blocks that were found missing or corrupt, and how many of them were repaired. Both survive a restart. */
+  readonly corruptBlocks: number
+  readonly repairedBlocks: number
+}
+
 /** A peer's summary of itself. It is cheap enough to poll every few seconds. */
 export interface PeerOverview {
   readonly peer: PeerId
@@ -31,6 +46,10 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** The URLs of the peer's dashboard. Some may only work from the peer's own machine. */
   readonly dashboards: readonly string[]
+  /** Missing for an unreachable peer, a Go peer or an earlier release, as is `alerts`. */
+  readonly scrub?: ScrubStatus
+  /** The peer's current alerts, except those about expired metrics. `peer` is the peer that an alert is about. */
+  readonly alerts?: readonly { readonly name: string; readonly peer: PeerId; readonly value: string }[]
   /**
    * The peer's administrative state. It is only set when this object is part of a `ClusterOverview`. There it is set
    * even for unreachable peers.

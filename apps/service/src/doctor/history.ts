@@ -7,6 +7,7 @@ import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { checkPeerUsers } from './api-users.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
+import { checkScrubs } from './scrub.ts'
 import { voterFindings } from './voters.ts'
 
 /** Returns the status of the running peer, or undefined if the request fails. */
@@ -38,6 +39,7 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
       ? syncFindings(status)
       : [...historyFindings(status, self), ...voterFindings(status, raft, members)]),
     ...replicaFindings(status),
+    ...(status.ready ? await checkScrubs(client) : []),
     ...(hasAccounts(config) ? [] : await checkPeerUsers(client)),
   ]
 }

@@ -11,6 +11,7 @@ import type { DaemonFacts } from './facts.ts'
 import { gaugesIn, type ScrapeDeps } from './gauges.ts'
 import { registerMemberGauges } from './member-gauges.ts'
 import { registerPinGauges } from './pin-gauges.ts'
+import { registerScrubMetrics } from './scrub-metrics.ts'
 import { registerWebhookMetrics } from './webhook-metrics.ts'
 
 /**
@@ -78,6 +79,7 @@ export class PeerMetrics {
     registerPinGauges(this.#registry, { ...this.#deps, state: session.pinset, cluster })
     registerAccountGauges(this.#registry, cluster, this.#deps)
     registerMemberGauges(this.#registry, cluster)
+    registerScrubMetrics(this.#registry, cluster, this.#deps)
     this.#ipfs(cluster, host.peerId.toString())
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
     this.#gauge('network_streams', 'Open streams on connections to other peers', () =>

@@ -5,6 +5,8 @@ import { orNone } from './or-none.ts'
 /** The overview that a peer reports about itself. It omits the peer's ID, which is known from the connection. */
 export type ReportedOverview = Omit<PeerOverview, 'peer' | 'error'>
 
+export const OVERVIEW_ALERTS_MAX = 100
+
 const count = z.int().nonnegative()
 const large = orNone(
   z
@@ -55,6 +57,17 @@ const status = z
     ...(scarcePins !== undefined && { scarcePins }),
   }))
 
+const scrub = z.object({
+  intervalMs: z.number().nonnegative(),
+  completedAt: large,
+  unverifiablePins: count,
+  progress: orNone(z.number().min(0).max(1)),
+  corruptBlocks: count,
+  repairedBlocks: count,
+})
+
+const alert = z.object({ name: z.string(), peer: z.string(), value: z.string() })
+
 const overview = z.object({
   peername: z.string(),
   version: z.string(),
@@ -65,6 +78,8 @@ const overview = z.object({
   freeBytes: large,
   /** Restricted to HTTP(S), because the dashboard renders these as links. */
   dashboards: z.array(z.string().regex(/^https?:\/\//)).max(100),
+  scrub: scrub.exactOptional(),
+  alerts: z.array(alert).max(OVERVIEW_ALERTS_MAX).exactOptional(),
 })
 
 /** Encodes bigints as strings. */

@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  type Alert,
   type Clock,
   type ClusterOverview,
   errorText,
@@ -9,7 +10,9 @@ import {
   type PeerId,
   type PeerOverview,
   type PeerSet,
+  type PeerState,
   type PeerWork,
+  type ScrubStatus,
   type StateReader,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
@@ -19,6 +22,7 @@ import { usableBytesOf } from '../capacity/usable.ts'
 import { Cached } from '../common/cached.ts'
 import type { AdminStates, HostInfo } from '../peers/index.ts'
 import { type OwnIdentity, type PeerNames, peerStateOf } from '../peers/index.ts'
+import { OVERVIEW_ALERTS_MAX } from '../rpc/peer-overview.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -38,6 +42,7 @@ export interface OverviewDeps {
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull' | 'members'>
   readonly host: Pick<HostInfo, 'dashboards'>
+  readonly scrubber: { readonly status: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
   readonly clock: Clock
 }
 
@@ -54,17 +59,19 @@ export class Overview {
   readonly #deps: OverviewDeps
   readonly #work: Cached<PeerWork>
   readonly #space: Cached<Space>
+  readonly #alerts: () => readonly Alert[]
 
-  constructor(deps: OverviewDeps) {
+  constructor(deps: OverviewDeps, alerts: () => readonly Alert[]) {
     const { tracker, ipfs, clock } = deps
     this.#deps = deps
+    this.#alerts = alerts
     this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
     this.#space = new Cached(clock, SPACE_TTL_MS, () => measureSpace({ ipfs }, undefined, {}))
   }
 
   /** The overview of this peer. */
   async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
-    const { self, version, identity, clock, capacity, host } = this.#deps
+    const { self, version, identity, clock, capacity, host, scrubber } = this.#deps
     const withTimeout = <T>(call: () => Promise<T>) => within(clock, IPFS_TIMEOUT_MS, options, call)
     const [ipfsError, measured, work] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
@@ -76,6 +83,7 @@ export class Overview {
     options.signal?.throwIfAborted()
     // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
     const space = ipfsError === '' ? measured : undefined
+    const scrub = scrubber.status
     return {
       peer: self,
       peername: identity.current.peername,
@@ -87,6 +95,10 @@ export class Overview {
       usedBytes: space?.used,
       freeBytes: space && (space.free > 0n ? space.free : 0n),
       dashboards: host.dashboards?.() ?? [],
+      ...(scrub && { scrub }),
+      alerts: this.#alerts()
+        .slice(0, OVERVIEW_ALERTS_MAX)
+        .map(({ name, peer, value }) => ({ name, peer, value })),
     }
   }
 
@@ -128,7 +140,7 @@ export class Overview {
     return alive.has(self) ? [...peerSet.storagePeers(), ...this.#absent()].filter((peer) => !alive.has(peer)) : []
   }
 
-  #usableBytes(peers: readonly Required<PeerOverview>[]): bigint | undefined {
+  #usableBytes(peers: readonly (PeerOverview & { state: PeerState })[]): bigint | undefined {
     const { monitor, capacity, settings } = this.#deps
     const spaces = peers.map(({ peer, state, error, ipfsError, usedBytes, freeBytes }) => {
       // A Go peer reports its free space only as a metric, and an unreachable peer has left its last one.

@@ -1,12 +1,13 @@
 import {
+  type Alert,
   type ClusterOverview,
   millisOf,
   type PeerOverview,
   type PeerStatus,
   type QuorumStatus,
 } from '@cluster/interface'
-import { bytes, peerName, span } from '../format.ts'
-import { quorumTexts, findingTexts as t } from './texts.ts'
+import { bytes, peerName, peerNameIn, span } from '../format.ts'
+import { ALERT_FINDINGS, quorumTexts, findingTexts as t } from './texts.ts'
 
 /** Something that needs attention, and what to do about it. */
 export interface Finding {
@@ -77,6 +78,7 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(voters / 2) + 1, voters) })
   found.push(...ofUnreachable(overview), ...(isLeaderless ? [] : ofVoters(overview)))
   for (const peer of peers) if (peer.error === '') found.push(...ofPeer(peer, peers, isLeaderless))
+  found.push(...ofAlerts(overview))
   const { underReplicated = 0, unavailable = 0 } = replicas ?? {}
   if (unavailable > 0)
     found.push({
@@ -102,6 +104,25 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
       ...{ path: ['pins'], query: { state: 'waiting' } },
     })
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
+}
+
+/** Returns undefined for an alert that is no finding, or that another finding covers. */
+export function findingOfAlert(
+  { name, peer, value }: Pick<Alert, 'name' | 'peer' | 'value'>,
+  overview: Pick<ClusterOverview, 'peers'>,
+): Finding | undefined {
+  const kind = ALERT_FINDINGS.get(name)
+  if (kind === undefined) return undefined
+  const title = kind.title(peerNameIn(overview, peer))
+  return { level: kind.level, title, fix: value, path: kind.isAboutPeer ? ['peers', peer] : ['peers'] }
+}
+
+/** Some alerts are raised by one peer only, and others by all. Each is reported once, whichever peer is asked. */
+function ofAlerts(overview: ClusterOverview): readonly Finding[] {
+  const all = overview.peers
+    .flatMap(({ alerts = [] }) => alerts)
+    .flatMap((alert) => findingOfAlert(alert, overview) ?? [])
+  return [...new Map(all.map((finding) => [`${finding.title} ${finding.path}`, finding])).values()]
 }
 
 /** Voters that are down have findings of their own. A single peer, or a `max_voters` below three, is a choice. */

@@ -17,6 +17,26 @@ export const quorumTexts = {
   writesStopped: 'There is no leader, so the cluster accepts no writes.',
 } as const
 
+interface AlertFinding {
+  readonly level: 'bad' | 'warn'
+  readonly title: (peer: string) => string
+  readonly isAboutPeer?: true
+}
+
+/** The alerts that are findings. An alert's `value` is the fix. */
+export const ALERT_FINDINGS = new Map<string, AlertFinding>([
+  ['repairs_held', { level: 'bad', title: () => 'Repairs are on hold: too many peers are down' }],
+  ['moves_paused', { level: 'warn', title: () => 'Background copying is paused' }],
+  [
+    'partial_partition',
+    { level: 'warn', title: (peer) => `${peer} has a broken link to another peer`, isAboutPeer: true },
+  ],
+  ['ipfs_read_only', { level: 'warn', title: (peer) => `IPFS on ${peer} cannot write`, isAboutPeer: true }],
+  ['state_disk_low', { level: 'warn', title: (peer) => `The state disk of ${peer} is nearly full`, isAboutPeer: true }],
+  ['corrupt_blocks', { level: 'warn', title: (peer) => `${peer} has lost blocks`, isAboutPeer: true }],
+  ['scrub_behind', { level: 'warn', title: (peer) => `The scrub of ${peer} is behind`, isAboutPeer: true }],
+])
+
 export const findingTexts = {
   peerUnreachable: (name: string) => `${name} is unreachable`,
   peersUnreachable: (n: number) => `${n} peers are unreachable`,

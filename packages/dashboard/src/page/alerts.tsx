@@ -1,6 +1,6 @@
 import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
 import { ago, peerName } from '../format.ts'
-import { unreachableFix } from '../health/findings.ts'
+import { findingOfAlert, unreachableFix } from '../health/findings.ts'
 import { Empty, Panel } from './components.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
@@ -11,6 +11,8 @@ const MAX_LISTED = 8
 
 /** Describes an alert, with advice based on the current state of the cluster. */
 export function alertText({ name, peer, value }: Alert, { peers }: ClusterOverview): { what: string; fix: string } {
+  const finding = findingOfAlert({ name, peer, value }, { peers })
+  if (finding !== undefined) return { what: finding.title, fix: finding.fix }
   const now = peers.find((each) => each.peer === peer)
   const displayName = peerName(peer, now?.peername ?? '')
   if (name === 'two_histories') return { what: t.splitBrain(displayName), fix: texts.finding.splitBrainFix }

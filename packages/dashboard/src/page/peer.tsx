@@ -114,6 +114,14 @@ const State = ({ peer, info, pins }: { peer: PeerOverview; info: PeerInfo | unde
           <dd>{peer.work.failed === 0 ? '0' : <Badge level="warn">{number(peer.work.failed)}</Badge>}</dd>
         </>
       )}
+      {peer.scrub && (
+        <>
+          <dt>{t.lastScrub}</dt>
+          <dd>{t.scrub(peer.scrub)}</dd>
+          <dt>{t.corruptBlocks}</dt>
+          <dd>{t.corruptCounts(peer.scrub)}</dd>
+        </>
+      )}
       {peer.status?.sync && (
         <>
           <dt>{t.dag}</dt>

@@ -1,6 +1,7 @@
 /** The user-facing strings, grouped by view, except those in accounts/texts.ts. They use the same terms as ipfs-cluster-ctl and the REST API. */
 
-import { count } from '../format.ts'
+import { millisOf, type ScrubStatus } from '@cluster/interface'
+import { count, dateTime, number } from '../format.ts'
 import { findingTexts } from '../health/texts.ts'
 
 /** Capitalizes a message from the API and ends it with a period. */
@@ -294,6 +295,19 @@ export const texts = {
     queued: 'Queued',
     pinning: 'Pinning',
     failed: 'Pin errors',
+    lastScrub: 'Last complete scrub',
+    scrub: ({ intervalMs, completedAt, unverifiablePins, progress }: ScrubStatus) =>
+      [
+        completedAt === undefined ? 'None' : dateTime(millisOf(completedAt)),
+        unverifiablePins > 0 && `${count(unverifiablePins, 'pin has', 'pins have')} a format that cannot be verified`,
+        progress !== undefined && `the current scrub is at ${Math.floor(progress * 100)}%`,
+        intervalMs === 0 && 'scrub_interval is not set',
+      ]
+        .filter((part) => part !== false)
+        .join('; '),
+    corruptBlocks: 'Corrupt blocks',
+    corruptCounts: ({ corruptBlocks, repairedBlocks }: ScrubStatus) =>
+      corruptBlocks === 0 ? '0' : `${number(corruptBlocks)} found, ${number(repairedBlocks)} repaired`,
     log: 'Raft log',
     dag: 'CRDT DAG',
     dagSize: (heads: number, height: string) => `${count(heads, 'head', 'heads')}, height ${height}`,

@@ -9,6 +9,7 @@ import {
   PEER_STATES,
   type PeerOverview,
   type PeerWork,
+  type ScrubStatus,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import {
@@ -43,12 +44,44 @@ const decodeWork = (json: unknown): PeerWork => {
   }
 }
 
+const encodeScrub = (scrub: ScrubStatus): string =>
+  `{"interval_ms":${jsonFloat(scrub.intervalMs)}` +
+  `,"completed_at":${orNull(scrub.completedAt, (time) => `"${formatTime(time)}"`)}` +
+  `,"unverifiable_pins":${scrub.unverifiablePins},"progress":${orNull(scrub.progress, jsonFloat)}` +
+  `,"corrupt_blocks":${scrub.corruptBlocks},"repaired_blocks":${scrub.repairedBlocks}}`
+
+const decodeScrub = (json: unknown): ScrubStatus => {
+  const o = asObject(json)
+  return {
+    intervalMs: asNumber(o.interval_ms),
+    completedAt: asTime(o.completed_at),
+    unverifiablePins: asNumber(o.unverifiable_pins),
+    progress: unlessNull(o.progress, asNumber),
+    corruptBlocks: asNumber(o.corrupt_blocks),
+    repairedBlocks: asNumber(o.repaired_blocks),
+  }
+}
+
+type Alerts = NonNullable<PeerOverview['alerts']>
+
+const encodeAlerts = (alerts: Alerts): string =>
+  jsonList(
+    alerts,
+    ({ name, peer, value }) => `{"name":${jsonString(name)},"peer":${jsonString(peer)},"value":${jsonString(value)}}`,
+  )
+
+const decodeAlerts = (json: unknown): Alerts =>
+  asList(json)
+    .map((item) => asObject(item))
+    .map(({ name, peer, value }) => ({ name: asString(name), peer: asString(peer), value: asString(value) }))
+
 const encodePeer = (peer: PeerOverview): string =>
   `{"peer":"${peer.peer}","peername":${jsonString(peer.peername)},"version":${jsonString(peer.version)}` +
   `,"error":${jsonString(peer.error)},"status":${orNull(peer.status, peerStatus.encode)}` +
   `,"ipfs_error":${jsonString(peer.ipfsError)},"work":${orNull(peer.work, encodeWork)}` +
   `,"used_bytes":${orNull(peer.usedBytes, String)},"free_bytes":${orNull(peer.freeBytes, String)}` +
-  `,"dashboards":${jsonStrings(peer.dashboards)}${optionalField('state', peer.state, jsonString)}}`
+  `,"dashboards":${jsonStrings(peer.dashboards)}${optionalField('state', peer.state, jsonString)}` +
+  `${optionalField('scrub', peer.scrub, encodeScrub)}${optionalField('alerts', peer.alerts, encodeAlerts)}}`
 
 const decodePeer = (json: unknown): PeerOverview => {
   const o = asObject(json)
@@ -65,6 +98,8 @@ const decodePeer = (json: unknown): PeerOverview => {
     freeBytes: unlessNull(o.free_bytes, asBigInt),
     dashboards: asStrings(o.dashboards),
     ...(state !== undefined && { state }),
+    ...(o.scrub !== undefined && { scrub: decodeScrub(o.scrub) }),
+    ...(o.alerts !== undefined && { alerts: decodeAlerts(o.alerts) }),
   }
 }
 

@@ -19,7 +19,8 @@ This command prints the dashboard's verdict, and a fix for each issue.
 
 The exit code is 0 if the cluster is healthy, 4 if there are only warnings, and
 5 if an issue is critical: the cluster accepts no writes, a pin has no replica,
-or pinsets have diverged. Exit codes 1 and 2 mean that the check itself failed.`
+repairs are on hold, or pinsets have diverged. Exit codes 1 and 2 mean that the
+check itself failed.`
   static override strict = true
 
   async run(): Promise<void> {
