@@ -144,6 +144,20 @@ groups:
         annotations:
           summary: "The IPFS node of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left."
           runbook_url: docs/operations/runbook.md#clusterdiskspacelow
+      - alert: ClusterBlocksCorrupt
+        expr: increase(ipfscluster_blocks_corrupt_total[1d]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The IPFS node of {{ $labels.instance }} has lost blocks in the last 24 hours. Check its disk."
+          runbook_url: docs/operations/runbook.md#clusterblockscorrupt
+      - alert: ClusterScrubBehind
+        expr: ipfscluster_scrub_behind == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not verify all its blocks once per scrub_interval. `ipfs-cluster-service doctor` shows why."
+          runbook_url: docs/operations/runbook.md#clusterscrubbehind
       - alert: ClusterBackupFailing
         expr: ipfscluster_backup_failing == 1
         for: 30m

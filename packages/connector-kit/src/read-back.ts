@@ -6,6 +6,7 @@ import { type BlockDisk, inspect } from './block-disk.ts'
 import { hasKnownHash } from './hashes.ts'
 import { hasKnownCodec, linksOf } from './links.ts'
 import { Repair } from './repair.ts'
+import { resumableWalk } from './resumable-walk.ts'
 import { type Walk, walkDag } from './walk.ts'
 
 /**
@@ -15,7 +16,7 @@ import { type Walk, walkDag } from './walk.ts'
 export async function readBack(
   disk: BlockDisk,
   { cid: root, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>,
-  { isWhole = false, copiesOf, onProgress, signal = new AbortController().signal }: ReadBackOptions,
+  { isWhole = false, resumable, copiesOf, onProgress, signal = new AbortController().signal }: ReadBackOptions,
 ): Promise<ReadBack> {
   const result: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
   const onFailed = (why: string): void => {
@@ -72,14 +73,14 @@ export async function readBack(
     return data
   }
 
-  const walk: Walk = {
+  const walk: Required<Omit<Walk, 'concurrency'>> = {
     root: parseCid(root),
     depth: maxDepth,
     signal,
     visit: (cid, _key, isLeaf, signal) => visit(cid, isLeaf, signal),
     links: isWhole ? links : (cid, data) => pickRandom(links(cid, data)),
   }
-  await walkDag(walk)
+  await walkDag(resumable ? resumableWalk(walk, resumable) : walk)
   await repair?.flush()
   return { ...result, repaired: result.mended }
 }

@@ -18,10 +18,13 @@ export interface Walk {
   visit: (cid: CID, key: BlockKey, isLeaf: boolean, signal: AbortSignal) => Promise<Uint8Array | undefined>
   /** Returns the links to follow. By default all are followed, and an undecodable block fails the walk. */
   links?: (cid: CID, data: Uint8Array) => readonly CID[]
+  /** Maximum number of visits at a time. */
+  concurrency?: number
 }
 
 /** Visits a DAG's blocks concurrently. If one visit throws, the rest are aborted and the error is rethrown. */
 export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
+  const { concurrency = CONCURRENCY } = walk
   const failed = new AbortController()
   const signal = AbortSignal.any([walk.signal, failed.signal])
   const pending = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
@@ -49,7 +52,7 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
       for (
         let next = pending.pop();
         next !== undefined;
-        next = running.size < CONCURRENCY ? pending.pop() : undefined
+        next = running.size < concurrency ? pending.pop() : undefined
       ) {
         const run: Promise<void> = step(next.cid, next.left).finally(() => running.delete(run))
         running.add(run)

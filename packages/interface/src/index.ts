@@ -117,7 +117,7 @@ export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'
-export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
+export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, ScrubStatus } from './overview.ts'
 export {
   type Alert,
   type Bandwidth,
@@ -206,6 +206,7 @@ export type {
   ReadBack,
   ReadBackOptions,
   ReplicaSource,
+  ResumableRead,
   StateChange,
   StateReader,
   UnpinOptions,

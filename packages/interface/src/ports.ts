@@ -154,11 +154,21 @@ export interface PinLocalOptions extends AbortOptions {
 /** Fetches a block from other peers. Yields one peer's copy at a time, so that the caller can skip corrupt copies. */
 export type ReplicaSource = (cid: CidText, options: { signal: AbortSignal }) => AsyncIterable<Uint8Array>
 
+/** Lets a long read be throttled, and be continued after a restart. It ends at the first bad block. */
+export interface ResumableRead {
+  /** The last position that an earlier read of the pin reported. If it is empty, the read starts at the root. */
+  readonly from: readonly number[]
+  /** Called after each intact block. The next block is read when the result has resolved. */
+  onBlock(bytes: number, position: readonly number[]): Promise<void>
+}
+
 export interface ReadBackOptions extends PinCallOptions {
   /** Reads every block. By default only one random path from the root to a leaf is read. */
   readonly isWhole?: boolean
   /** The source from which missing and corrupt blocks are fetched and stored again. */
   readonly copiesOf?: ReplicaSource
+  /** For use with `isWhole`. A connector may ignore it, and read all blocks at once. */
+  readonly resumable?: ResumableRead
 }
 
 /** The result of reading the blocks of a pin from the disk. */

@@ -102,6 +102,11 @@ export const OVERVIEW: ClusterOverview = {
       ...{ ipfsError: 'refused', usedBytes: 2n ** 60n, freeBytes: 1n },
       dashboards: ['http://127.0.0.1:9094/ui/'],
       work: { queued: 1, pinning: 2, failed: 3, unpinning: 4, oldest: 1_767_225_600_000_000_000n },
+      scrub: {
+        ...{ intervalMs: 2_592_000_000, completedAt: 1_767_225_600_000_000_000n, progress: 0.25 },
+        ...{ unverifiablePins: 1, corruptBlocks: 3, repairedBlocks: 2 },
+      },
+      alerts: [{ name: 'corrupt_blocks', peer: FAKE_PEER_ID, value: 'Check the "disk"' }],
     },
     {
       ...{ peer: OTHER, peername: '', version: '', error: 'no answer', status: undefined, ipfsError: '' },

@@ -26,16 +26,23 @@ export const RULES = {
   ClusterPinsFail: { severity: 'warning', forMs: HOUR },
   ClusterPinsWait: { severity: 'warning', forMs: HOUR },
   ClusterDiskSpaceLow: { severity: 'warning' },
+  ClusterBlocksCorrupt: { severity: 'warning' },
+  ClusterScrubBehind: { severity: 'warning', forMs: HOUR },
   ClusterBackupFailing: { severity: 'warning' },
   ClusterBackupTooOld: { severity: 'warning', forMs: 30 * MINUTE },
   ClusterCertificateExpiring: { severity: 'warning' },
 } as const satisfies Record<string, Rule>
 type Name = keyof typeof RULES
 
+const RULE_OF_ALERT = new Map<string, Name>([
+  ['corrupt_blocks', 'ClusterBlocksCorrupt'],
+  ['scrub_behind', 'ClusterScrubBehind'],
+])
+
 export interface ConditionsDeps {
   readonly self: PeerId
   readonly peername: string
-  readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work'>
+  readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work' | 'alerts'>
   readonly facts: Pick<DaemonFacts, 'ipfs' | 'backup' | 'certificates'>
   memberCount(): number
   /** Whether a peer still belongs to the cluster, and has no valid ping. */
@@ -66,6 +73,10 @@ export async function conditionsOf(deps: ConditionsDeps): Promise<Conditions> {
   const inMaintenance = new Set(states.flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? peer : [])))
   await ofPeer(deps, found, inMaintenance.has(deps.self))
   ofCluster(deps, found, inMaintenance)
+  for (const { name, peer, value } of deps.cluster.alerts()) {
+    const rule = RULE_OF_ALERT.get(name)
+    if (rule !== undefined) found.add(rule, `${deps.peername}: ${value}.`, { peer })
+  }
   const isRetired = (peer: PeerId) => states.some((state) => state.peer === peer && state.isDrained)
   // After a restart, a crdt peer does not know of a peer that is down. So only a ping ends that alert.
   const isDown = (peer: PeerId) => deps.isSilent(peer) && !inMaintenance.has(peer) && !isRetired(peer)

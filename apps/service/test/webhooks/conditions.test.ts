@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nanosOf, type PeerStatus } from '@cluster/interface'
+import { alertOf } from '@cluster/runtime'
 import { fakeReadyStatus, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -19,6 +20,7 @@ const HEALTHY = {
   error: undefined as string | undefined,
   freeBytes: 10,
   failed: 0,
+  alerts: [] as string[],
   oldestMs: clock.now(),
   backup: { intervalMs: DAY, lastSuccessMs: clock.now() - DAY, error: undefined as string | undefined },
   expiresMs: clock.now() + 14 * DAY,
@@ -37,6 +39,7 @@ test.each<[Partial<typeof HEALTHY>, string]>([
   [{ status: { replicas: { unavailable: 1, underReplicated: 1 } } }, 'PinsUnavailable PinsScarce'],
   [{ error: 'refused' }, 'IpfsDown'],
   [{ error: 'refused', maintenance: ['a'] }, ''],
+  [{ alerts: ['corrupt_blocks', 'scrub_behind', 'ping'] }, 'BlocksCorrupt ScrubBehind'],
   [{ freeBytes: 9 }, 'DiskSpaceLow'],
   [{ failed: 1, oldestMs: clock.now() - DAY }, 'PinsFail PinsWait'],
   [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],
@@ -69,6 +72,7 @@ function conditionsWith(changes: Partial<typeof HEALTHY>) {
     cluster: {
       peerStatus: () => ({ ...fakeReadyStatus, ...status }),
       unreachablePeers: () => down,
+      alerts: () => (changes.alerts ?? []).map((name) => alertOf({ name, peer: 'a', value: '' }, clock)),
       adminStates: () => maintenance.map((peer) => ({ peer, isDrained: false, maintenanceUntil: clock.now() + 1 })),
       work: async () => ({ queued: 0, pinning: 0, unpinning: 0, failed, oldest: nanosOf(oldestMs) }),
     },

@@ -73,6 +73,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   await adminStates.load()
   await components.peerNames.load()
   await steadyClock.load()
+  await components.scrubber.load()
   const services = servicesOf(components)
   const cluster = new Cluster(services, new Tasks(components, services))
   const { pinset: state } = session

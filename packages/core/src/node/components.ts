@@ -20,6 +20,7 @@ import { Capacity } from '../capacity/capacity.ts'
 import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
 import { AddHolds } from '../content/adder/add-holds.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
+import { Scrubber } from '../content/scrub/scrubber.ts'
 import type { History } from '../history/history.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
@@ -107,6 +108,7 @@ export class Components {
   readonly replicas: ReplicaObserver
   readonly allocator: Allocator
   readonly inFlight: InFlight
+  readonly scrubber: Scrubber
   readonly metricsTimedOutAt = new Map<PeerId, number>()
   readonly awaitedOutages = new Map<PeerId, string>()
   readonly needsRoot = (pin: Pin): boolean => needsRoot(this.consensus, pin)
@@ -192,6 +194,7 @@ export class Components {
     })
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
+    this.scrubber = new Scrubber({ ...this, store: adapters.scrub })
   }
 
   /** Without a leader, a peer must not reallocate pins if it has never been synced, or if nobody accepts its writes. */
@@ -253,7 +256,12 @@ export class Components {
         this.holds.done(cid)
         this.capacity.sizes.completed(cid)
       },
-      onIpfsBack: () => this.links.connectNow(),
+      onIpfsBack: () => {
+        this.links.connectNow()
+        this.scrubber.sampleWidely()
+      },
+      onDamage: (cid) => this.scrubber.lost(cid),
+      onRepair: (cid, blocks) => this.scrubber.countRepair(cid, blocks),
     })
   }
 

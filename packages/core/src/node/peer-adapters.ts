@@ -11,6 +11,7 @@ import type {
 } from '@cluster/interface'
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
+import type { ScrubStore } from '../content/scrub/record.ts'
 import type { HistoryStores } from '../history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../monitor/informer/disk.ts'
@@ -59,6 +60,8 @@ export interface PeerAdapters extends RaftAdapters {
    * that its clock was set ahead.
    */
   trustedTime?: TrustedTimeStore
+  /** Persists the progress of the scrub. If this store is omitted, each start begins a new scrub. */
+  scrub?: ScrubStore
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
   /**

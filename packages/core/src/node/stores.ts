@@ -1,6 +1,7 @@
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { adoptionStore } from '../adoption/folder-store.ts'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
+import { scrubFile } from '../content/scrub/record.ts'
 import { levelHistoryStores } from '../history/stores.ts'
 import { adminStateFile } from '../peers/admin-state-file.ts'
 import { peerNamesFile } from '../peers/peer-names-file.ts'
@@ -11,7 +12,7 @@ import type { PeerAdapters } from './peer-adapters.ts'
 
 type Stores = Pick<
   PeerAdapters,
-  'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates' | 'peerNames'
+  'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates' | 'peerNames' | 'scrub'
 >
 
 /** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
@@ -26,5 +27,6 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     trustedTime: trustedTimeFile(folder.path),
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
+    scrub: scrubFile(folder.path),
   }
 }

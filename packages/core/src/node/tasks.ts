@@ -19,6 +19,7 @@ export interface TasksDeps {
   readonly consensus: Mode
   readonly adminStates: AdminStates
   readonly peerNames: Startable
+  readonly scrubber: Startable
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
   readonly capacity: Capacity
   readonly monitor: Pick<Monitor, 'onMetric'>
@@ -38,7 +39,7 @@ export class Tasks implements Startable {
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: TasksDeps, { monitoring, status, placement, pins, content, undo, accounts }: Services) {
+  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts }: Services) {
     const { settings, clock, logger, tracker, replicas } = deps
     this.#deps = deps
     this.#push = monitoring.push
@@ -66,7 +67,7 @@ export class Tasks implements Startable {
       ...(isLeaderless(deps) ? [monitoring.announcer] : []),
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
-      content.auditor,
+      deps.scrubber,
       undo.maintenance,
       ...accounts.tasks,
       this.#reconciler,

@@ -51,7 +51,7 @@ export class StatusService {
 
   constructor(deps: StatusDeps) {
     this.#deps = deps
-    this.#overview = new Overview(deps)
+    this.#overview = new Overview(deps, () => this.#conditions())
     this.health = new HealthMonitor(deps, () => deps.placement.reconciler.wake({ isUrgent: false }))
   }
 
@@ -126,9 +126,15 @@ export class StatusService {
 
   /** All current alerts, newest first. */
   alerts(): readonly Alert[] {
-    const { consensus, capacity, monitoring } = this.#deps
-    const own = [...consensus.alerts(), ...this.health.alerts, ...capacity.members.alerts]
+    const { monitoring } = this.#deps
+    const own = this.#conditions()
     if (own.length === 0) return monitoring.alerts()
     return [...own, ...monitoring.alerts()].sort((a, b) => Number(b.triggeredAt - a.triggeredAt))
+  }
+
+  /** The alerts that last as long as their cause, unlike those about expired metrics. */
+  #conditions(): readonly Alert[] {
+    const { consensus, capacity, scrubber } = this.#deps
+    return [...consensus.alerts(), ...this.health.alerts, ...capacity.members.alerts, ...scrubber.alerts]
   }
 }

@@ -59,6 +59,10 @@ export interface TrackerDeps {
   onDone?: (cid: CidText) => void
   /** Called when IPFS is reachable again after an outage. */
   onIpfsBack: () => void
+  /** Called when a pin turns out to have lost blocks, but not again until it has been repaired. */
+  onDamage?: (cid: CidText) => void
+  /** Called after each attempt to repair a pin, with the blocks that were replaced and those that are still bad. */
+  onRepair?: (cid: CidText, blocks: { repaired: number; bad: number }) => void
 }
 
 export interface Identity {

@@ -149,6 +149,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
+    if (!this.isRepairing(cid)) this.#deps.onDamage?.(cid)
     // Queue the repair before recording the damage on disk, so that the CID stops counting as pinned even if that write
     // fails.
     this.#operations.repair(pin, { isKnown: false })

@@ -249,6 +249,23 @@ const PeerOverview = z.strictObject({
     .array(z.string())
     .meta({ description: 'dashboard URLs of the peer; some may only work on its own machine' }),
   state: z.enum(PEER_STATES).optional(),
+  scrub: z
+    .strictObject({
+      interval_ms: z.number().meta({ description: '`scrub_interval`; 0 if the peer scrubs only after losing a block' }),
+      completed_at: time.nullable().meta({ description: 'end of the last complete scrub' }),
+      unverifiable_pins: count.meta({ description: 'pins with an unsupported codec or hash function' }),
+      progress: z
+        .number()
+        .nullable()
+        .meta({ description: 'fraction of the pinset that the current scrub has covered' }),
+      corrupt_blocks: count.meta({ description: 'blocks that were found missing or corrupt' }),
+      repaired_blocks: count,
+    })
+    .optional(),
+  alerts: z
+    .array(z.strictObject({ name: z.string(), peer: z.string(), value: z.string() }))
+    .optional()
+    .meta({ description: 'current alerts of the peer, except those about expired metrics' }),
 })
 const Invitation = z.strictObject({
   id: z.string(),
