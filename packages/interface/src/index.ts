@@ -118,7 +118,7 @@ export { isObject } from './json-object.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export type { MoveCount, MoveProgress, Moves } from './moves.ts'
 export { ObjectReader } from './object-reader.ts'
-export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
+export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, ScrubStatus } from './overview.ts'
 export {
   type Alert,
   type Bandwidth,
@@ -207,6 +207,7 @@ export type {
   ReadBack,
   ReadBackOptions,
   ReplicaSource,
+  ResumableRead,
   StateChange,
   StateReader,
   UnpinOptions,
