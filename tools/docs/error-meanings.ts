@@ -64,6 +64,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   IPFS_UNREACHABLE: 'the IPFS daemon is unreachable',
   IPFS_FAILED: 'a request to IPFS failed',
   IPFS_NO_SPACE: "the content does not fit in this peer's IPFS repository",
+  IPFS_READ_ONLY: "this peer's IPFS repository cannot be written, for example because its disk is mounted read-only",
+  IPFS_REJECTED: "this peer's IPFS node cannot decode a block of the content",
   IPFS_NO_PROGRESS: 'a pin timed out waiting for its next block',
   NO_IPFS_DAEMON: 'the proxy cannot forward the command, because IPFS is embedded',
   SHARDS_UNKNOWN:

@@ -72,6 +72,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   IPFS_FAILED: EXIT.network,
   IPFS_NO_PROGRESS: EXIT.network,
   IPFS_NO_SPACE: EXIT.io,
+  IPFS_READ_ONLY: EXIT.io,
+  IPFS_REJECTED: EXIT.network,
   NO_IPFS_DAEMON: EXIT.refused,
   SHARDS_UNKNOWN: EXIT.network,
   CONTENT_NOT_HERE: EXIT.network,

@@ -26,23 +26,23 @@ const READERS = new Map<number, (data: Uint8Array) => CID[]>([
 /** Whether `linksOf` can read blocks of this codec. */
 export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || READERS.has(cid.code)
 
-/** Returns the links in a block. Throws IPFS_FAILED for corrupt blocks and unknown codecs. */
+/** Returns the links in a block. Throws IPFS_REJECTED for corrupt blocks and unknown codecs. */
 export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   if (isLeaf(cid)) return []
   const read = READERS.get(cid.code)
   if (read === undefined) {
-    throw new ClusterError('IPFS_FAILED', {
+    throw new ClusterError('IPFS_REJECTED', {
       why: `block ${cid} has the unknown codec 0x${cid.code.toString(16)}: only direct pins are possible`,
     })
   }
   try {
     return read(data)
   } catch (cause) {
-    throw new ClusterError('IPFS_FAILED', { why: `block ${cid} cannot be decoded` }, { cause })
+    throw new ClusterError('IPFS_REJECTED', { why: `block ${cid} cannot be decoded` }, { cause })
   }
 }
 
-/** Whether an error message is from `linksOf`. Retrying cannot help then. */
+/** @deprecated Compare the error's code with IPFS_REJECTED. */
 export const isUndecodable = (message: string): boolean =>
   /block \w+ (cannot be decoded|has the unknown codec)/.test(message)
 

@@ -1,4 +1,4 @@
-import { type CidText, errorText, isClusterError, type ReplicaSource } from '@cluster/interface'
+import { type CidText, errorText, isClusterError, isOneOf, type ReplicaSource } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { type BlockDisk, type BlockFault, type CidBlock, inspect } from './block-disk.ts'
@@ -119,7 +119,7 @@ export class Repair implements Disposable {
         else onFailed(`${fault.why}, and ${failure?.why}. A peer has an intact copy: ${this.#manualFix(fault)}`)
       }
     } catch (err) {
-      if (!isClusterError(err, 'IPFS_FAILED') && !isClusterError(err, 'DISK_FAILED')) throw err
+      if (!isOneOf(err, ['IPFS_FAILED', 'IPFS_NO_SPACE', 'IPFS_READ_ONLY', 'DISK_FAILED'])) throw err
       const remedy = `Make sure that the IPFS disk is writable and has free space, then ${this.#recover}`
       for (const { why } of batch) onFailed(`${why}, and its copy could not be stored (${errorText(err)}). ${remedy}`)
     } finally {

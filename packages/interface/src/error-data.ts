@@ -84,7 +84,10 @@ export const ERROR_DATA = {
   IPFS_UNREACHABLE: z.object({ address: z.string(), why: z.string() }),
   IPFS_FAILED: z.object({ why: z.string() }),
   IPFS_NO_PROGRESS: z.object({ cid: z.string(), afterMs: z.number(), asked: z.number().optional() }),
+  /** `cid` is empty if the write was not for a particular pin. */
   IPFS_NO_SPACE: z.object({ cid: z.string(), why: z.string() }),
+  IPFS_READ_ONLY: z.object({ why: z.string() }),
+  IPFS_REJECTED: z.object({ why: z.string() }),
   NO_IPFS_DAEMON: none,
   SHARDS_UNKNOWN: z.object({ root: z.string(), why: z.string() }),
   CONTENT_NOT_HERE: z.object({ cid: z.string(), unreadable: z.string().optional() }),

@@ -294,8 +294,16 @@ export const ERRORS: ErrorTable = {
     fix: 'connect the IPFS daemon to a node that has the content (see --origins), or raise pin_timeout',
   },
   IPFS_NO_SPACE: {
-    text: ({ cid, why }) => `no space left for ${cid}: ${why}`,
+    text: ({ cid, why }) => `no space left${cid && ` for ${cid}`}: ${why}`,
     fix: 'the pin will be reallocated to a peer with free space. If there is none, free disk space, raise the storage limit or add a peer',
+  },
+  IPFS_READ_ONLY: {
+    text: ({ why }) => `the IPFS repository cannot be written: ${why}`,
+    fix: 'check the disk of the IPFS repository and its permissions, and remount it read-write. The peer gets new pins again as soon as it can write',
+  },
+  IPFS_REJECTED: {
+    text: ({ why }) => why,
+    fix: 'the pin will be reallocated to a peer with another kind of IPFS node. If there is none, unpin the content or add it again in a supported codec',
   },
   NO_IPFS_DAEMON: {
     text: () =>

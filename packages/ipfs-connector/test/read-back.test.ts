@@ -253,7 +253,7 @@ describe('links', () => {
         try {
           found(codec, data)
         } catch (err) {
-          expect(err).toMatchObject({ code: 'IPFS_FAILED' })
+          expect(err).toMatchObject({ code: 'IPFS_REJECTED' })
         }
       }),
     )

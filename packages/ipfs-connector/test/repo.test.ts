@@ -46,7 +46,7 @@ it('blocks stored after a full disk survive a crash', NEEDS_LINUX, async () => {
   // Let the next write succeed partially, as on a disk that fills up.
   await limitFiles(String(size + 10))
   try {
-    await expect(repo.put([during])).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
+    await expect(repo.put([during])).rejects.toSatisfy((err) => isClusterError(err, 'IPFS_READ_ONLY'))
     expect(await repo.has(before.key)).toBe(true)
   } finally {
     await limitFiles('unlimited')
@@ -76,7 +76,7 @@ it(
       const fill = async () => {
         for (;;) await repo.put([blockOf(`while it is full ${stored}`)]).then(() => stored++)
       }
-      await expect(fill()).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
+      await expect(fill()).rejects.toSatisfy((err) => isClusterError(err, 'IPFS_READ_ONLY'))
       for (const { key } of before) expect(await repo.has(key)).toBe(true)
     } finally {
       await limitFiles('unlimited')

@@ -33,7 +33,7 @@ import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'
-import { expectLocal, pinAdd, pinUpdate } from './pin.ts'
+import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
 import { pinLs, pinLsCid, pinnedAmong, recursiveStatuses } from './pin-ls.ts'
 import { PinNames } from './pin-names.ts'
@@ -152,9 +152,29 @@ export class KuboConnector implements IpfsConnector {
     // Older Kubo versions take up to a day to announce content that was pinned offline, so pin online on those
     // versions. This fetches nothing, because `expectLocal` has just found all blocks locally.
     const isOffline = options.isOffline === true && (await this.#release.capabilities(options)).announcesOffline
-    if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
-    else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
+    try {
+      if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
+      else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
+    } catch (cause) {
+      // A codec's message can quote the content, and so look like a failed write.
+      const isWrite = isClusterError(cause, 'IPFS_NO_SPACE') || isClusterError(cause, 'IPFS_READ_ONLY')
+      if (!isWrite && !isClusterError(cause, 'IPFS_FAILED')) throw cause
+      if (!(await this.#rejects(call, pin, isWrite ? { ...options, isOffline: true } : options))) throw cause
+      throw new ClusterError('IPFS_REJECTED', { why: cause.data.why }, { cause })
+    }
     this.#changed()
+  }
+
+  /** Whether a pin has failed because of its content. A corrupt block is undecodable too, but can be repaired. */
+  async #rejects(call: PinCall, pin: Pin, options: PinCallOptions): Promise<boolean> {
+    try {
+      if (!(await hasUndecodableBlock(call, canonicalCid(pin.cid), { ...options, depth: pin.maxDepth }))) return false
+      return !(await this.readBack(pin, { ...options, isWhole: true })).hasCorruptBlock
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#log.debug('cannot find out whether IPFS rejects the content of a pin', { cid: pin.cid, err })
+      return false
+    }
   }
 
   async pinLocal(cids: readonly CidText[], options: PinLocalOptions = {}): Promise<void> {

@@ -61,30 +61,57 @@ export async function pinAdd(call: PinCall, cids: readonly CidText[], options: P
  * only checks the root and then waits for the other blocks. If Kubo stops at a block that it rejects, the error has
  * `unreadable`, and all blocks may be there.
  */
-export async function expectLocal(
-  call: PinCall,
-  cid: CidText,
-  { depth, signal }: Pick<PinAddOptions, 'depth' | 'signal'>,
-): Promise<void> {
-  const depthArg = depth < 0 ? '' : `&max-depth=${depth}`
-  const path =
-    depth === 0
-      ? `block/stat?arg=${cid}&offline=true`
-      : `refs?arg=${cid}&recursive=true&unique=true&offline=true${depthArg}`
-  using deadline = call.rpc.deadline(path, call.pinTimeoutMs, signal)
-  let isMissing = false
-  const isExpectedError = (message: string): boolean => {
-    isMissing = message.includes('not found locally')
-    return isMissing
+export async function expectLocal(call: PinCall, cid: CidText, options: WalkOptions): Promise<void> {
+  const path = options.depth === 0 ? `block/stat?arg=${cid}` : refsPath(cid, options.depth)
+  const failure = await firstFailure(call, `${path}&offline=true`, options)
+  if (failure === undefined) return
+  throw new ClusterError('CONTENT_NOT_HERE', isMissing(failure) ? { cid } : { cid, unreadable: failure })
+}
+
+/**
+ * Whether Kubo stores a block of this DAG that it cannot decode. The message of a failed pin does not tell, because it
+ * is whatever the codec says.
+ */
+export async function hasUndecodableBlock(call: PinCall, cid: CidText, options: WalkOptions): Promise<boolean> {
+  const path = refsPath(cid, options.depth)
+  let failure = await firstFailure(call, `${path}&offline=true`, options)
+  // A pin fetches blocks concurrently, so it may have failed before the blocks in front of the bad one had arrived.
+  if (failure !== undefined && isMissing(failure) && !options.isOffline) {
+    await firstFailure(call, path, options, options.onProgress)
+    failure = await firstFailure(call, `${path}&offline=true`, options)
   }
-  let failure: string | null | undefined
+  return failure !== undefined && !isMissing(failure)
+}
+
+type WalkOptions = Omit<PinAddOptions, 'name'>
+
+const refsPath = (cid: CidText, depth: number): string =>
+  `refs?arg=${cid}&recursive=true&unique=true${depth < 0 ? '' : `&max-depth=${depth}`}`
+
+const isMissing = (failure: string): boolean => /not found|could not find/.test(failure)
+
+/** Returns Kubo's message about the first block that it cannot read. */
+async function firstFailure(
+  call: PinCall,
+  path: string,
+  { signal }: WalkOptions,
+  onProgress?: WalkOptions['onProgress'],
+): Promise<string | undefined> {
+  using deadline = call.rpc.deadline(path, call.pinTimeoutMs, signal)
+  let failure: string | undefined
+  let blocks = 0
+  const isExpectedError = (message: string): boolean => {
+    if (!message.includes('not found locally')) return false
+    failure ??= message
+    return true
+  }
   for await (const batch of call.rpc.objects(reference, { path, deadline, kind: 'long', isExpectedError })) {
-    failure ??= batch.find(({ Err }) => Err)?.Err
+    failure ??= batch.find(({ Err }) => Err)?.Err ?? undefined
+    blocks += batch.length
+    onProgress?.({ blocks, bytes: undefined })
     deadline.restart()
   }
-  if (failure && !failure.includes('not found'))
-    throw new ClusterError('CONTENT_NOT_HERE', { cid, unreadable: failure })
-  if (isMissing || failure) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+  return failure
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream'
+import { writeErrorOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
 import { Deadline, yieldToEventLoop } from '@cluster/runtime'
 import * as z from 'zod'
@@ -250,10 +251,14 @@ async function readAll(path: string, response: KuboResponse): Promise<Uint8Array
 
 /**
  * Builds the error for a failed request. The message is the same as in the Go implementation of IPFS Cluster, since
- * users and dashboards may search for that text.
+ * users and dashboards may search for that text. Kubo has only one error code, so the message decides ours.
  */
-const ipfsError = (call: Call, status: number, message: string) =>
-  new ClusterError('IPFS_FAILED', { why: `IPFS error (${call.path}). Code: ${status}. Message: ${message}` })
+function ipfsError(call: Call, status: number, message: string): ClusterError {
+  const why = `IPFS error (${call.path}). Code: ${status}. Message: ${message}`
+  // Kubo repeats the path that it cannot resolve, and a client chooses that text.
+  const typed = call.path.startsWith('resolve?') ? undefined : writeErrorOf(why)
+  return typed ?? new ClusterError('IPFS_FAILED', { why })
+}
 
 const checked = <S extends z.ZodType>(schema: S, call: Call, value: unknown): z.output<S> => {
   if (typeof value === 'object' && value !== null && Reflect.get(value, 'Type') === 'error') {

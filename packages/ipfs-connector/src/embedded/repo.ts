@@ -8,6 +8,7 @@ import { assertFreeSpace, syncLogs } from './logs.ts'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
 import type { StoredBlock } from './sizes.ts'
 import { sizesOf } from './sizes.ts'
+import { assertWritable, writeFailureOf } from './write-failure.ts'
 
 const CHUNK = 512
 const SIZE = 'size'
@@ -131,12 +132,12 @@ export class Repo {
     }
   }
 
-  /** Throws IPFS_FAILED if there is not enough space, or DISK_FAILED. */
+  /** Like all writes, throws IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED. */
   put(blocks: readonly StoredBlock[]): Promise<void> {
     return this.#write(blocks, [])
   }
 
-  /** Resolves once all previously stored blocks are durable. Throws DISK_FAILED. */
+  /** Resolves once all previously stored blocks are durable. */
   async sync(): Promise<void> {
     this.#assertOpen()
     await this.#onDisk(this.#syncBlocks())
@@ -255,7 +256,7 @@ export class Repo {
       // Accept a write that adds no bytes even if the repository is over its limit, as after the limit was lowered.
       if (bytes > 0 && size + bytes > this.#maxSize) {
         const why = `the embedded IPFS repository is full: ${size} of ${this.#maxSize} bytes (storage_max) are in use`
-        write.done.reject(new ClusterError('IPFS_FAILED', { why }))
+        write.done.reject(new ClusterError('IPFS_NO_SPACE', { cid: '', why }))
         continue
       }
       for (const { key, data } of added) {
@@ -305,13 +306,13 @@ export class Repo {
     return sync.done
   }
 
-  /** Throws DISK_FAILED if LevelDB was closed after a failed write and cannot be reopened. */
+  /** Throws if LevelDB was closed after a failed write and cannot be reopened. */
   async #readable(): Promise<void> {
     this.#assertOpen()
     if (this.#db.status !== 'open') await this.#writable()
   }
 
-  /** Makes LevelDB writable again after a failed write. Throws DISK_FAILED if that is not possible. */
+  /** Makes LevelDB writable again after a failed write. Throws if that is not possible. */
   async #writable(): Promise<void> {
     if (this.#failures !== this.#failuresAtRepair) {
       this.#restoring ??= this.#restore().finally(() => {
@@ -353,8 +354,9 @@ export class Repo {
   /** Reopens LevelDB. After failing to write a table, LevelDB rejects every write until it is reopened. */
   async #reopen(): Promise<void> {
     const failures = this.#failures
-    // Check the free disk space first. If reopening failed for lack of space, even reads would stop working.
+    // Check the disk first. If reopening failed because it is full or read-only, even reads would stop working.
     await assertFreeSpace(this.#db.location)
+    await assertWritable(this.#db.location)
     await this.#db.close()
     if (this.#needsRepair) await ClassicLevel.repair(this.#db.location)
     await this.#db.open()
@@ -381,7 +383,7 @@ export class Repo {
     } catch (cause) {
       this.#failures++
       if (isCorruption(cause)) this.#needsRepair = true
-      throw new ClusterError('DISK_FAILED', { file: this.#db.location, why: errorText(cause) }, { cause })
+      throw writeFailureOf(this.#db.location, cause)
     }
   }
 }
