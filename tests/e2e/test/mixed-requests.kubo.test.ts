@@ -36,7 +36,7 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
     expect(await call(BASIC, 'GET', '/monitor/metrics/freespace')).toHaveLength(2),
   )
 
-  async function expectOnlySurplusToBeCollected(cid: string): Promise<void> {
+  async function expectSurplusToBeCollected(cid: string): Promise<void> {
     const collect = async () => (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[embedded.id].error ?? ''
     // A request for all peers spreads the administrator's single replica to the embedded node.
     await call(bob, 'POST', `/pins/${cid}`)
@@ -45,7 +45,10 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
       expect(await collect()).toBe('')
     })
     await call(BASIC, 'POST', `/pins/${cid}`)
-    await within(30_000, peers, async () => expect(await collect()).toContain('unknown codec'))
+    await within(30_000, peers, async () => {
+      expect((await call(BASIC, 'GET', `/pins/${cid}`)).peer_map[embedded.id].error).toContain('unknown codec')
+      expect(await collect()).toBe('')
+    })
   }
 
   for (const { decodedBy, codec, data, outcome } of CONTENT)
@@ -65,7 +68,7 @@ it('the outcome of a request does not depend on whether it inherits a Kubo peer 
         expect(first).toMatch(/^(pinned|failed)/)
       })
       expect(first, `decoded by ${decodedBy}, peer ${n}`).toMatch(outcome)
-      if (decodedBy === 'Kubo' && id !== embedded.id) await expectOnlySurplusToBeCollected(cid)
+      if (decodedBy === 'Kubo' && id !== embedded.id) await expectSurplusToBeCollected(cid)
       await call(BASIC, 'DELETE', `/pins/${cid}`)
     }
   expect((await adminOf(embedded).account('bob')).usage).toMatchObject({ pinned: 4, failed: 4 })

@@ -7,7 +7,7 @@ import { TestCluster } from '../src/cluster.ts'
 const BASIC = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
 
 it.each([
-  { by: 'an administrator', hasEmbedded: false, isKept: true },
+  { by: 'an administrator', hasEmbedded: true, isKept: true },
   { by: 'an account', hasEmbedded: true, isKept: true },
   { by: 'an account', hasEmbedded: false, isKept: false },
 ])('garbage collection of what Kubo rejects: %j', async ({ by, hasEmbedded, isKept }) => {
@@ -36,7 +36,7 @@ it.each([
     expect(await call(BASIC, 'GET', '/monitor/metrics/ping')).toHaveLength(cluster.peers.length)
   })
   const { error = '' } = (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[peer.id]
-  expect([error.includes('cannot read a block'), (await kubo.ipfs('refs', 'local')).includes(file)]).toEqual([
+  expect([error.includes('may have the only copy'), (await kubo.ipfs('refs', 'local')).includes(file)]).toEqual([
     isKept,
     isKept,
   ])

@@ -1,8 +1,6 @@
 import { targetOf } from '@cluster/accounts'
-import { isUndecodable } from '@cluster/connector-kit'
 import {
   type AbortOptions,
-  type CidText,
   depthOfMode,
   IpfsPinStatus,
   isClusterError,
@@ -12,10 +10,13 @@ import {
 } from '@cluster/interface'
 import { isSizedByRoot, sizeFromRoot } from '../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../rpc/progress.ts'
+import { cannotStoreReason } from '../tracker/cannot-store.ts'
 import type { AccountDeps } from './deps.ts'
 import { Measurements } from './measurements.ts'
 
 const SMALL_BYTES = 4 << 20
+/** Clients stop waiting at `failed`, so the reconciler gets this long to replace a peer that cannot store the pin. */
+const REPLACEMENT_MS = 30_000
 
 const STATUSES: ReadonlyMap<TrackerStatus, Progress['status']> = new Map([
   [TrackerStatus.pinned, 'pinned'],
@@ -57,18 +58,20 @@ export class ProgressReporter {
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked
     const isSized = question.size !== undefined && status !== 'queued'
     const progress = isSized ? await this.#withSize(question, status, options) : { status }
-    if (status === 'failed' && mode === 'recursive' && isUndecodable(info.error))
-      return { ...progress, isUndecodable: true }
     const hasFailed = status === 'failed' || (status === 'pinning' && info.attemptCount > 1)
-    return hasFailed ? { ...progress, ...(await this.#failureOf(cid, status)) } : progress
+    return hasFailed ? { ...progress, ...(await this.#failureOf(pin, status)) } : progress
   }
 
-  async #failureOf(cid: CidText, status: Progress['status']): Promise<Pick<Progress, 'isRejected' | 'timeoutMs'>> {
+  async #failureOf({ cid, mode }: Pin, status: Progress['status']): Promise<Omit<Progress, 'status'>> {
     const { ipfs, tracker } = this.#deps
     const { lastErrorCode, blocks, stalled } = (await tracker.explain(cid)).operation ?? {}
     if (lastErrorCode === 'IPFS_NO_PROGRESS' && (status === 'failed' || stalled || !blocks))
       return { timeoutMs: ipfs.pinTimeoutMs ?? 0 }
-    return lastErrorCode === 'IPFS_FAILED' && status === 'failed' && !ipfs.isEmbedded ? { isRejected: true } : {}
+    const reason = status === 'failed' ? cannotStoreReason(lastErrorCode) : undefined
+    if (reason === undefined) return {}
+    if (reason !== 'rejected') return { timeoutMs: REPLACEMENT_MS }
+    if (!ipfs.isEmbedded) return { timeoutMs: REPLACEMENT_MS, isRejected: true }
+    return mode === 'recursive' ? { isUndecodable: true } : {}
   }
 
   async #withSize(question: ProgressQuestion, status: Progress['status'], options: AbortOptions): Promise<Progress> {

@@ -5,6 +5,7 @@ import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/r
 import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReportRequest } from '../rpc/replica-report.ts'
+import { cannotStore } from '../tracker/cannot-store.ts'
 import { type Report, stateOfStatus } from './report.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
@@ -107,7 +108,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
     for (const info of infos) {
       const state = stateOfStatus(info)
       if (state === 'pinned') report.pinned?.add(info.cid)
-      else report.add(info.cid, state === 'failed' || state === 'no-space' ? state : 'unchecked')
+      else report.add(info.cid, state === 'failed' || cannotStore(state) ? state : 'unchecked')
     }
   }
   report.error = ''

@@ -1,6 +1,8 @@
+import { writeErrorOf } from '@cluster/connector-kit'
 import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import { cannotStoreReason } from '../tracker/cannot-store.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'
 
@@ -116,7 +118,7 @@ export function discountSharedNodes(reports: readonly Report[]): void {
 
 /**
  * Derives the state of an allocated replica from its tracker status. That status is available from Go peers and from
- * every release.
+ * every release, but has no error code.
  */
 export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
   switch (status) {
@@ -125,7 +127,7 @@ export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error
     case TrackerStatus.clusterError:
       return 'unknown'
     case TrackerStatus.pinError:
-      return /no space left/i.test(error) ? 'no-space' : 'failed'
+      return cannotStoreReason(writeErrorOf(error)?.code) ?? 'failed'
     case TrackerStatus.unexpectedlyUnpinned:
       return 'failed'
     default:

@@ -25,9 +25,9 @@ export const progressReply = z
       status: z.enum(['queued', 'pinning', 'pinned', 'failed']),
       /** The pin has failed for good: this IPFS node cannot follow the links of a block. */
       isUndecodable: z.boolean().optional(),
-      /** An external IPFS node has failed the call. It is not just missing blocks or short of space. */
+      /** An external IPFS node rejects the content. Only a leader of an earlier release reads this, to move the pin. */
       isRejected: z.boolean().optional(),
-      /** An attempt has received no block for this long, and neither has the retry. */
+      /** The failure counts only for requests that are this old: blocks may still arrive, or the pin may still move. */
       timeoutMs: z.number().nonnegative().optional(),
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),

@@ -37,8 +37,6 @@ export interface TrackerDeps {
   catchUp?: (options: AbortOptions) => Promise<void>
   /** Whether a recursive pin also stands for a direct one, which is then made first. */
   needsRoot?: (pin: Pin) => boolean
-  /** Whether an allocated peer has an embedded node, which accepts some blocks that Kubo rejects, or has not said. */
-  mayBeOnEmbeddedNode?: (pin: Pin) => boolean
   /** Whether a CID was removed from the pinset, but has to stay pinned in IPFS until its grace period ends. */
   isHeld?: (cid: CidText) => boolean
   /** For a CID that was removed from the pinset and is still in its grace period: the pin that it had, if known. */

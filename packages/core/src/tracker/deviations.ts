@@ -1,5 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { type CannotStore, cannotStore } from './cannot-store.ts'
 import type { TrackerDeps } from './deps.ts'
 import { confirms, isDamagedMark } from './ledger.ts'
 import { MOVED_SHAPE, type Operation } from './operation.ts'
@@ -35,11 +36,7 @@ export const DEVIATIONS = [
 ] as const
 export type Deviation = (typeof DEVIATIONS)[number]
 
-/** Why a peer cannot store a pin. Retrying on that peer does not help, so the reconciler chooses another one. */
-export type CannotStore = Extract<Deviation, 'no-space' | 'read-only' | 'rejected'>
-
-export const cannotStore = (state: string | undefined): state is CannotStore =>
-  state === 'no-space' || state === 'read-only' || state === 'rejected'
+export { type CannotStore, cannotStore }
 
 const CHUNK = 1_000
 
@@ -99,7 +96,7 @@ function ofOther(operation: Operation): Deviation | undefined {
   // IPFS has lost the whole pin and is fetching the content from scratch.
   if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
-  if (fault === 'no-space') return 'no-space'
+  if (cannotStore(fault)) return fault
   if (!isMissing) return 'unchecked'
   return fault ?? (run?.stalled || (hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }

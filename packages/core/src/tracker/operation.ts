@@ -6,6 +6,7 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import type { CannotStore } from './cannot-store.ts'
 import type { RequestShare } from './request.ts'
 
 /**
@@ -118,7 +119,7 @@ export interface Operation {
   /**
    * How an earlier attempt has failed, if any has. Unlike the `error` phase, this stays set while a retry is running.
    */
-  readonly fault: 'failed' | 'no-space' | undefined
+  readonly fault: 'failed' | CannotStore | undefined
   /**
    * The total time that earlier attempts spent without progress, in milliseconds. The next field, `mostBlocks`, is the
    * highest number of blocks that any of them reached.

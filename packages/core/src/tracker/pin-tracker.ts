@@ -4,6 +4,7 @@ import {
   ClusterError,
   errorText,
   IpfsPinStatus,
+  isOneOf,
   type PeerWork,
   type Pin,
   type PinInfo,
@@ -15,7 +16,6 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { mayCollectDespite } from './collectable.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
@@ -269,7 +269,8 @@ export class StatePinTracker implements PinTracker, Startable {
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
           if (failure === undefined) continue
-          if (await mayCollectDespite(this.#deps, failure, operation.cid, options)) break
+          // IPFS cannot pin these blocks. `content/gc.ts` keeps them if they may be the only copy.
+          if (isOneOf(failure, ['CONTENT_NOT_HERE', 'IPFS_REJECTED', 'PINNED_BY_USER'])) break
           refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
         }
       }

@@ -1,4 +1,4 @@
-import { type Clock, isClusterError, type Pin, type PinProgress } from '@cluster/interface'
+import { type Clock, isOneOf, type Pin, type PinProgress } from '@cluster/interface'
 import type { Operation, Progress, Run } from './operation.ts'
 import type { RequestShare } from './request.ts'
 
@@ -89,8 +89,8 @@ export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, cloc
 export const reachedBy = ({ superseded, startedAt, blocks, bytes, lastProgressAt }: Run): Progress | undefined =>
   superseded || !blocks ? undefined : { startedAt, blocks, bytes, lastProgressAt }
 
-/** Awaits a pin request, ignoring its failure if the content is not local or a user has pinned the CID. */
+/** Awaits a pin request, ignoring its failure if the content is not local or is rejected, or a user has pinned it. */
 export const unlessNotHere = (pin: Promise<void>): Promise<void> =>
   pin.catch((err: unknown) => {
-    if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isClusterError(err, 'PINNED_BY_USER')) throw err
+    if (!isOneOf(err, ['CONTENT_NOT_HERE', 'IPFS_REJECTED', 'PINNED_BY_USER'])) throw err
   })

@@ -1,4 +1,5 @@
 import { type ErrorCode, errorText, isClusterError, millisOf, type PeerId, type Pin } from '@cluster/interface'
+import { cannotStore, cannotStoreReason } from './cannot-store.ts'
 import type { Holding } from './holders.ts'
 import { MOVED_SHAPE, NO_ACCOUNT, type Operation, PLAIN_SHAPE, type Route, type Run, shapeOf } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -92,9 +93,9 @@ const wanted = (operation: Readonly<Operation>, target: Target): Step => {
   const { run, phase, route, fault } = operation
   const isSame = operation.kind === kind && operation.shape === shape
   const unchanged: Step = { changes: { createdAt, allocations, account }, move: 'nothing' }
-  // If a pin failed for lack of disk space and only its list of allocated peers has changed, keep waiting for the
-  // scheduled retry. Such a change frees no space on this peer.
-  if (isSame && phase === 'error' && fault === 'no-space' && operation.allocations?.join() !== allocations?.join())
+  // If this peer cannot store a pin and only its list of allocated peers has changed, keep waiting for the scheduled
+  // retry. Such a change does not help this peer.
+  if (isSame && phase === 'error' && cannotStore(fault) && operation.allocations?.join() !== allocations?.join())
     return unchanged
   // When the pin is restarted, forget that its content was missing, since an add may have stored the content meanwhile.
   const restarted = {
@@ -195,8 +196,12 @@ const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOff
       }
       const isUnreachable = changes.errorCode === 'IPFS_UNREACHABLE'
       if (isUnreachable && operation.attempts <= PROMPT_ATTEMPTS) return { changes, move: 'await IPFS' }
-      const isFull = fault === 'no-space' || changes.errorCode === 'IPFS_NO_SPACE'
-      const failed = { fault: isFull ? 'no-space' : 'failed', isDeferred: true, stalledMs: 0 } as const
+      // Keep the reason if a retry fails in another way, or the reconciler would undo the move that it has begun.
+      const failed = {
+        fault: cannotStoreReason(changes.errorCode) ?? fault ?? 'failed',
+        isDeferred: true,
+        stalledMs: 0,
+      } as const
       const isMissing = operation.isMissing || (!run.isOffline && changes.errorCode === 'IPFS_NO_PROGRESS')
       return { changes: { ...changes, ...failed, isMissing }, move: 'try later' }
     }

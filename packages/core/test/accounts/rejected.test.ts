@@ -9,7 +9,7 @@ it('content that Kubo rejects is not collected while an allocated peer may have 
   const cid = cidOf('malformed')
   for (const { ipfs } of peers.disks) {
     ipfs.blocks.set(cid, Uint8Array.of(1))
-    ipfs.failingPins.set(cid, new ClusterError('CONTENT_NOT_HERE', { cid, unreadable: 'invalid JSON' }))
+    ipfs.failingPins.set(cid, new ClusterError('IPFS_REJECTED', { why: 'invalid JSON' }))
   }
   const bob = await peers.run(account(peers.at(0).cluster, 'bob'))
   await peers.run(bob.pin(pinOf(cid)))
@@ -23,5 +23,23 @@ it('content that Kubo rejects is not collected while an allocated peer may have 
   await peers.stop(2)
   await peers.stop(0)
   await peers.resume(0)
-  expect(await refusal()).toContain('invalid JSON')
+  expect(await refusal()).toContain('may have the only copy')
+})
+
+it('a request does not fail while its pin moves away from a Kubo that rejects it', async () => {
+  const peers = await Peers.start(2)
+  const cid = cidOf('malformed')
+  Object.assign(peers.ipfs(1), { isEmbedded: true })
+  peers.ipfs(0).failingPins.set(cid, new ClusterError('IPFS_REJECTED', { why: 'invalid JSON' }))
+  const { cluster } = peers.at(0)
+  const bob = await peers.run(account(cluster, 'bob'))
+  const once = { replicationFactorMin: 1, replicationFactorMax: 1 }
+  await peers.run(cluster.pin(pinOf(cid, { ...once, userAllocations: peers.ids.slice(0, 1) })))
+  const { id } = await peers.run(bob.requests.create({ cid, ...once }))
+  let status = 'queued'
+  for (let i = 0; i < 300 && status !== 'pinned' && status !== 'failed'; i++) {
+    await peers.pass(200)
+    status = (await peers.run(bob.requests.get(id))).status
+  }
+  expect(status).toBe('pinned')
 })
