@@ -167,9 +167,13 @@ export class KuboConnector implements IpfsConnector {
 
   /** Whether a pin has failed because of its content. A corrupt block is undecodable too, but can be repaired. */
   async #rejects(call: PinCall, pin: Pin, options: PinCallOptions): Promise<boolean> {
+    const cid = canonicalCid(pin.cid)
+    const walk = { ...options, depth: pin.maxDepth }
     try {
-      if (!(await hasUndecodableBlock(call, canonicalCid(pin.cid), { ...options, depth: pin.maxDepth }))) return false
-      return !(await this.readBack(pin, { ...options, isWhole: true })).hasCorruptBlock
+      if (!(await hasUndecodableBlock(call, cid, walk))) return false
+      if ((await this.readBack(pin, { ...options, isWhole: true })).hasCorruptBlock) return false
+      // Rejected content may be collected, so rule out a passing failure, such as a lack of file descriptors.
+      return await hasUndecodableBlock(call, cid, { ...walk, isOffline: true })
     } catch (err) {
       options.signal?.throwIfAborted()
       this.#log.debug('cannot find out whether IPFS rejects the content of a pin', { cid: pin.cid, err })

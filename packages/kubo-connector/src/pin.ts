@@ -88,7 +88,8 @@ type WalkOptions = Omit<PinAddOptions, 'name'>
 const refsPath = (cid: CidText, depth: number): string =>
   `refs?arg=${cid}&recursive=true&unique=true${depth < 0 ? '' : `&max-depth=${depth}`}`
 
-const isMissing = (failure: string): boolean => /not found|could not find/.test(failure)
+/** The last message is all that Kubo says about a missing block below the root. */
+const isMissing = (failure: string): boolean => /not found|could not find|failed to fetch all nodes/.test(failure)
 
 /** Returns Kubo's message about the first block that it cannot read. */
 async function firstFailure(

@@ -58,6 +58,17 @@ it('a pin is not rejected if the block that Kubo cannot decode is corrupt', asyn
   await expect(kubo.pin(pin)).rejects.toMatchObject({ code: 'IPFS_FAILED' })
 })
 
+it.each([
+  { refs: 'failed to fetch all nodes', times: undefined },
+  { refs: 'too many open files', times: 1 },
+])('a pin is not rejected for a missing block or a passing failure: $refs', async ({ refs, times }) => {
+  const { kubo, answer, fail } = await open()
+  await kubo.blockPut(stream([block]))
+  fail('pin/add', 'pin: mkdir /ipfs/blocks/QJ: read-only file system')
+  answer('refs', 200, { Err: refs }, times)
+  await expect(kubo.pin(pin)).rejects.toMatchObject({ code: 'IPFS_READ_ONLY' })
+})
+
 it('the name in a path does not decide the error code', async () => {
   const { kubo, fail } = await open()
   fail('resolve', 'no link named "ENOSPC"')
