@@ -211,10 +211,13 @@ export interface UnpinOptions extends BlockPutOptions {
   readonly keepsBlock?: boolean
 }
 
-/** This peer's IPFS node. Every call is cancelled when `signal` fires. Throws IPFS_UNREACHABLE, IPFS_FAILED. */
+/**
+ * This peer's IPFS node. Every call is cancelled when `signal` fires. Throws IPFS_UNREACHABLE, IPFS_FAILED. A call that
+ * writes also throws IPFS_NO_SPACE, IPFS_READ_ONLY.
+ */
 export interface IpfsConnector extends Startable {
   id(options?: AbortOptions): Promise<IpfsId>
-  /** Resolves when IPFS holds the pin at the requested depth. Throws IPFS_NO_PROGRESS. */
+  /** Resolves when IPFS holds the pin at the requested depth. Throws IPFS_NO_PROGRESS, IPFS_REJECTED. */
   pin(pin: Pin, options?: PinCallOptions): Promise<void>
   /**
    * Recursively pins locally stored content in a single request. Existing recursive pins are left unchanged. Throws if

@@ -114,7 +114,13 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
  * The names of the alerts whose `value` is printed, because it is a human-readable explanation. In other alerts,
  * `value` is only the last value of the metric, and is not printed.
  */
-const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
+const EXPLAINED: ReadonlySet<string> = new Set([
+  'too_few_copies',
+  'pins_unavailable',
+  'no_space',
+  'ipfs_read_only',
+  'shared_ipfs',
+])
 
 export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {
   const expired = relativeTime(millisOf(expire), nowMs)

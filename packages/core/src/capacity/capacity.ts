@@ -16,6 +16,7 @@ import { SizeService, type SizeServiceDeps } from './size-service.ts'
 import { MemorySizeStore, type SizeStore } from './size-store.ts'
 import type { Space, SpaceDeps } from './space.ts'
 import { SpaceGuard } from './space-guard.ts'
+import { WriteWatch } from './write-watch.ts'
 
 export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
   ipfs: IpfsConnector
@@ -39,6 +40,7 @@ export class Capacity implements Startable {
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
   readonly #reclaimer: Reclaimer
+  readonly #writes: WriteWatch
 
   constructor(deps: CapacityDeps) {
     const { ipfs, config, metrics, clock } = deps
@@ -49,8 +51,10 @@ export class Capacity implements Startable {
     this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
     const collect = (options: AbortOptions) => deps.collect(options).then(() => this.own.changed())
     this.#reclaimer = new Reclaimer({ ...deps, collect })
+    this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
     this.#guard = new SpaceGuard({
       ...deps,
+      ipfs: this.#writes.connector(),
       gauge: this.#gauge,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
@@ -73,6 +77,7 @@ export class Capacity implements Startable {
   }
 
   async stop(): Promise<void> {
+    this.#writes.stop()
     await this.#reclaimer.stop()
     this.own.stop()
     await this.sizes.stop()
@@ -101,7 +106,8 @@ export class Capacity implements Startable {
   }
 
   /**
-   * Whether a member reports that it has no free space left for pins. Being drained or offline does not count as full.
+   * Whether a member reports that it has no free space left for pins, or cannot write. Being drained or offline does
+   * not count as full.
    */
   isFull(peer: PeerId): boolean {
     return this.members.isFull(peer)

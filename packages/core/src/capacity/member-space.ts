@@ -1,4 +1,4 @@
-import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
+import { type Alert, type Clock, ClusterError, type Metric, type Monitor, type PeerId } from '@cluster/interface'
 import { alertOf } from '@cluster/runtime'
 import { AlertLog } from '../common/alert-log.ts'
 import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
@@ -32,7 +32,11 @@ export class MemberSpace {
     if (before === undefined && this.#reports.size >= REPORTS_MAX)
       for (const other of this.#reports.keys()) if (!this.#isLive(other)) this.#reports.delete(other)
     this.#reports.set(peer, report)
-    if (report.is_full && report.held && !(before?.is_full && before.held))
+    if (report.read_only !== undefined && before?.read_only === undefined) {
+      const { message, fix } = new ClusterError('IPFS_READ_ONLY', { why: report.read_only })
+      this.#alerts.add(alertOf({ name: 'ipfs_read_only', peer, value: `${message}. To fix: ${fix}` }, this.#clock))
+    }
+    if (report.is_full && report.read_only === undefined && report.held && !(before?.is_full && before.held))
       this.#alerts.add(
         alertOf({ name: 'no_space', peer, value: `the peer is full${heldNote(report.held)}` }, this.#clock),
       )
@@ -48,6 +52,12 @@ export class MemberSpace {
 
   isFull(peer: PeerId): boolean {
     return this.#reports.get(peer)?.is_full === true && this.#isLive(peer)
+  }
+
+  /** Why a member for which `isFull` holds gets no new pins. */
+  whyFull(peer: PeerId): string {
+    const isReadOnly = this.#reports.get(peer)?.read_only !== undefined
+    return isReadOnly ? 'its IPFS repository cannot be written' : `it is full${this.heldNote(peer)}`
   }
 
   /** Undefined for a Go peer, and until a ping has followed the peer's first measurement. */

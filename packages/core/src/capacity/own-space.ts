@@ -24,6 +24,7 @@ export class OwnSpace {
   #space: Space | undefined
   #noSpace: NonNullable<SpaceReport['no_space']> = []
   #held: SpaceReport['held']
+  #whyReadOnly: string | undefined
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
@@ -41,10 +42,12 @@ export class OwnSpace {
   report(): SpaceReport | undefined {
     const space = this.#space
     const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
-    if (space === undefined && recent.length === 0) return undefined
+    if (space === undefined && recent.length === 0 && !this.isReadOnly) return undefined
     return {
       ...(space && { reserve: Number(space.reserve) }),
       ...(space && isFull(space) && { is_full: true }),
+      // Claim to be full too, so that every peer stops allocating to this one, whichever release it runs.
+      ...(this.isReadOnly && { is_full: true, read_only: this.#whyReadOnly }),
       ...(this.#held && { held: this.#held }),
       ...(recent.length > 0 && { no_space: recent }),
     }
@@ -67,6 +70,16 @@ export class OwnSpace {
     const before = this.#held
     this.#held = held.pins > 0 ? held : undefined
     if (before?.pins !== this.#held?.pins) this.#fullChanged()
+  }
+
+  /** Records why the IPFS repository cannot be written, or undefined if it can. */
+  readOnly(why: string | undefined): void {
+    this.#whyReadOnly = why
+    this.changed()
+  }
+
+  get isReadOnly(): boolean {
+    return this.#whyReadOnly !== undefined
   }
 
   get heldNote(): string {

@@ -42,11 +42,6 @@ const REMEMBER_MS = 6 * 3_600_000
  */
 const FIRST_BACKOFF_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
-/**
- * Matches out-of-space errors. Kubo passes on the operating system's message; the last pattern comes from the embedded
- * IPFS node.
- */
-const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
 
 export interface SpaceGuardDeps extends SamplerDeps {
   ipfs: IpfsConnector
@@ -354,8 +349,7 @@ function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): num
   return Math.ceil(roomAtStart * MORE_ROOM)
 }
 
-const isNoSpaceError = (err: unknown): boolean =>
-  isClusterError(err, 'IPFS_NO_SPACE') || NO_SPACE_TEXTS.test(errorText(err))
+const isNoSpaceError = (err: unknown): boolean => isClusterError(err, 'IPFS_NO_SPACE')
 
 const shortage = (needs: number, room: number): string =>
   room <= 0

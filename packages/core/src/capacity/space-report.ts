@@ -9,6 +9,8 @@ const reportSchema = z.object({
   /** Bytes of the published free space that are not available to pins. */
   reserve: z.number().nonnegative().optional(),
   is_full: z.boolean().optional(),
+  /** Why the IPFS repository cannot be written. `is_full` is then set too. */
+  read_only: z.string().max(1_000).optional(),
   /** The content that was unpinned in bulk, and that IPFS still stores so that the unpins can be undone. */
   held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
   /** Pins that recently failed for lack of space. `at` is in Unix milliseconds. */

@@ -16,6 +16,7 @@ import {
 import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import type { PinService } from '../pins/index.ts'
+import type { Placement } from '../placement/index.ts'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
@@ -32,6 +33,7 @@ export interface GcDeps extends UploadsDeps {
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly placement: Pick<Placement, 'isRejectedEverywhere'>
   readonly pins: Pick<PinService, 'pinClusterDags'>
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'guard'>
@@ -147,8 +149,8 @@ async function assertNotOnlySource(deps: GcDeps, isFull: boolean, options: Abort
   for await (const chunk of survey.exceptions()) {
     for (const observed of chunk) {
       const { pin } = observed
-      if (confirmedOf(observed) > 0 || pinnedHere(pin, deps.self)) continue
-      const needsAll = isFull || !isAwaited(observed, deps.self)
+      if (confirmedOf(observed) > 0 || (await deps.placement.isRejectedEverywhere(observed, options))) continue
+      const needsAll = isFull || pinnedHere(pin, deps.self) || !isAwaited(observed, deps.self)
       const isSource = await (needsAll ? hasAllBlocks(deps.ipfs, pin, options) : hasRoot(deps.ipfs, pin.cid, options))
       if (!isSource && !(await hasOnlyRoot(deps, pin, options))) continue
       const why = `this peer may have the only copy of ${pin.cid}, which its allocated peers have not fetched yet`

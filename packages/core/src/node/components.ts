@@ -25,7 +25,7 @@ import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
 import { AdminStates } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
-import { hasEmbeddedNode, OwnIdentity } from '../peers/identity.ts'
+import { OwnIdentity } from '../peers/identity.ts'
 import { pingLifetimeMs } from '../peers/liveness.ts'
 import { PeerNames } from '../peers/peer-names.ts'
 import { replicaSourceOf } from '../peers/replica-source.ts'
@@ -42,7 +42,6 @@ import type { ClusterSettings } from '../settings/cluster.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { StatePinTracker } from '../tracker/pin-tracker.ts'
-import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { TracedPins } from '../tracker/traced-pins.ts'
 import { GatedState } from './gated-state.ts'
 import { gatedTracker } from './gated-tracker.ts'
@@ -174,7 +173,12 @@ export class Components {
     const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
     this.intake = new BlockIntake(this.ipfs, clock, { isRestart, onHold: this.holds.begin, isLeaving })
 
-    this.informers = informersOf(settings, { ...adapters, tracker, onSpace: (space) => this.capacity.measured(space) })
+    this.informers = informersOf(settings, {
+      ...adapters,
+      tracker,
+      onSpace: (space) => this.capacity.measured(space),
+      isReadOnly: () => this.capacity.own.isReadOnly,
+    })
     this.monitor = this.#monitor(adapters, settings)
     this.peerNames = this.#peerNames(adapters)
     this.links = this.#links(adapters, settings)
@@ -232,13 +236,6 @@ export class Components {
       isHeld: (cid) => this.history.isHeld(cid),
       heldPin: (cid) => this.history.heldPin(cid),
       needsRoot: this.needsRoot,
-      mayBeOnEmbeddedNode: (pin) =>
-        this.#members().some(
-          (peer) =>
-            pinnedHere(pin, peer) &&
-            peer !== self &&
-            (this.monitor.latestOf('ping', peer) === undefined || hasEmbeddedNode(this.monitor, peer)),
-        ),
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.

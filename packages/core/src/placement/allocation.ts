@@ -68,7 +68,7 @@ export function allocateNow(
   const trusted = settings.pinOnlyOnUntrustedPeers ? members.filter((peer) => peerSet.isTrusted(peer)) : []
   const untrusted = settings.pinOnlyOnTrustedPeers ? members.filter((peer) => !peerSet.isTrusted(peer)) : []
   const rejected = new Map([
-    ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
+    ...full.map((peer) => [peer, capacity.members.whyFull(peer)] as const),
     ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
     ...excluded,
     ...trusted.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set'] as const),

@@ -13,14 +13,15 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
+import type { ObservedPin } from '../replicas/observed.ts'
 import { allocatePin, bestCandidates } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
-import { failOver } from './failover.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { evictLostPeers } from './recover.ts'
+import { isRejectedEverywhere } from './rejected.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 
 /** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
@@ -53,9 +54,9 @@ export class Placement {
     this.#deps.inFlight.add(peers, size)
   }
 
-  /** Replaces the peers whose Kubo rejects a pin. Returns false if no other peer could do better. */
-  failOver(pin: Pin, rejecting: readonly PeerId[], options: AbortOptions): Promise<boolean> {
-    return failOver(this.#deps, pin, rejecting, options)
+  /** Whether no member's IPFS node accepts the content of a pin. */
+  isRejectedEverywhere(observed: ObservedPin, options: AbortOptions): Promise<boolean> {
+    return isRejectedEverywhere(this.#deps, observed, options)
   }
 
   /** Replaces the unreachable peers of one pin, without a grace period. */

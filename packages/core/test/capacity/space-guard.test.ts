@@ -315,7 +315,7 @@ describe('the guard', () => {
     async function* blocks() {
       for await (const data of pieces(noise('a', 10))) yield { cid: cidOf('a'), data }
     }
-    await expect(capacity.ipfs.blockPut(blocks())).rejects.toBe(full)
+    await expect(capacity.ipfs.blockPut(blocks())).rejects.toMatchObject({ ...NO_SPACE, cause: full })
     await clock.advance(600_000)
     expect(tries).toBe(2)
   })

@@ -18,6 +18,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
   if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
   if (name === 'no_space') return { what: t.noSpace(displayName), fix: value }
+  if (name === 'ipfs_read_only') return { what: t.readOnly(displayName), fix: value }
   if (name === 'shared_ipfs') return { what: t.sharedIpfs(displayName), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.unreachable(displayName) : t.metric(displayName, name), fix: t.inMaintenance }

@@ -383,6 +383,7 @@ export const texts = {
     metric: (name: string, metric: string) => `${name} stopped reporting its ${metric} metric`,
     splitBrain: (name: string) => `The pinset of ${name} diverged from that of this peer`,
     sharedIpfs: (name: string) => `${name} shares its IPFS node with another peer`,
+    readOnly: (name: string) => `${name} could not write to its IPFS repository`,
     noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'The peer is in maintenance. No action needed.',
     isBack: 'The peer is back online. No action needed.',

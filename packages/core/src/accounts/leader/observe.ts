@@ -60,8 +60,7 @@ export async function observe(
     ])
   }
   await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
-  const moved = await Promise.all(asked.map(([watched]) => failOver(deps, watched, options)))
-  const all = asked.flatMap(([watched], i) => (moved[i] ? [] : watched))
+  const all = asked.map(([watched]) => watched)
   const confirmed = await confirm(deps, reporter, all, options)
   for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
@@ -71,14 +70,6 @@ export async function observe(
       (!known.isSizeFinal && (finding.size ?? 0) > (known.size ?? 0))
     return isNew ? [{ type: 'report', account, id, replicationFactorMin, ...finding }] : []
   })
-}
-
-/** A request inherits the peers of others' pins, so it must not fail just because it got different ones. */
-async function failOver({ placement }: AccountDeps, watched: Watched, options: AbortOptions): Promise<boolean> {
-  const { request, pin, answers } = watched
-  const rejecting = pin.allocations.filter((peer) => answers.get(peer)?.isRejected)
-  const isShort = rejecting.length > 0 && pin.allocations.length - rejecting.length < request.replicationFactorMin
-  return isShort && isPadded(request) && placement.failOver(pin, rejecting, options)
 }
 
 /** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */

@@ -39,9 +39,9 @@ export async function placementOf(deps: AddDeps, addOptions: AddOptions, options
   }
 }
 
-/** The live peers that may store an upload, which excludes those that are leaving the cluster. */
+/** The live peers that may store an upload, which excludes those that are full or leaving the cluster. */
 const eligiblePeers = (deps: AddDeps): readonly PeerId[] =>
-  livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
+  livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer) && !deps.capacity.isFull(peer))
 
 /** The pin options for an add. The pin is always recursive, and never an update. */
 export const pinOptionsOf = (options: AddOptions): PinOptions => ({

@@ -13,6 +13,8 @@ const WEIGHT_MAX = 2n ** 63n - 1n
 export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
   /** Called with each measurement of the free space. */
   onSpace?: (space: Space) => void
+  /** Whether the IPFS repository cannot be written. The metric is then invalid, as on a full peer. */
+  isReadOnly?: () => boolean
   logger: Logger
 }
 
@@ -38,7 +40,7 @@ export class DiskInformer implements Informer {
   async metrics(options: AbortOptions = {}): Promise<readonly Metric[]> {
     const [name = ''] = this.names
     const measured = await this.#measure(name, options)
-    return [metricOf(this.#deps, name, this.ttlMs, measured)]
+    return [metricOf(this.#deps, name, this.ttlMs, this.#deps.isReadOnly?.() ? undefined : measured)]
   }
 
   async #measure(name: string, options: AbortOptions): Promise<{ value: string; weight: bigint } | undefined> {

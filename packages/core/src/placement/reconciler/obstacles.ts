@@ -4,6 +4,8 @@ import type { Survey } from '../../replicas/survey.ts'
 
 const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   'no-space': 'has no space for it',
+  'read-only': 'cannot write to its IPFS repository',
+  rejected: 'has an IPFS node that rejects it',
   stalled: 'finds no source for it',
   failed: 'has failed to pin it',
   damaged: 'has a damaged replica',

@@ -102,7 +102,7 @@ export class Planner {
     return plan(observed, { ...desired, unsuitable: this.#unsuitableFor(observed) })
   }
 
-  /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold (see `failOver`). */
+  /** Returns all Kubo peers if one fails to pin requested content that only embedded nodes hold. */
   #unsuitableFor({ pin, replicas }: ObservedPin): readonly PeerId[] {
     const isKubo = (peer: PeerId) => !hasEmbeddedNode(this.#deps.monitor, peer)
     const failed = pin.allocations.filter((peer) => replicas.get(peer) === 'failed')
