@@ -400,6 +400,7 @@ export const texts = {
     splitBrain: (name: string) => `The pinset of ${name} diverged from that of this peer`,
     movesPaused: 'Moves are paused',
     sharedIpfs: (name: string) => `${name} shares its IPFS node with another peer`,
+    readOnly: (name: string) => `${name} could not write to its IPFS repository`,
     noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'The peer is in maintenance. No action needed.',
     isBack: 'The peer is back online. No action needed.',
