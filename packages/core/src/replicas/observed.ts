@@ -1,5 +1,6 @@
 import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
-import { cannotStore, type Deviation } from '../tracker/deviations.ts'
+import { cannotStore } from '../tracker/cannot-store.ts'
+import type { Deviation } from '../tracker/deviations.ts'
 
 /**
  * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the
@@ -42,7 +43,7 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
   return confirmed
 }
 
-const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
+const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'failing', 'fetching', 'stalled'])
 
 /**
  * Whether an allocated peer other than `except` may still finish fetching the pin. If so, `except` must keep even a

@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { type CannotStore, cannotStore } from './cannot-store.ts'
+import { cannotStore } from './cannot-store.ts'
 import type { TrackerDeps } from './deps.ts'
 import { confirms, isDamagedMark } from './ledger.ts'
 import { MOVED_SHAPE, type Operation } from './operation.ts'
@@ -13,6 +13,7 @@ import { pinnedHere } from './pinned-here.ts'
  * - `fetching`: the content is not local, and is queued or being fetched.
  * - `stalled`: like `fetching`, but no block has arrived for a while.
  * - `failed`: the content is not local and an attempt has failed, or IPFS has lost the pin.
+ * - `failing`: like `unchecked`, but several attempts have failed.
  * - `no-space`: an attempt has failed because the content does not fit.
  * - `read-only`: an attempt has failed because the disk of IPFS cannot be written.
  * - `rejected`: this IPFS node refuses the content, for example because it cannot decode a block.
@@ -33,12 +34,12 @@ export const DEVIATIONS = [
   'retained',
   'read-only',
   'rejected',
+  'failing',
 ] as const
 export type Deviation = (typeof DEVIATIONS)[number]
 
-export { type CannotStore, cannotStore }
-
 const CHUNK = 1_000
+const FAILING_ATTEMPTS = 3
 
 /**
  * Lists, in chunks, the pins for which this peer's IPFS node differs from its allocations. The cost depends on the
@@ -97,6 +98,6 @@ function ofOther(operation: Operation): Deviation | undefined {
   if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (cannotStore(fault)) return fault
-  if (!isMissing) return 'unchecked'
+  if (!isMissing) return fault !== undefined && operation.attempts >= FAILING_ATTEMPTS ? 'failing' : 'unchecked'
   return fault ?? (run?.stalled || (hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }

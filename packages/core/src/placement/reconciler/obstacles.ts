@@ -8,6 +8,7 @@ const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   rejected: 'has an IPFS node that rejects it',
   stalled: 'finds no source for it',
   failed: 'has failed to pin it',
+  failing: 'keeps failing to pin it',
   damaged: 'has a damaged replica',
 }
 

@@ -1,7 +1,7 @@
 import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
 import { type FailureDomains, isPlacedByUser, ONE_DOMAIN } from '../../replicas/domains.ts'
 import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
-import { cannotStore } from '../../tracker/deviations.ts'
+import { cannotStore } from '../../tracker/cannot-store.ts'
 
 /**
  * A peer's state for planning. `failed`: the peer has confirmed no replicas for the whole `repin_grace_period`.
@@ -124,6 +124,8 @@ function reasonToReplace(observed: ObservedPin, peer: PeerId, { dispositionOf }:
   if (disposition === 'draining' || disposition === 'leaving') return 'departing'
   const state = observed.replicas.get(peer)
   if (cannotStore(state)) return 'cannot-store'
+  // Without a source, no other peer would do better.
+  if ((state === 'failed' || state === 'failing') && confirmedOf(observed) > 0) return 'failing'
   return state === 'damaged' ? state : undefined
 }
 

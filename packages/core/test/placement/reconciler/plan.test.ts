@@ -90,6 +90,12 @@ describe('a move', () => {
     expect(next({ ...drain, allocations: ['D', 'B', 'A'], states: { B: 'rejected' } })).toBe('D')
   })
 
+  it.each(['failed', 'failing'] as const)('replaces a peer that reports %s only if another one has a replica', (B) => {
+    const pin = { min: 2, max: 2, allocations: ['A', 'B'] }
+    expect(next({ ...pin, states: { B } })).toBe('ACB')
+    expect(next({ ...pin, states: { A: 'fetching', B } })).toBeUndefined()
+  })
+
   it('is not made once both kinds of IPFS node have rejected the content', () => {
     expect(
       next({ ...one, allocations: ['A', 'B'], states: { A: 'rejected', B: 'rejected' }, kubo: ['B', 'C'] }),
