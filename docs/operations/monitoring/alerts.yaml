@@ -158,6 +158,34 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not verify all its blocks once per scrub_interval. `ipfs-cluster-service doctor` shows why."
           runbook_url: docs/operations/runbook.md#clusterscrubbehind
+      - alert: ClusterPartialPartition
+        expr: max by (cluster, namespace, service, job) (ipfscluster_partial_partition) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Two live peers cannot reach each other. `ipfs-cluster-ctl health alerts` names them."
+          runbook_url: docs/operations/runbook.md#clusterpartialpartition
+      - alert: ClusterRepairsHeld
+        expr: max by (cluster, namespace, service, job) (ipfscluster_repairs_held) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "At least half of the peers are down, so no pins are repaired."
+          runbook_url: docs/operations/runbook.md#clusterrepairsheld
+      - alert: ClusterMovesPaused
+        expr: max by (cluster, namespace, service, job) (ipfscluster_moves_paused) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Moves are paused, so no pins are repaired."
+          runbook_url: docs/operations/runbook.md#clustermovespaused
+      - alert: ClusterIpfsReadOnly
+        expr: ipfscluster_ipfs_read_only == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The IPFS node of {{ $labels.instance }} cannot write to its disk."
+          runbook_url: docs/operations/runbook.md#clusteripfsreadonly
       - alert: ClusterBackupFailing
         expr: ipfscluster_backup_failing == 1
         for: 30m

@@ -5,6 +5,7 @@ import type { RequestRecord } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client'
 import type { WebhookCounts } from '../webhooks/dispatcher.ts'
 import { registerAccountGauges } from './account-gauges.ts'
+import { registerAlertGauges } from './alert-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerFactGauges } from './fact-gauges.ts'
 import type { DaemonFacts } from './facts.ts'
@@ -79,6 +80,7 @@ export class PeerMetrics {
     registerPinGauges(this.#registry, { ...this.#deps, state: session.pinset, cluster })
     registerAccountGauges(this.#registry, cluster, this.#deps)
     registerMemberGauges(this.#registry, cluster)
+    registerAlertGauges(this.#registry, cluster, host.peerId.toString())
     registerScrubMetrics(this.#registry, cluster, this.#deps)
     this.#ipfs(cluster, host.peerId.toString())
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)

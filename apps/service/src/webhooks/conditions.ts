@@ -19,6 +19,9 @@ export const RULES = {
   ClusterNoFailureTolerated: { severity: 'warning', isShared: true, forMs: 15 * MINUTE },
   ClusterPinsUnavailable: { severity: 'critical', isShared: true, forMs: 15 * MINUTE },
   ClusterPinsScarce: { severity: 'warning', isShared: true, forMs: 30 * MINUTE },
+  ClusterPartialPartition: { severity: 'warning', isShared: true },
+  ClusterRepairsHeld: { severity: 'critical', isShared: true },
+  ClusterMovesPaused: { severity: 'warning', isShared: true, forMs: HOUR },
   ClusterPeerNotReady: { severity: 'warning', forMs: 30 * MINUTE },
   ClusterPinsetDiverged: { severity: 'critical' },
   ClusterPeerNotSynced: { severity: 'warning', forMs: 30 * MINUTE },
@@ -26,6 +29,7 @@ export const RULES = {
   ClusterPinsFail: { severity: 'warning', forMs: HOUR },
   ClusterPinsWait: { severity: 'warning', forMs: HOUR },
   ClusterDiskSpaceLow: { severity: 'warning' },
+  ClusterIpfsReadOnly: { severity: 'critical' },
   ClusterBlocksCorrupt: { severity: 'warning' },
   ClusterScrubBehind: { severity: 'warning', forMs: HOUR },
   ClusterBackupFailing: { severity: 'warning' },
@@ -35,6 +39,10 @@ export const RULES = {
 type Name = keyof typeof RULES
 
 const RULE_OF_ALERT = new Map<string, Name>([
+  ['partial_partition', 'ClusterPartialPartition'],
+  ['repairs_held', 'ClusterRepairsHeld'],
+  ['moves_paused', 'ClusterMovesPaused'],
+  ['ipfs_read_only', 'ClusterIpfsReadOnly'],
   ['corrupt_blocks', 'ClusterBlocksCorrupt'],
   ['scrub_behind', 'ClusterScrubBehind'],
 ])
@@ -75,7 +83,9 @@ export async function conditionsOf(deps: ConditionsDeps): Promise<Conditions> {
   ofCluster(deps, found, inMaintenance)
   for (const { name, peer, value } of deps.cluster.alerts()) {
     const rule = RULE_OF_ALERT.get(name)
-    if (rule !== undefined) found.add(rule, `${deps.peername}: ${value}.`, { peer })
+    if (rule === undefined) continue
+    if ('isShared' in RULES[rule]) found.add(rule, `${value}.`, name === 'partial_partition' ? { peer } : {})
+    else if (peer === deps.self) found.add(rule, `${deps.peername}: ${value}.`, { peer })
   }
   const isRetired = (peer: PeerId) => states.some((state) => state.peer === peer && state.isDrained)
   // After a restart, a crdt peer does not know of a peer that is down. So only a ping ends that alert.

@@ -40,6 +40,8 @@ test.each<[Partial<typeof HEALTHY>, string]>([
   [{ error: 'refused' }, 'IpfsDown'],
   [{ error: 'refused', maintenance: ['a'] }, ''],
   [{ alerts: ['corrupt_blocks', 'scrub_behind', 'ping'] }, 'BlocksCorrupt ScrubBehind'],
+  [{ alerts: ['partial_partition', 'repairs_held'] }, 'PartialPartition RepairsHeld'],
+  [{ alerts: ['moves_paused', 'ipfs_read_only'] }, 'MovesPaused IpfsReadOnly'],
   [{ freeBytes: 9 }, 'DiskSpaceLow'],
   [{ failed: 1, oldestMs: clock.now() - DAY }, 'PinsFail PinsWait'],
   [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],

@@ -12,6 +12,7 @@ export class MemberSpace {
   readonly #isLive: (peer: PeerId) => boolean
   readonly #clock: Clock
   readonly #reports = new Map<PeerId, SpaceReport>()
+  readonly #readOnly = new Map<PeerId, Alert>()
   readonly #alerts = new AlertLog()
 
   constructor(latest: Monitor['latest'], isLive: (peer: PeerId) => boolean, clock: Clock) {
@@ -32,9 +33,13 @@ export class MemberSpace {
     if (before === undefined && this.#reports.size >= REPORTS_MAX)
       for (const other of this.#reports.keys()) if (!this.#isLive(other)) this.#reports.delete(other)
     this.#reports.set(peer, report)
-    if (report.read_only !== undefined && before?.read_only === undefined) {
+    if (report.read_only === undefined) this.#readOnly.delete(peer)
+    else if (!this.#readOnly.has(peer)) {
       const { message, fix } = new ClusterError('IPFS_READ_ONLY', { why: report.read_only })
-      this.#alerts.add(alertOf({ name: 'ipfs_read_only', peer, value: `${message}. To fix: ${fix}` }, this.#clock))
+      this.#readOnly.set(
+        peer,
+        alertOf({ name: 'ipfs_read_only', peer, value: `${message}. To fix: ${fix}` }, this.#clock),
+      )
     }
     if (report.is_full && report.read_only === undefined && report.held && !(before?.is_full && before.held))
       this.#alerts.add(
@@ -47,7 +52,8 @@ export class MemberSpace {
   }
 
   get alerts(): readonly Alert[] {
-    return this.#alerts.latest
+    for (const peer of this.#readOnly.keys()) if (!this.#isLive(peer)) this.#readOnly.delete(peer)
+    return [...this.#readOnly.values(), ...this.#alerts.latest]
   }
 
   isFull(peer: PeerId): boolean {

@@ -135,6 +135,6 @@ export class StatusService {
   /** The alerts that last as long as their cause, unlike those about expired metrics. */
   #conditions(): readonly Alert[] {
     const { consensus, capacity, scrubber } = this.#deps
-    return [...consensus.alerts(), ...this.health.alerts, ...capacity.members.alerts, ...scrubber.alerts]
+    return [...consensus.alerts(), ...this.health.alerts, ...scrubber.alerts, ...capacity.members.alerts]
   }
 }

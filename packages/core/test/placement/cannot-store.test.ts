@@ -75,6 +75,7 @@ describe('a peer with a read-only disk', () => {
     const { ipfs } = world.peer(1)
     remount()
     await world.clock.advance(11_000)
+    expect(alerts()).toEqual([])
     expect((await world.run(world.first.cluster.pin(pinOf(cidOf('b'), factor(1))))).allocations).toEqual([B])
     await world.clock.advance(120_000)
     expect([ipfs.blocks.size, [...ipfs.pinned.keys()]]).toEqual([1, [old, cidOf('b')]])
