@@ -8,13 +8,24 @@ import { rpcClient } from './rpc.ts'
 export const addressOf = (peer: PeerId): MultiaddrText => `/ip4/127.0.0.1/tcp/9096/p2p/${peer}`
 
 /** Attaches a process to the simulated network, and returns the options with which `createPeer` uses it. */
-export function clusterNetwork(links: Network, endpoint: Endpoint): { network: ClusterNetwork; pubsub: PubSub } {
+export function clusterNetwork(
+  links: Network,
+  endpoint: Endpoint,
+  peerstore?: { peers: readonly PeerId[] },
+): { network: ClusterNetwork; pubsub: PubSub } {
   const { raftTransport, pubsub } = links.attach(endpoint)
   const alone = standaloneNetwork(endpoint.clock)
   const network: ClusterNetwork = {
     ...alone,
     self: endpoint.id,
     raftTransport,
+    knownPeers: peerstore?.peers ?? [],
+    book: {
+      ...alone.book,
+      async setMembers(peers) {
+        if (peerstore) peerstore.peers = peers
+      },
+    },
     client: rpcClient(links, endpoint),
     connections: {
       ...alone.connections,

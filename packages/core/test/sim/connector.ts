@@ -8,6 +8,7 @@ import {
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
+  isErrorCode,
   type PeerId,
   type Pin,
   type PinCallOptions,
@@ -20,7 +21,9 @@ import { pause } from '@cluster/runtime'
 import type { SeededRandom } from '@cluster/testkit'
 import type { Dag } from './dag.ts'
 import type { Environment, Machine } from './environment.ts'
+import { checkCollection } from './gc-oracle.ts'
 import type { IpfsNode } from './ipfs-node.ts'
+import type { MoveOracle } from './move-oracle.ts'
 import type { Network } from './network.ts'
 import type { Oracle } from './oracle.ts'
 
@@ -28,10 +31,12 @@ export interface IpfsEnvironment extends Environment {
   readonly random: SeededRandom
   readonly network: Network
   readonly oracle: Oracle
+  readonly moves: MoveOracle
   dagOf(cid: CidText): Dag
   blockOf(cid: CidText): Block
 }
 
+const READ_ONLY = (isErrorCode('IPFS_READ_ONLY') ? 'IPFS_READ_ONLY' : 'IPFS_FAILED') as 'IPFS_FAILED'
 const REQUEST_MS = 3
 const SEARCH_MS = 3_000
 const PIN_TIMEOUT_MS = 120_000
@@ -101,6 +106,7 @@ export class Connector implements IpfsConnector {
     if (this.#node.pins.has(cid)) {
       this.#world.note('ipfsUnpins', `${this.#host.name} unpins ${cid}`)
       this.#world.oracle.beforeUnpin(this.#host, cid)
+      this.#world.moves.beforeUnpin(this.#host, cid)
       this.#node.pins.delete(cid)
       this.#node.unpinnedAt.set(cid, this.#world.now)
       this.#node.detectedAt.delete(cid)
@@ -155,6 +161,8 @@ export class Connector implements IpfsConnector {
     const needed = [...pinned, ...[...this.#fetches].map(({ dag }) => dag)]
     const kept = new Set(needed.flatMap(({ blocks }) => blocks.map(({ cid }) => cid)))
     const garbage = [...this.#node.blocks.keys()].filter((cid) => !kept.has(cid))
+    if (garbage.length > 0) this.#assertWritable()
+    checkCollection(this.#world, this.#host, new Set(garbage))
     for (const cid of garbage) this.#node.remove(cid)
     if (garbage.length > 0) this.#world.note('collections', `${this.#host.name} collects ${garbage.length} blocks`)
     this.#world.oracle.afterCollection(this.#host)
@@ -242,9 +250,17 @@ export class Connector implements IpfsConnector {
   }
 
   #store(root: CidText, block: Block): void {
+    if (!this.#node.isIntact(block.cid)) this.#assertWritable()
     if (this.#node.store(block)) return
     this.#world.count('noSpaceErrors', `${this.#host.name} has no space for ${root}`)
     throw new ClusterError('IPFS_NO_SPACE', { cid: root, why: 'write /ipfs/blocks: no space left on device' })
+  }
+
+  #assertWritable(): void {
+    if (!this.#node.isReadOnly) return
+    this.#world.count('readOnlyErrors')
+    const why = 'open /ipfs/blocks: read-only file system'
+    throw new ClusterError(READ_ONLY, { why })
   }
 
   #setPin(cid: CidText): void {

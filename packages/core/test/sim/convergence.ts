@@ -1,40 +1,61 @@
 import { type ClusterApi, isAllocatedTo, isEverywhere, ownPinOf, type Pin, requestersOf } from '@cluster/interface'
+import { domainsOf, type Invariant, namesOf } from './environment.ts'
 import { listPins } from './health.ts'
 import type { Host } from './host.ts'
-import { MINUTE, SECOND, type World } from './world.ts'
+import { LIMIT_MS, POLL_MS, recoverIfHeld, shortfallOf, stateOf } from './repair.ts'
+import { MINUTE, type World } from './world.ts'
 
-/** The convergence timeout: several times the longest retry delay. */
-const LIMIT_MS = 90 * MINUTE
 const STILL_MS = 4 * MINUTE
-/**
- * The simulation assumes that a pin's content fits on a disk if this fraction of the disk stays free afterwards. The
- * fraction is larger than the allocator's own safety margin.
- */
-const MARGIN = 0.15
 
 /** Waits until the cluster has reached the desired state and has written nothing for a while. */
 export async function converge(world: World): Promise<void> {
-  let obstacle: string | undefined
+  let obstacle: readonly [Invariant, string] | undefined
   let stillSince = world.now
   let index = 0
-  for (const until = world.now + LIMIT_MS; world.now < until; await world.sleep(20 * SECOND)) {
-    const api = world.ready.find((host) => host.api?.peerStatus().role === 'leader')?.api
+  world.moves.countMoves(true)
+  for (const until = world.now + LIMIT_MS; world.now < until; await world.sleep(POLL_MS)) {
+    if (world.violations.has('moves')) return
+    await recoverIfHeld(world)
+    const api = (world.isCrdt ? world.ready[0] : world.leader)?.api
     const pins = api === undefined ? [] : await listPins(api)
-    obstacle = api === undefined ? 'there is no leader' : obstaclesOf(world, api, pins).next().value
+    const error = api === undefined ? 'there is no leader' : obstaclesOf(world, api, pins).next().value
+    const shortfall = api && shortfallsOf(world, api, pins).next().value
+    obstacle = error ? ['convergence', error] : shortfall ? ['repair', shortfall] : undefined
     const { commitIndex = 0 } = api?.peerStatus() ?? {}
     if (obstacle !== undefined || commitIndex !== index) stillSince = world.now
     index = commitIndex
     if (world.now - stillSince < STILL_MS) continue
-    for (const _ of pins) world.count('convergedPins')
+    for (const { allocations } of pins) {
+      world.count('convergedPins')
+      if (domainsOf(world.members.filter(({ id }) => allocations.includes(id))).size > 1) world.count('checkedSpreads')
+    }
+    world.moves.countMoves(false)
     await compareRows(world)
     return world.trace('the cluster has converged')
   }
-  world.violate('convergence', obstacle ?? 'the cluster keeps writing')
+  const [invariant, why] = obstacle ?? ['convergence', `the cluster keeps writing: ${world.moves.lastMove}`]
+  world.violate(invariant, `${why}; ${world.describeFaults()}`)
+}
+
+/** Describes the pins that have their minimum, but could be closer to their maximum or better spread. */
+function* shortfallsOf(world: World, api: ClusterApi, pins: readonly Pin[]): Generator<string, undefined> {
+  const drained = api.adminStates?.().flatMap(({ peer, isDrained }) => (isDrained ? peer : [])) ?? []
+  const active = world.members.filter(({ id }) => !drained.includes(id))
+  for (const pin of pins) {
+    const dag = world.dagOf(pin.cid)
+    const holders = active.filter(({ isDead, ipfs }) => !isDead && ipfs.holds(dag))
+    if (isEverywhere(pin) || holders.length < pin.replicationFactorMin) continue
+    // A failed peer may return, so it keeps its allocations while the pin has its minimum.
+    const failed = active.filter(({ isDead, id }) => isDead && isAllocatedTo(pin, id))
+    const spare = active.filter(({ isDead, ipfs }) => !isDead && !ipfs.pins.has(pin.cid) && ipfs.hasRoomFor(dag.size))
+    const shortfall = shortfallOf(pin, [...holders, ...failed], spare)
+    if (shortfall !== undefined) yield shortfall
+  }
 }
 
 async function compareRows(world: World): Promise<void> {
   for (const { name, process } of world.ready) {
-    const difference = process?.peer && (await world.requests.differenceOf(process.peer))
+    const difference = process?.raftPeer && (await world.requests.differenceOf(process.raftPeer))
     if (difference) world.violate('rows', `on ${name}, ${difference}`)
   }
 }
@@ -46,7 +67,6 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   const running = members.filter(({ isDead }) => !isDead)
   const active = running.filter((host) => !noteOf(host)?.isDrained)
   const byCid = new Map(pins.map((pin) => [pin.cid, pin]))
-  const names = (hosts: readonly Host[]) => `[${hosts.map(({ name }) => name)}]`
   /**
    * The pins that cannot get enough replicas, because no intact copy or no space is left. A peer may keep such a pin
    * after losing its allocation, and may postpone leaving the cluster because of the pin.
@@ -61,23 +81,23 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   for (const pin of pins) {
     const dag = world.dagOf(pin.cid)
     const holds = ({ ipfs }: Host) => ipfs.holds(dag)
-    const hasRoom = ({ ipfs }: Host) => ipfs.freeBytes >= dag.size + MARGIN * ipfs.spec.capacity
+    const hasRoom = ({ ipfs }: Host) => ipfs.hasRoomFor(dag.size)
     const hasSource = dag.blocks.every(({ cid }) => running.some(({ ipfs }) => ipfs.isIntact(cid)))
     const holders = active.filter(holds)
     const possible = hasSource ? active.filter((host) => holds(host) || hasRoom(host)).length : 0
     const min = isEverywhere(pin) ? Math.max(1, possible) : pin.replicationFactorMin
-    const state = `${pin.cid} (${pin.replicationFactorMin}..${pin.replicationFactorMax}, allocated to [${pin.allocations}])`
+    const state = stateOf(pin)
     if (holders.length < min) {
       blocked.add(pin.cid)
       if (possible >= min)
-        yield `${state} is only on ${names(holders)}, although it has a source and fits on ${names(active.filter(hasRoom))}`
+        yield `${state} is only on ${namesOf(holders)}, although it has a source and fits on ${namesOf(active.filter(hasRoom))}`
       continue
     }
     if (isEverywhere(pin)) continue
     const pinning = running.filter(({ ipfs }) => ipfs.pins.has(pin.cid))
     const isSurplus = (host: Host) => !active.includes(host) || !isAllocatedTo(pin, host.id)
     if (pinning.length > pin.replicationFactorMax || pinning.some(isSurplus))
-      yield `${state} stays on ${names(pinning)}`
+      yield `${state} stays on ${namesOf(pinning)}`
   }
   for (const host of running) {
     const { pins: held, blocks } = host.ipfs

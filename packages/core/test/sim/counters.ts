@@ -8,15 +8,22 @@ export const COUNTERS = [
   ...(['createRequest', 'replaceRequest', 'removeRequest', 'accountUnpin', 'accountBulk', 'accountUndo'] as const),
   // Other operator actions.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
+  ...(['rerunRemovals', 'rerunRebalances', 'refusedRemovals', 'retirements'] as const),
+  // Kinds of run.
+  ...(['crdtRuns', 'runsWithDomains'] as const),
   // Faults.
   ...(['crashes', 'restarts', 'deaths', 'partitions', 'outages', 'fillUps', 'badBlocks', 'destroyedDisks'] as const),
+  ...(['brokenLinks', 'oneWayLinks', 'readOnlyDisks', 'lostBlocks'] as const),
   // Actions of the cluster.
   ...(['starts', 'transfers', 'ipfsPins', 'ipfsUnpins', 'collections', 'pinTimeouts', 'noSpaceErrors'] as const),
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
+  'readOnlyErrors',
   ...(['pinnedRequests', 'expiredRequests', 'releasedRequests', 'retiredReplacements', 'retiredVersions'] as const),
   // Invariant checks.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),
   ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos', 'sharedPins'] as const),
+  ...(['settledUnderFaults', 'settledPartitions', 'repairsUnderFaults', 'checkedSpreads', 'checkedMoves'] as const),
+  'collectionsWithoutReplica',
 ] as const
 
 export type Counter = (typeof COUNTERS)[number]

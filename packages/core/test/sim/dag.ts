@@ -7,6 +7,9 @@ import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
 
 export const CHUNK_BYTES = 1_024
+/** The sizes of the simulated files, in chunks. */
+export const FILE_CHUNKS = [1, 2, 3, 5, 8, 20]
+export const DAG_BYTES_MAX = (Math.max(...FILE_CHUNKS) + 1) * CHUNK_BYTES
 
 /** A UnixFS file: raw leaves under one dag-pb root, or a single raw block. */
 export interface Dag {

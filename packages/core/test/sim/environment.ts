@@ -11,6 +11,10 @@ export type Invariant =
   | 'check'
   | 'health'
   | 'convergence'
+  | 'moves'
+  | 'repair'
+  | 'voluntary'
+  | 'gc'
   | 'bulk'
   | 'undo'
   | 'hold'
@@ -24,7 +28,11 @@ export type Invariant =
 export interface Machine {
   readonly id: PeerId
   readonly name: string
+  /** The failure domain. It is empty if the cluster has only one. */
+  readonly domain: string
   readonly ipfs: IpfsNode
+  /** The peer is ready, and its IPFS node is up. */
+  readonly isServing: boolean
   readonly hasJoined: boolean
   readonly mayBeDrained: boolean
   wasUpSince(time: number): boolean
@@ -33,10 +41,17 @@ export interface Machine {
 /** The parts of the simulation (`World`) that all its components need. */
 export interface Environment {
   readonly now: number
+  readonly isCrdt: boolean
   readonly hosts: readonly Machine[]
   readonly members: readonly Machine[]
   isMember(host: Machine): boolean
   count(counter: Counter, line?: string): void
   note(counter: Counter | undefined, line?: string): void
   violate(invariant: Invariant, why: string): void
+  describeFaults(): string
 }
+
+export const domainsOf = (hosts: readonly Machine[]): ReadonlySet<string> => new Set(hosts.map(({ domain }) => domain))
+
+export const namesOf = (hosts: readonly Machine[]): string =>
+  `[${hosts.map(({ name, domain }) => (domain === '' ? name : `${name}@${domain}`))}]`

@@ -1,4 +1,5 @@
 import type { Counter } from './counters.ts'
+import { namesOf } from './environment.ts'
 import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
@@ -13,6 +14,8 @@ const DURATIONS_MS = [SECOND, 10 * SECOND, 45 * SECOND, 2 * MINUTE, 5 * MINUTE, 
 export class Faults {
   /** When set, no new faults or commands start. */
   isCalm = false
+  /** When set, faults end only when `endAll` is called. */
+  areLasting = false
   readonly #world: World
   readonly #endings = new Set<() => void>()
 
@@ -26,11 +29,24 @@ export class Faults {
       [3, () => this.#crash(member())],
       [1, () => this.restart(member())],
       [1, () => this.#die(member())],
-      [2, () => this.#partition()],
-      [2, () => this.#outage(member())],
+      [1, () => this.#partition()],
+      [2, () => this.#breakAnyLink()],
+      [2, () => this.outage(member())],
       [2, () => this.#fillUp(member())],
+      [2, () => this.#makeReadOnly(member())],
       [2, () => this.#corruptBlock(member())],
+      [1, () => this.loseBlocks(member(), this.#world.random.pick([0.3, 0.8, 1]))],
       [1, () => this.replaceDisk(member(), 'destroyedDisks')],
+    ]
+  }
+
+  /** The faults that leave a peer neither healthy nor dead. */
+  get partialFailures(): readonly Action[] {
+    const member = () => this.#world.random.pick(this.#world.members)
+    return [
+      [3, () => this.#breakAnyLink()],
+      [2, () => this.#makeReadOnly(member())],
+      [1, () => this.outage(member())],
     ]
   }
 
@@ -62,15 +78,34 @@ export class Faults {
     this.#world.clock.schedule(MINUTE, () => host.setIpfsUp(true))
   }
 
+  /** Deletes a share of the blocks, as when their disk is replaced. The pin list survives, and IPFS stays up. */
+  loseBlocks({ ipfs, name }: Host, share: number): void {
+    const world = this.#world
+    const lost = new Set([...ipfs.blocks.keys()].filter(() => world.random.chance(share)))
+    if (lost.size === 0 || this.isCalm) return
+    world.note('lostBlocks', `! ${name} loses ${lost.size} of its ${ipfs.blocks.size} blocks`)
+    for (const { dag } of world.oracle.contents.values())
+      if (dag.blocks.some(({ cid }) => lost.has(cid))) world.oracle.hit(dag.cid)
+    for (const cid of lost) ipfs.remove(cid)
+  }
+
+  outage(host: Host, forMs?: number): void {
+    if (!host.ipfs.isUp) return
+    this.#world.count('outages')
+    host.setIpfsUp(false)
+    this.#later(() => host.setIpfsUp(true), forMs)
+  }
+
   healNetwork(): void {
     const world = this.#world
     if (!world.network.isPartitioned) return
     world.network.heal()
     world.healedAt = world.now
-    world.note(undefined, 'the partition ends')
+    world.disturb('the partition ends')
   }
 
   endAll(): void {
+    this.areLasting = false
     for (const end of this.#endings) end()
   }
 
@@ -95,37 +130,60 @@ export class Faults {
     host.setIpfsUp(false)
   }
 
-  /** Splits the machines in two, or cuts a single link. */
+  /** Splits the machines in two. */
   #partition(): void {
-    const world = this.#world
-    const { random, network } = world
+    const { random, network, hosts } = this.#world
     if (network.isPartitioned) return
-    const hosts = world.hosts.filter(({ isDead }) => !isDead)
-    const isOneLink = random.chance(0.3)
-    const near = isOneLink ? [random.pick(hosts)] : hosts.filter(() => random.chance(0.4))
-    const far = (isOneLink ? [random.pick(hosts)] : hosts).filter((host) => !near.includes(host))
+    const living = hosts.filter(({ isDead }) => !isDead)
+    const near = living.filter(() => random.chance(0.4))
+    const far = living.filter((host) => !near.includes(host))
+    this.#cut('partitions', near, far, random.chance(0.2))
+  }
+
+  #breakAnyLink(): void {
+    const { random, members } = this.#world
+    this.breakLink(random.pick(members), random.pick(members), random.chance(0.5))
+  }
+
+  breakLink(from: Host | undefined, to: Host | undefined, isOneWay = false): void {
+    if (from && to && from !== to) this.#cut('brokenLinks', [from], [to], isOneWay)
+  }
+
+  #cut(counter: Counter, near: readonly Host[], far: readonly Host[], isOneWay: boolean): void {
+    const world = this.#world
     if (near.length === 0 || far.length === 0) return
-    world.note('partitions', `! ${near.map(({ name }) => name)} cannot reach ${far.map(({ name }) => name)}`)
-    for (const a of near) for (const b of far) network.cut(a.id, b.id)
+    world.count(counter)
+    if (isOneWay) world.count('oneWayLinks')
+    world.disturb(`! ${namesOf(near)} cannot reach ${namesOf(far)}${isOneWay ? ', in this direction only' : ''}`)
+    for (const a of near)
+      for (const b of far) {
+        world.network.cut(a.id, b.id)
+        if (!isOneWay) world.network.cut(b.id, a.id)
+      }
     this.#later(() => this.healNetwork())
   }
 
-  #outage(host: Host): void {
-    if (!host.ipfs.isUp) return
-    this.#world.count('outages')
-    host.setIpfsUp(false)
-    this.#later(() => host.setIpfsUp(true))
+  #makeReadOnly({ ipfs, name }: Host): void {
+    const world = this.#world
+    if (ipfs.isReadOnly) return
+    ipfs.isReadOnly = true
+    world.count('readOnlyDisks')
+    world.disturb(`! the disk of ${name} is read-only`)
+    this.#later(() => {
+      ipfs.isReadOnly = false
+      world.disturb(`the disk of ${name} is writable`)
+    })
   }
 
   /** Simulates another program that takes nearly all free space, and sometimes never releases it. */
   #fillUp({ ipfs, name }: Host): void {
     const world = this.#world
     const bytes = Math.max(0, ipfs.freeBytes - world.random.int(0, 3_000))
-    ipfs.foreignBytes += bytes
+    ipfs.occupy(bytes)
     world.note('fillUps', `! ${name} has only ${ipfs.freeBytes} bytes left`)
     if (world.random.chance(0.4)) return
     this.#later(() => {
-      ipfs.foreignBytes -= bytes
+      ipfs.occupy(-bytes)
       world.note(undefined, `${name} has ${ipfs.freeBytes} bytes again`)
     })
   }
@@ -143,11 +201,11 @@ export class Faults {
     world.note('badBlocks', `! on ${name}, a block of ${dag.cid} is ${isLost ? 'lost' : 'corrupt'}`)
   }
 
-  #later(undo: () => void): void {
+  #later(undo: () => void, afterMs = this.#world.random.pick(DURATIONS_MS)): void {
     const end = () => {
       if (this.#endings.delete(end)) undo()
     }
     this.#endings.add(end)
-    this.#world.clock.schedule(this.#world.random.pick(DURATIONS_MS), end)
+    this.#world.clock.schedule(afterMs, () => this.areLasting || end())
   }
 }

@@ -31,7 +31,7 @@ export async function auditHealth(world: World): Promise<void> {
     const startedAt = world.now
     if (startedAt - world.changedAt < QUIET_MS) continue
     // Skip the audit if there is no leader. Without a quorum, pinsets may differ and restarting peers do not respond.
-    if (!world.ready.some(({ api }) => api?.peerStatus().role === 'leader')) return
+    if (!world.isCrdt && world.leader === undefined) return
     const audits = world.ready.map((host) => request(world, host, 'audit', (api) => mismatchesOf(world, host, api)))
     const answers = await Promise.all(audits)
     if (world.changedAt >= startedAt - QUIET_MS) continue
@@ -77,12 +77,12 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
 }
 
 /** Computes the `ReplicaCount` that peers should report for a pin, from the actual contents of the simulated disks. */
-function realCount({ members }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
-  const answers = ({ api, ipfs }: Host) => api !== undefined && ipfs.isUp
+function realCount({ members, ready, isCrdt }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
+  const answers = ({ isServing }: Host) => isServing
   const holds = (host: Host) =>
     host.ipfs.pins.has(pin.cid) && !host.ipfs.detectedAt.has(pin.cid) && !isOnlyForUndo(host, pin)
   const excused = inMaintenance.filter((host) => !answers(host) && isAllocatedTo(pin, host.id))
-  const wanted = isEverywhere(pin) ? members.length : pin.replicationFactorMin
+  const wanted = isEverywhere(pin) ? (isCrdt ? ready : members).length : pin.replicationFactorMin
   return { confirmed: members.filter(answers).filter(holds).length, required: Math.max(1, wanted - excused.length) }
 }
 

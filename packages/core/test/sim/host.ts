@@ -13,14 +13,18 @@ import { SeededRandom } from '@cluster/testkit'
 import type { AdoptionStage } from '../../src/adoption/store.ts'
 import { MemorySizeStore } from '../../src/capacity/size-store.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
+import type { PubSub } from '../../src/monitor/pubsub.ts'
 import type { PeerAdapters } from '../../src/node/compose.ts'
 import { createPeer, type RaftPeer } from '../../src/node/create-peer.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
+import type { PeerOptions } from '../../src/node/peer-options.ts'
+import type { Peer } from '../../src/node/start-peer.ts'
 import type { AdminRecord } from '../../src/peers/admin-states.ts'
 import { isDamagedMark } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { addressOf, clusterNetwork } from './cluster-network.ts'
 import { Connector, type IpfsEnvironment } from './connector.ts'
+import { emptyCrdtDisk, simulatedCrdt } from './crdt.ts'
 import type { Machine } from './environment.ts'
 import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
 import type { Endpoint } from './network.ts'
@@ -30,9 +34,10 @@ import { ProcessClock, type Scheduler } from './scheduler.ts'
 interface HostEnvironment extends IpfsEnvironment {
   readonly scheduler: Scheduler
   readonly clock: ProcessClock
-  readonly settings: PeerSettings
   readonly requests: RequestOracle
+  settingsOf(host: Machine): PeerSettings
   loggerOf(host: Machine): Logger
+  disturb(line: string): void
   refreshMembers(): void
 }
 
@@ -50,7 +55,9 @@ export interface Process {
   readonly endpoint: Endpoint
   readonly ended: PromiseWithResolvers<void>
   readonly starting: AbortController
-  peer?: RaftPeer
+  peer?: Peer
+  /** The same peer, if it uses raft. */
+  raftPeer?: RaftPeer
   phase: 'starting' | 'ready' | 'stopping'
 }
 
@@ -58,9 +65,10 @@ export interface Process {
 export class Host {
   readonly id: PeerId
   readonly name: string
+  readonly domain: string
   readonly ipfs: IpfsNode
   process: Process | undefined
-  /** The peer has been a ready voter at some point. */
+  /** The peer has been ready at some point. */
   hasJoined = false
   /** The machine never starts again. */
   isDead = false
@@ -74,20 +82,27 @@ export class Host {
   readonly #world: HostEnvironment
   readonly #initialPeers: () => readonly Host[]
   readonly #raftFolder = new MemoryFolder()
+  readonly #crdtDisk = emptyCrdtDisk()
+  readonly #peerstore: { peers: readonly PeerId[] } = { peers: [] }
   readonly #stores = emptyStores()
 
   /** If `initialPeers` returns no peers, the new peer joins the existing cluster instead of bootstrapping one. */
-  constructor(world: HostEnvironment, spec: IpfsSpec, initialPeers: () => readonly Host[] = () => []) {
+  constructor(world: HostEnvironment, spec: IpfsSpec, domain: string, initialPeers: () => readonly Host[] = () => []) {
     this.#world = world
     this.#initialPeers = initialPeers
     this.id = peerFromBytes(Uint8Array.of(...ID_PREFIX, ...world.random.bytes(32)))
     this.name = `peer${world.hosts.length}`
+    this.domain = domain
     this.ipfs = new IpfsNode(spec)
   }
 
   /** The peer's cluster API; undefined unless the peer is running and ready. */
   get api(): ClusterApi | undefined {
     return this.process?.phase === 'ready' ? this.process.peer?.cluster : undefined
+  }
+
+  get isServing(): boolean {
+    return this.api !== undefined && this.ipfs.isUp
   }
 
   wasDownSince(time: number): boolean {
@@ -113,7 +128,8 @@ export class Host {
       phase: 'starting',
     }
     this.process = process
-    world.note('starts', `${this.name} starts`)
+    world.count('starts')
+    world.disturb(`${this.name} starts`)
     const exit = () => void (this.process === process && this.kill())
     this.#run(process).then(exit, (err: unknown) => {
       const isExpected = process.phase === 'stopping' || isOneOf(err, ['REMOVED', 'JOIN_REFUSED', 'PEER_UNREACHABLE'])
@@ -129,12 +145,13 @@ export class Host {
   kill(): void {
     const { process } = this
     if (process === undefined) return
+    this.#crdtDisk.hasBeenSynced ||= process.peer?.session.sync?.isSynced === true
     this.process = undefined
     this.#endedAt = this.#world.now
     process.endpoint.clock.kill()
     this.#world.network.detach(process.endpoint)
     this.#forgetUnrecordedDamage()
-    this.#world.note(undefined, `${this.name} ends`)
+    this.#world.disturb(`${this.name} ends`)
     process.ended.resolve()
   }
 
@@ -142,6 +159,7 @@ export class Host {
   async stop(): Promise<void> {
     const { process } = this
     if (process === undefined) return
+    this.#world.disturb(`${this.name} stops`)
     process.phase = 'stopping'
     process.starting.abort(new ClusterError('STOPPED', {}))
     void process.peer?.stop()
@@ -151,9 +169,12 @@ export class Host {
   setIpfsUp(isUp: boolean): void {
     if (isUp === this.ipfs.isUp || (isUp && this.isDead)) return
     this.ipfs.isUp = isUp
-    if (!isUp) this.ipfs.outages++
-    if (!isUp) this.#forgetUnrecordedDamage()
-    this.#world.note(undefined, `the IPFS of ${this.name} is ${isUp ? 'up' : 'down'}`)
+    if (!isUp) {
+      this.ipfs.outages++
+      this.ipfs.downSince = this.#world.now
+      this.#forgetUnrecordedDamage()
+    }
+    this.#world.disturb(`the IPFS of ${this.name} is ${isUp ? 'up' : 'down'}`)
   }
 
   #forgetUnrecordedDamage(): void {
@@ -172,29 +193,25 @@ export class Host {
   async #run(process: Process): Promise<void> {
     const world = this.#world
     const { endpoint } = process
-    const initial = this.#initialPeers().map(({ id }) => id)
     const ipfs = new Connector(world, this, endpoint.clock)
-    const peer = await createPeer({
+    const options = {
       version: '1.1.6',
       clock: endpoint.clock,
       random: new SeededRandom(world.random.int(0, 2 ** 31)),
       logger: world.loggerOf(this),
       ...this.#stores,
-      ...clusterNetwork(world.network, endpoint),
-      raftFolder: this.#raftFolder,
+      ...clusterNetwork(world.network, endpoint, world.isCrdt ? this.#peerstore : undefined),
       ipfs,
       freeBytes: () => ipfs.freeBytes(),
-      settings: { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } },
-      initPeerset: initial,
-      bootstrap: initial.length > 0 || this.hasJoined ? [] : world.members.map(({ id }) => addressOf(id)),
+      settings: world.settingsOf(this),
       signal: process.starting.signal,
       waitUntilReady: false,
       keepAlive: false,
-    })
+    }
+    const peer = await (world.isCrdt ? this.#createCrdtPeer(process, options) : this.#createRaftPeer(process, options))
     process.peer = peer
-    peer.state.onChange(() => world.note(undefined))
-    world.requests.watch(this, peer)
-    peer.raft.onChange(() => world.refreshMembers())
+    peer.session.pinset.onChange(() => world.note(undefined))
+    world.moves.watch(this, peer)
     peer.session.onRemoved(() => {
       process.phase = 'stopping'
     })
@@ -208,13 +225,32 @@ export class Host {
     await peer.stopped
   }
 
+  async #createRaftPeer(process: Process, options: PeerOptions): Promise<Peer> {
+    const world = this.#world
+    const initPeerset = this.#initialPeers().map(({ id }) => id)
+    const bootstrap = initPeerset.length > 0 || this.hasJoined ? [] : world.members.map(({ id }) => addressOf(id))
+    const peer = await createPeer({ ...options, raftFolder: this.#raftFolder, initPeerset, bootstrap })
+    process.raftPeer = peer
+    world.requests.watch(this, peer)
+    peer.raft.onChange(() => world.refreshMembers())
+    return peer
+  }
+
+  #createCrdtPeer({ endpoint }: Process, options: PeerOptions & { readonly pubsub: PubSub }): Promise<Peer> {
+    const { network: links, members } = this.#world
+    const memory = this.#crdtDisk
+    const bootstrap = memory.hasBeenSynced ? [] : members.flatMap(({ id }) => (id === this.id ? [] : addressOf(id)))
+    const consensus = simulatedCrdt({ links, endpoint, pubsub: options.pubsub, memory, bootstrap })
+    return createPeer({ ...options, consensus })
+  }
+
   #becameReady(process: Process): void {
     const world = this.#world
     if (process.phase === 'stopping') return
     process.phase = 'ready'
     this.hasJoined = true
     this.#downUntil = world.now
-    world.note(undefined, `${this.name} is ready`)
+    world.disturb(`${this.name} is ready`)
   }
 }
 

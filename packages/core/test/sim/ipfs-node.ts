@@ -1,5 +1,11 @@
 import type { Block, CidText } from '@cluster/interface'
-import type { Dag } from './dag.ts'
+import { DAG_BYTES_MAX, type Dag } from './dag.ts'
+
+/**
+ * The simulation assumes that content fits on a disk if this fraction of the disk stays free afterwards. The fraction
+ * is larger than the allocator's own safety margin.
+ */
+const MARGIN = 0.15
 
 export interface IpfsSpec {
   readonly capacity: number
@@ -26,9 +32,15 @@ export class IpfsNode {
   /** For each CID that was unpinned, the last time that this happened. */
   readonly unpinnedAt = new Map<CidText, number>()
   /** Bytes that other programs use on the same disk. */
-  foreignBytes = 0
+  #foreignBytes = 0
   usedBytes = 0
   isUp = true
+  /** Blocks can be neither written nor deleted. The pin list is on another disk, and stays writable. */
+  isReadOnly = false
+  /** When the latest outage began. */
+  downSince = Number.NEGATIVE_INFINITY
+  /** The least free space that there has ever been. */
+  #leastFreeBytes = Number.POSITIVE_INFINITY
   /**
    * The number of IPFS outages so far. A request compares this counter before and after waiting, to detect an outage
    * that started and ended in between.
@@ -40,7 +52,22 @@ export class IpfsNode {
   }
 
   get freeBytes(): number {
-    return Math.max(0, this.spec.capacity - this.usedBytes - this.foreignBytes)
+    return Math.max(0, this.spec.capacity - this.usedBytes - this.#foreignBytes)
+  }
+
+  hasRoomFor(bytes: number): boolean {
+    return !this.isReadOnly && this.freeBytes >= bytes + MARGIN * this.spec.capacity
+  }
+
+  /** Whether some content may ever have failed to fit, so that the peer may collect garbage by itself. */
+  get hasBeenFull(): boolean {
+    return this.#leastFreeBytes < DAG_BYTES_MAX + MARGIN * this.spec.capacity
+  }
+
+  /** Lets another program take space, or release it if `bytes` is negative. */
+  occupy(bytes: number): void {
+    this.#foreignBytes += bytes
+    this.#leastFreeBytes = Math.min(this.#leastFreeBytes, this.freeBytes)
   }
 
   isIntact(cid: CidText): boolean {
@@ -50,6 +77,16 @@ export class IpfsNode {
   /** Whether the node has a complete, intact and pinned replica. */
   holds({ cid, blocks }: Dag): boolean {
     return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
+  }
+
+  /** Whether the node has the root of a DAG, but not all of its other blocks, and has not pinned it. */
+  hasPartOf({ cid, blocks }: Dag): boolean {
+    return !this.pins.has(cid) && this.isIntact(cid) && !blocks.every((block) => this.isIntact(block.cid))
+  }
+
+  /** Whether no path from the root to a leaf can be read, so that any sample of the DAG would show the loss. */
+  hasLost({ cid, blocks }: Dag): boolean {
+    return !this.isIntact(cid) || (blocks.length > 1 && !blocks.slice(1).some((block) => this.isIntact(block.cid)))
   }
 
   hasPinnedSince(cid: CidText, time: number): boolean {
@@ -64,6 +101,7 @@ export class IpfsNode {
     if (data.length > this.freeBytes) return false
     this.blocks.set(cid, data)
     this.usedBytes += data.length
+    this.occupy(0)
     return true
   }
 

@@ -2,13 +2,15 @@ import './scheduler.ts'
 import { parseArgs } from 'node:util'
 import { COUNTERS, type Counts } from './counters.ts'
 import { MUTANTS, plant } from './mutants.ts'
-import { hasAccounts } from './seeds.ts'
+import { hasAccounts, usesCrdt } from './seeds.ts'
 
 const usage = `Simulates whole clusters with an operator and faults, each generated from a seed.
   --seeds N      the number of clusters (100)
   --from S       the first seed (1; with --minutes: derived from the current time)
   --minutes M    runs for this long instead
   --accounts     skips the seeds without accounts
+  --crdt         skips the seeds that use raft
+  --bail         stops after the first seed that violates an invariant
   --trace        prints every event; one seed unless --seeds is given
   --mutant NAME  injects a bug into the sources, and stops when it is caught: ${Object.keys(MUTANTS).join(', ')}
   SEED...        runs these seeds, too`
@@ -21,6 +23,8 @@ const { values, positionals } = parseArgs({
     minutes: { type: 'string' },
     mutant: { type: 'string' },
     accounts: { type: 'boolean', default: false },
+    crdt: { type: 'boolean', default: false },
+    bail: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -39,8 +43,9 @@ function* seeds(): Generator<number> {
   const from = numberOf(values.from ?? String(isTimed ? Date.now() % 2 ** 31 : 1))
   const defaultCount = positionals.length > 0 ? 0 : values.trace ? 1 : 100
   const count = values.seeds !== undefined ? numberOf(values.seeds) : isTimed ? Infinity : defaultCount
+  const filters = [...(values.accounts ? [hasAccounts] : []), ...(values.crdt ? [usesCrdt] : [])]
   for (let seed = from, left = count; left > 0 && Date.now() < until; seed++) {
-    if (values.accounts && !hasAccounts(seed)) continue
+    if (filters.length > 0 && !filters.some((accepts) => accepts(seed))) continue
     left--
     yield seed
   }
@@ -65,7 +70,7 @@ async function main(): Promise<void> {
     failed++
     for (const [invariant, text] of outcome.violations) console.log(`seed ${seed} violates ${invariant} at ${text}`)
     console.log(`  replay: pnpm sim:cluster --from ${seed} --trace${mutant === undefined ? '' : ` --mutant ${mutant}`}`)
-    if (planted?.violates.some((invariant) => outcome.violations.has(invariant))) break
+    if (values.bail || planted?.violates.some((invariant) => outcome.violations.has(invariant))) break
   }
   console.log(COUNTERS.map((counter) => `${counter}=${totals.get(counter) ?? 0}`).join(' '))
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1)

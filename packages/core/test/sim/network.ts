@@ -1,5 +1,6 @@
 import type { PeerId } from '@cluster/interface'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
+import type { CID } from 'multiformats/cid'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
 import type { RpcService } from '../../src/node/network.ts'
 import type { ProcessClock } from './scheduler.ts'
@@ -12,6 +13,8 @@ export interface Endpoint {
   readonly latencyMs: number
   /** Set once the process serves RPCs. */
   service?: RpcService
+  /** Set while the process serves the nodes of its crdt DAG. */
+  crdtNode?: ((cid: CID) => Promise<Uint8Array | undefined>) | undefined
 }
 
 export interface Connection {
@@ -38,18 +41,35 @@ export class Network {
     return this.#cuts.size > 0
   }
 
-  isLinked(a: PeerId, b: PeerId): boolean {
-    return this.#cuts.size === 0 || !this.#cuts.has(a + b)
+  /** The directions that are cut, each as `FROM>TO`. */
+  get cuts(): readonly string[] {
+    return [...this.#cuts]
+  }
+
+  /** Whether the requests of `from` reach `to`. */
+  isLinked(from: PeerId, to: PeerId): boolean {
+    return this.#cuts.size === 0 || !this.#cuts.has(`${from}>${to}`)
+  }
+
+  isMutual(a: PeerId, b: PeerId): boolean {
+    return this.isLinked(a, b) && this.isLinked(b, a)
   }
 
   reach(from: PeerId, to: PeerId): Endpoint | undefined {
     return this.isLinked(from, to) ? this.#endpoints.get(to) : undefined
   }
 
-  cut(a: PeerId, b: PeerId): void {
-    this.#cuts.add(a + b).add(b + a)
-    this.#raft.cut(a, b)
-    this.#raft.cut(b, a)
+  neighboursOf(from: PeerId): readonly Endpoint[] {
+    return [...this.#endpoints.values()].filter(({ id }) => id !== from && this.isLinked(from, id))
+  }
+
+  /**
+   * Cuts one direction of a link. Raft loses every message in that direction, also responses. RPC calls and block
+   * requests in the other direction still get their replies, as through a firewall.
+   */
+  cut(from: PeerId, to: PeerId): void {
+    this.#cuts.add(`${from}>${to}`)
+    this.#raft.cut(from, to)
     for (const { ends, close } of this.connections) if (!this.isLinked(ends[0].id, ends[1].id)) close()
   }
 

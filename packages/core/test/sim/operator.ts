@@ -5,7 +5,7 @@ import type { Counter } from './counters.ts'
 import { CHUNK_BYTES, type Dag } from './dag.ts'
 import type { Action, Faults } from './faults.ts'
 import type { Host } from './host.ts'
-import type { Content } from './oracle.ts'
+import { type Content, SUSPECT_MS } from './oracle.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 type Placement = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations'>
@@ -22,8 +22,9 @@ const FACTORS = [
   [-1, -1],
 ] as const
 const MEMBERS_MAX = 6
-/** The cluster may still consider a peer dead for this long after the peer was last unreachable. */
-const SUSPECT_MS = MINUTE
+const REMOVALS = ['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const
+
+type Removal = (typeof REMOVALS)[number]
 
 export async function addDag(
   api: ClusterApi,
@@ -60,21 +61,21 @@ export class Operator {
     const member = () => random.pick(this.#world.members)
     return [
       [8, () => this.add()],
-      [2, () => this.#pinLocal(member())],
+      [2, () => this.pinLocal()],
       [1, () => this.#pin('pinUnretrievable', this.newContent())],
       [2, () => this.#withContent((content) => this.#unpin(content))],
       [4, () => this.#withContent((content) => this.#pin('setFactors', content))],
-      [3, () => this.#drain(member(), random.chance(0.2))],
-      [2, () => this.#undrain()],
+      [3, () => this.drain(member(), random.chance(0.2))],
+      [2, () => this.undrain()],
       [1, () => this.#maintain(member())],
       [3, () => this.remove(this.#world.members.find(({ isDead }) => isDead) ?? member())],
       [1, () => this.#removeTwo()],
-      [2, () => this.#join()],
+      [2, () => this.join()],
       [2, () => this.#migrate(member())],
       [2, () => this.#removeWhileAdding(member())],
       [2, () => this.command('rebalance', '', (api, options) => follow(api.rebalance?.(options)))],
       [1, () => this.command('recover', '', (api, options) => follow(api.recoverAll(options)))],
-      [2, () => this.command('gc', '', (api, options) => api.repoGc(options))],
+      [2, () => this.collectGarbage()],
       [2, () => this.verify()],
       [3, () => this.#check(member())],
     ]
@@ -88,42 +89,73 @@ export class Operator {
     if (isAdded) this.#world.oracle.afterAdd(content)
   }
 
-  async remove(host: Host): Promise<void> {
+  /** With `limitMs`, the command is interrupted after that time, and not repeated. */
+  async remove(host: Host, { kind, limitMs }: { kind?: Removal; limitMs?: number } = {}): Promise<void> {
     const world = this.#world
     if (!this.#faults.canLose(host)) return
     host.isRemovalRequested = true
     host.mayBeDrained = true
-    const kind = world.random.pick(['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const)
-    if (kind === 'forceRemove') this.#forced.add(host)
-    if (kind === 'peerRemove') this.#lenient.add(host)
+    if (world.isCrdt) return this.#retire(host)
+    const how = kind ?? world.random.pick(REMOVALS)
+    if (how === 'forceRemove') this.#forced.add(host)
+    if (how === 'peerRemove') this.#lenient.add(host)
     const since = world.now
-    const mayLose = () => this.#forced.has(host) || world.wasUnreachableSince(host, since - SUSPECT_MS)
-    const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
-    const isRemoved = await this.command(kind, host.name, async (api, options) => {
-      if (kind === 'peerRemove') {
-        // Go's peer removal call has no response body, so it cannot warn that pins are lost with an unreachable peer.
-        // Tell the invariant checker not to expect a warning.
-        world.oracle.silentRemovals.set(host, mayLose)
-        return api.peerRemove(host.id, options)
+    const isAbrupt = () => this.#forced.has(host) || world.wasUnreachableSince(host, since - SUSPECT_MS)
+    const announce = (pins?: BlockedPins) =>
+      isAbrupt() && world.oracle.announce(host, since, this.#forced.has(host) ? pins : undefined)
+    const work: Work<unknown> = (api, options) => {
+      announce()
+      if (how !== 'peerRemove') {
+        const progress = api.peerRemoval?.(host.id, { ...options, isForced: how === 'forceRemove' })
+        return this.#watch(progress, ({ lastReplicas }) => announce(lastReplicas))
       }
-      const progress = api.peerRemoval?.(host.id, { ...options, isForced: kind === 'forceRemove' })
-      await this.#watch(progress, ({ lastReplicas }) => announce(lastReplicas))
-    })
-    if (!isRemoved) return
+      // Go's peer removal call has no response body, so it cannot warn when it completes a forced removal.
+      world.oracle.silentRemovals.set(host, () => this.#forced.has(host))
+      return api.peerRemove(host.id, options).finally(announce)
+    }
+    const isRemoved = await (limitMs ? this.attempt(how, host.name, work, limitMs) : this.command(how, host.name, work))
+    if (!isRemoved) {
+      if (how === 'forceRemove' || limitMs || host.api !== undefined || !world.isMember(host)) return
+      world.count('refusedRemovals')
+      if (world.random.chance(0.5)) await this.remove(host, { kind: 'forceRemove' })
+      return
+    }
     world.refreshMembers()
     if (host.isDead) world.count('deadRemovals')
     if (world.isMember(host)) world.violate('removal', `the removal of ${host.name} succeeded, but it is a member`)
-    else if (!mayLose()) world.oracle.afterHandover('removal', host, since, { isLenient: this.#lenient.has(host) })
+    else if (!isAbrupt()) world.oracle.afterHandover('removal', host, since, { isLenient: this.#lenient.has(host) })
+  }
+
+  /** In crdt mode, a peer is drained and then stopped for good. */
+  async #retire(host: Host): Promise<void> {
+    if (host.isDead || !(await this.drain(host, false)) || !this.#faults.canLose(host, { dies: true })) return
+    host.isDead = true
+    await host.stop()
+    host.setIpfsUp(false)
+    this.#world.note('retirements', `${host.name} is retired`)
+  }
+
+  async collectGarbage(): Promise<void> {
+    const world = this.#world
+    const { oracle } = world
+    const isOnlyPartial = (dag: Dag) =>
+      world.members.some(({ ipfs }) => ipfs.hasPartOf(dag)) &&
+      !world.members.some(({ isServing, ipfs }) => isServing && ipfs.holds(dag))
+    await this.command('gc', '', async (api, options) => {
+      oracle.gcCommandsUntil = world.now + MINUTE
+      if (oracle.pinned.some(({ dag }) => isOnlyPartial(dag))) world.count('collectionsWithoutReplica')
+      await api.repoGc(options)
+    })
   }
 
   async verify(): Promise<void> {
     // Never interrupt a `verify` command. An interrupted one may have read a corrupt block without recording it, and
     // the invariant checker could not tell whether the peer knows about the damage.
     const work: Work<unknown> = (api, options) => follow(api.verify?.({ ...options, isWhole: true }))
-    await this.#attempt('verify', '', work)
+    await this.attempt('verify', '', work)
   }
 
-  #join(): Host | undefined {
+  join(): Host | undefined {
     const world = this.#world
     if (world.hosts.filter(({ isDead }) => !isDead).length >= MEMBERS_MAX) return undefined
     world.count('joins')
@@ -134,7 +166,7 @@ export class Operator {
 
   /** Replaces a machine: the old peer is removed as soon as the new one is ready. */
   async #migrate(old: Host): Promise<void> {
-    const host = this.#join()
+    const host = this.join()
     while (host?.hasJoined === false && !this.#faults.isCalm) await this.#world.sleep(SECOND)
     await this.remove(old)
   }
@@ -157,16 +189,16 @@ export class Operator {
       this.#world.count('doubleRemovals')
   }
 
-  async #drain(host: Host, isForced: boolean): Promise<void> {
+  drain(host: Host, isForced: boolean): Promise<boolean> {
     host.mayBeDrained = true
-    await this.command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
+    return this.command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
       const since = this.#world.now
       const last = await this.#watch(api.peerDrain?.(host.id, { ...options, isForced }))
       this.#world.oracle.afterHandover('drain', host, since, { short: isForced ? (last?.short ?? 0) : 0 })
     })
   }
 
-  async #undrain(): Promise<void> {
+  async undrain(): Promise<void> {
     const drained = this.#world.ready[0]?.api?.adminStates?.().filter(({ isDrained }) => isDrained) ?? []
     if (drained.length === 0) return
     const { peer } = this.#world.random.pick(drained)
@@ -189,7 +221,7 @@ export class Operator {
   async #check(host: Host): Promise<void> {
     const world = this.#world
     const since = world.now
-    const answer = await this.#attempt('check', host.name, async (api, options) => api.peerCheck?.(host.id, options))
+    const answer = await this.attempt('check', host.name, async (api, options) => api.peerCheck?.(host.id, options))
     if (answer?.value === undefined) return
     const { stop, wipe } = answer.value
     world.trace(
@@ -202,9 +234,10 @@ export class Operator {
   }
 
   /** Adds content to a member's IPFS node without pinning it there, and then pins that content through the cluster. */
-  async #pinLocal({ ipfs, name }: Host): Promise<void> {
+  async pinLocal(): Promise<void> {
+    const { ipfs, name } = this.#world.random.pick(this.#world.members)
     const content = this.newContent()
-    if (!ipfs.isUp || ipfs.freeBytes < content.dag.size) return
+    if (!ipfs.isUp || ipfs.isReadOnly || ipfs.freeBytes < content.dag.size) return
     for (const block of content.dag.blocks) ipfs.store(block)
     this.#world.note(undefined, `the IPFS of ${name} gets ${content.dag.cid}`)
     await this.#pin('pinLocal', content)
@@ -244,9 +277,23 @@ export class Operator {
     const isWritten = await this.command(counter, label, (api, options) => work(api, options, placement))
     content.isBusy = false
     if (!isWritten) return false
+    if (world.isCrdt) {
+      // In crdt mode, a later write can lose against an earlier one.
+      if (content.pinnedAt === undefined) void this.#awaitReplication(content)
+      return true
+    }
     for (const minimum of earlier) minimum.until = Math.min(minimum.until, world.now)
     content.pinnedAt ??= world.now
     return true
+  }
+
+  /** A crdt write is on one disk when it is acknowledged, so the guarantees begin only once all peers have it. */
+  async #awaitReplication(content: Content): Promise<void> {
+    const world = this.#world
+    const { dag } = content
+    while (world.members.some((host) => !host.isDead && !world.moves.pinOn(host, dag.cid))) await world.sleep(SECOND)
+    content.isOnlyUploaded &&= world.oracle.hasSource(dag)
+    content.pinnedAt = world.now
   }
 
   someFactors(): (typeof FACTORS)[number] {
@@ -290,14 +337,14 @@ export class Operator {
     const { random } = world
     for (let repeats = 0; ; repeats++) {
       const limitMs = random.chance(0.3) ? random.pick([5, 100, SECOND, 3 * SECOND, 20 * SECOND]) : undefined
-      if (await this.#attempt(counter, args, work, limitMs)) return true
+      if (await this.attempt(counter, args, work, limitMs)) return true
       if (repeats === 2 || random.chance(0.3)) return false
       await world.sleep(random.int(0, 5 * SECOND))
       world.count('repeats')
     }
   }
 
-  async #attempt<T>(counter: Counter, args: string, work: Work<T>, limitMs?: number) {
+  async attempt<T>(counter: Counter, args: string, work: Work<T>, limitMs?: number) {
     const world = this.#world
     if (world.ready.length === 0 || (this.#faults.isCalm && !CALM_COMMANDS.has(counter))) return undefined
     const via = world.random.pick(world.ready)

@@ -1,7 +1,7 @@
 import { DEFAULT_MAX_VOTERS } from '@cluster/consensus-raft'
 import type { BlockedPins, CidText, PeerCheck } from '@cluster/interface'
 import type { Dag } from './dag.ts'
-import type { Environment, Machine } from './environment.ts'
+import { type Environment, type Machine, namesOf } from './environment.ts'
 
 /**
  * The time window within which the checks tolerate races, since any response is stale by the time it is used. A peer
@@ -9,6 +9,8 @@ import type { Environment, Machine } from './environment.ts'
  * created within this window.
  */
 export const RACE_MS = 15_000
+/** The time within which all peers notice that another has gone down or has come back. */
+export const SUSPECT_MS = 60_000
 /**
  * The time window within which a new pin may be overlooked by a peer removal. If the removal does not wait for
  * replicas, it cannot warn about a pin that is written between its last replica check and its commit. On a slow link,
@@ -53,6 +55,7 @@ interface Announcement {
   readonly since: number
   readonly named: Set<CidText>
   unnamed: number
+  isForced: boolean
 }
 
 /** Checks the cluster's actions and reports against the actual disk contents. */
@@ -63,6 +66,8 @@ export class Oracle {
    * peer, the map holds a function that tells whether data loss was acceptable in that removal.
    */
   readonly silentRemovals = new Map<Machine, () => boolean>()
+  /** Until when a garbage collection that the operator has requested may be running. */
+  gcCommandsUntil = Number.NEGATIVE_INFINITY
   readonly #world: Environment
   readonly #announcements = new Map<Machine, Announcement>()
 
@@ -91,6 +96,8 @@ export class Oracle {
       // Accept the lowest minimum replication factor that the pin ever had, since a lagging peer may still be using it.
       const [held, needed] = [this.#replicas(cid, others), minimumSince(content, 0)]
       if (held < needed) world.violate('durability', `${host.name} drops ${cid}, but others hold ${held} of ${needed}`)
+      else if (content.hitAt < world.now - RACE_MS && this.#readable(content.dag, others) === 0)
+        world.violate('durability', `${host.name} drops the last copy of ${cid}: ${listedOn(others, cid)}`)
     } else if (content.hitAt < world.now - RACE_MS && !others.some(({ ipfs }) => ipfs.pins.has(cid)))
       world.violate('durability', `${host.name} drops what is left of ${cid}, which no other peer holds`)
   }
@@ -146,11 +153,13 @@ export class Oracle {
   }
 
   /**
-   * Records that the command to remove `host`, started at `since`, has warned that the given pins lose their last
-   * replica.
+   * Records that the command to remove `host`, started at `since`, may not wait for replicas. If it is forced, `warning`
+   * has the pins that lose their last replica. Otherwise the peer is unreachable, and must not have a last replica.
    */
-  announce(host: Machine, since: number, { count, examples }: BlockedPins): void {
-    const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0 }
+  announce(host: Machine, since: number, warning?: BlockedPins): void {
+    const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0, isForced: false }
+    const { count = 0, examples = [] } = warning ?? {}
+    announcement.isForced ||= warning !== undefined
     for (const { cid } of examples) announcement.named.add(cid)
     announcement.unnamed = Math.max(announcement.unnamed, count - examples.length)
     this.#announcements.set(host, announcement)
@@ -162,7 +171,7 @@ export class Oracle {
     if (this.silentRemovals.get(host)?.()) return []
     const decidedAt = this.#announcements.get(host)?.since ?? removedAt
     return this.pinned.filter(({ dag, hitAt, isOnlyUploaded }) => {
-      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#replicas(dag.cid, members, removedAt) > 0)
+      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#readable(dag, members, removedAt) > 0)
         return false
       return host.ipfs.holds(dag) || (isOnlyUploaded && dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
     })
@@ -186,7 +195,11 @@ export class Oracle {
       const { dag } = content
       if (neededSince(content) === Infinity || this.hasSource(dag)) continue
       if (isAnnounced(content)) world.count('announcedLosses')
-      else world.violate('durability', `${host.name} was removed with the last copy of ${dag.cid}, without a warning`)
+      else {
+        const how = announcement?.isForced ? 'without a warning' : 'without --force'
+        const why = `${host.name} was removed with the last copy of ${dag.cid}, ${how}`
+        world.violate('durability', `${why}: ${listedOn(world.members, dag.cid)}`)
+      }
     }
     this.destroyDisk(host)
   }
@@ -210,7 +223,7 @@ export class Oracle {
     const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
     const voters = Math.min(DEFAULT_MAX_VOTERS, world.members.filter(({ hasJoined }) => hasJoined).length)
     const obstacles = [
-      ...(stop.isSafe && mayRun.length <= voters / 2 ? ['the other voters are not a quorum'] : []),
+      ...(stop.isSafe && !world.isCrdt && mayRun.length <= voters / 2 ? ['the other voters are not a quorum'] : []),
       ...(stop.isSafe ? this.#lacking(host, () => 1, mayRun) : []),
       ...(wipe.isSafe ? this.#lacking(host, (content) => minimumSince(content, since), others) : []),
     ]
@@ -247,9 +260,20 @@ export class Oracle {
         : (ipfs.lostAt.get(cid) ?? -Infinity) >= recent
     return hosts.filter(isCredible).length
   }
+
+  /** Like `#replicas`, but without those that a peer would find lost if it read them. */
+  #readable(dag: Dag, hosts: readonly Machine[], at?: number): number {
+    const mayRead = hosts.filter(({ ipfs }) => !ipfs.pins.has(dag.cid) || !ipfs.hasLost(dag))
+    return this.#replicas(dag.cid, mayRead, at)
+  }
 }
 
-const neededSince = ({ pinnedAt = Infinity, requestedAt = Infinity }: Content): number =>
+function listedOn(hosts: readonly Machine[], cid: CidText): string {
+  const listing = hosts.filter(({ ipfs }) => ipfs.pins.has(cid))
+  return listing.length === 0 ? 'no other peer has pinned it' : `${namesOf(listing)} list it, but have lost its blocks`
+}
+
+export const neededSince = ({ pinnedAt = Infinity, requestedAt = Infinity }: Content): number =>
   Math.min(pinnedAt, requestedAt)
 
 const minimumSince = ({ minimums }: Content, time: number): number =>

@@ -7,7 +7,9 @@ import type { Action } from './faults.ts'
 import { Faults } from './faults.ts'
 import { auditHealth } from './health.ts'
 import { Operator } from './operator.ts'
-import { hasAccounts } from './seeds.ts'
+import { settleUnderFaults } from './repair.ts'
+import { Scenarios } from './scenarios.ts'
+import { hasAccounts, hasLastingFaults } from './seeds.ts'
 import { Tenants } from './tenants.ts'
 import { MINUTE, SECOND, World } from './world.ts'
 
@@ -25,32 +27,35 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail)
-  await world.scheduler.run(() => play(world, hasAccounts(seed))).catch(fail)
+  await world.scheduler.run(() => play(world, hasAccounts(seed), hasLastingFaults(seed))).catch(fail)
   process.off('unhandledRejection', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }
 }
 
-async function play(world: World, withAccounts: boolean): Promise<void> {
+async function play(world: World, withAccounts: boolean, withLastingFaults: boolean): Promise<void> {
   // Choose the actions with a separate random generator, and reseed the world's generator from it at each step. A
   // timing change in the cluster's code then leaves most of a simulation unchanged, so recorded seeds keep triggering
   // the same bugs.
   const random = new SeededRandom(world.random.int(0, 2 ** 31))
   const faults = new Faults(world)
   const operator = new Operator(world, faults)
+  const scenarios = new Scenarios(world, faults, operator)
   // Each run omits some actions and makes others more frequent (swarm testing). This reaches states that are rare when
   // every run uses the same mix of actions.
   const mix = (actions: readonly Action[], scale: number) =>
     actions.flatMap(([weight, act]) => Array.from({ length: weight * scale * random.pick([0, 1, 1, 3]) }, () => act))
-  const actions = [() => operator.add(), ...mix(operator.actions, 2), ...mix(faults.actions, random.pick([0, 1, 2, 4]))]
+  const commands = [() => operator.add(), ...mix(operator.actions, 2)]
+  const actions = [...commands, ...mix([...faults.actions, ...scenarios.actions], random.pick([0, 1, 2, 4]))]
   const tenants = withAccounts ? new Tenants(world, operator) : undefined
-  const requests = tenants?.actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act)) ?? []
+  const requests = weighted(tenants?.actions ?? [])
 
-  world.bootstrap(random.pick([1, 2, 3, 3, 3, 4, 4, 5]))
-  void watchMembers(world)
+  world.bootstrap(random.pick(withLastingFaults ? [2, 3, 3, 4, 4, 4, 5, 5] : [1, 2, 3, 3, 3, 4, 4, 5]))
+  void watch(world)
   await world.sleep(20 * SECOND)
   for (let adds = random.int(2, 8); adds > 0; adds--) await operator.add()
   await tenants?.begin()
-  for (let rounds = random.int(1, 3); rounds > 0; rounds--) {
+  if (withLastingFaults && random.chance(0.5)) await scenarios.moveVoluntarily()
+  for (let rounds = withLastingFaults ? random.pick([0, 0, 1, 1, 2]) : random.int(1, 3); rounds > 0; rounds--) {
     faults.isCalm = false
     const pauseMaxMs = random.pick([2, 8, 20]) * SECOND
     for (let steps = random.int(8, 30); steps > 0; steps--) {
@@ -67,6 +72,13 @@ async function play(world: World, withAccounts: boolean): Promise<void> {
     await auditHealth(world)
   }
 
+  if (withLastingFaults) {
+    await startLastingFaults(world, random, { faults, operator, scenarios, commands })
+    void operator.verify()
+    await settleUnderFaults(world)
+    if (world.violations.size > 0) return
+  }
+
   world.trace('the faults end')
   faults.endAll()
   await world.sleep(90 * SECOND)
@@ -78,7 +90,7 @@ async function play(world: World, withAccounts: boolean): Promise<void> {
   await converge(world)
   await auditHealth(world)
 
-  if (withAccounts || world.violations.size > 0 || random.chance(0.5)) return
+  if (withAccounts || withLastingFaults || world.violations.size > 0) return
   world.trace('the bulk changes begin')
   for (let rounds = random.int(2, 4); rounds > 0; rounds--) {
     world.random.reseed(random.int(0, 2 ** 31))
@@ -90,9 +102,44 @@ async function play(world: World, withAccounts: boolean): Promise<void> {
   await auditHealth(world)
 }
 
-async function watchMembers(world: World): Promise<never> {
+type Act = Action[1]
+
+/** Starts only a few faults, so that a quorum is often left, and then lets new pins and other commands meet them. */
+async function startLastingFaults(
+  world: World,
+  random: SeededRandom,
+  {
+    faults,
+    operator,
+    scenarios,
+    commands,
+  }: { faults: Faults; operator: Operator; scenarios: Scenarios; commands: readonly Act[] },
+): Promise<void> {
+  const step = async (choices: readonly Act[], times: number, waitMs = 0) => {
+    for (let left = times; left > 0; left--) {
+      world.random.reseed(random.int(0, 2 ** 31))
+      await Promise.race([random.pick(choices)(), world.sleep(waitMs)])
+      await world.sleep(random.int(0, 5 * SECOND))
+    }
+  }
+  faults.isCalm = false
+  faults.areLasting = true
+  const hasScenario = random.chance(0.7)
+  await step(weighted(scenarios.actions), hasScenario ? 1 : 0, 2 * MINUTE)
+  await step(weighted(faults.partialFailures), hasScenario ? random.int(0, 1) : random.int(1, 3))
+  await step(weighted(faults.actions), random.pick([0, 0, 1, 2]))
+  await step([() => operator.add(), () => operator.pinLocal()], random.int(2, 5))
+  await step(commands, random.int(0, 4))
+  faults.isCalm = true
+}
+
+const weighted = (actions: readonly Action[]) =>
+  actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
+
+async function watch(world: World): Promise<never> {
   for (;;) {
     await world.sleep(2 * SECOND)
     world.refreshMembers()
+    world.moves.sample()
   }
 }

@@ -4,16 +4,17 @@ import { pause } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
 import type { PeerSettings } from '../../src/node/compose.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
-import { allocatorSection } from '../../src/placement/allocator/section.ts'
 import type { Counter, Counts } from './counters.ts'
-import { CHUNK_BYTES, type Dag, dagOf } from './dag.ts'
-import type { Invariant } from './environment.ts'
+import { CHUNK_BYTES, type Dag, dagOf, FILE_CHUNKS } from './dag.ts'
+import type { Invariant, Machine } from './environment.ts'
 import { Host } from './host.ts'
 import type { IpfsSpec } from './ipfs-node.ts'
+import { MoveOracle } from './move-oracle.ts'
 import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
+import { hasLastingFaults, usesCrdt } from './seeds.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
@@ -39,18 +40,24 @@ export class World {
   readonly network = new Network()
   readonly oracle = new Oracle(this)
   readonly requests = new RequestOracle(this)
+  readonly moves = new MoveOracle(this)
+  readonly isCrdt: boolean
   readonly settings: PeerSettings
   readonly hosts: Host[] = []
-  /** The committed peerset. */
+  /** The committed peerset. In crdt mode, which has none, every machine that has ever started. */
   members: readonly Host[] = []
   readonly counts: Counts = new Map()
   /** The first violation of each invariant. */
   readonly violations = new Map<Invariant, string>()
   /** When a disk, a process, the network or the pinset last changed. */
   changedAt = 0
+  /** When a process, an IPFS node, a link or the peerset last changed. */
+  disturbedAt = 0
   /** When the last partition ended. */
   healedAt = Number.NEGATIVE_INFINITY
   readonly #onLine: ((line: string) => void) | undefined
+  readonly #domains: readonly string[]
+  readonly #tag: string
   readonly #dags = new Map<CidText, Dag>()
   readonly #blocks = new Map<CidText, Block>()
   readonly #names = new Map<string, string>()
@@ -64,7 +71,13 @@ export class World {
   constructor(seed: number, onLine?: (line: string) => void) {
     this.random = new Reseedable(seed)
     this.#onLine = onLine
-    this.settings = settingsOf(this.random)
+    this.isCrdt = usesCrdt(seed)
+    this.#domains = this.random.pick([[''], [''], ['eu', 'us'], ['eu', 'us'], ['eu', 'us', 'asia']])
+    this.#tag = this.random.pick(['group', 'region'])
+    // A run with lasting faults waits out the grace period, which must then be short.
+    this.settings = settingsOf(this.random, this.#tag, hasLastingFaults(seed) ? [1, 1, 2] : [1, 1, 2, 10])
+    if (this.isCrdt) this.count('crdtRuns')
+    if (this.#domains.length > 1) this.count('runsWithDomains')
   }
 
   get now(): number {
@@ -84,11 +97,19 @@ export class World {
 
   addHost(initialPeers?: () => readonly Host[]): Host {
     const spec = specOf(this.random)
-    const host = new Host(this, spec, initialPeers)
+    const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
+    const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
     this.hosts.push(host)
+    if (this.isCrdt) this.members = [...this.hosts]
     this.#names.set(host.id, host.name)
-    this.trace(`${host.name} has ${JSON.stringify(spec)}`)
+    this.trace(`${host.name} has ${JSON.stringify({ ...spec, domain: host.domain })}`)
     return host
+  }
+
+  settingsOf({ name, domain }: Machine): PeerSettings {
+    const { settings } = this
+    const tags = { metric_ttl: 30 * SECOND, tags: { [this.#tag]: domain || 'default' } }
+    return { ...settings, tags, cluster: { ...settings.cluster, peername: name } }
   }
 
   isMember(host: Host): boolean {
@@ -98,6 +119,20 @@ export class World {
   /** The members that are serving requests. */
   get ready(): readonly Host[] {
     return this.members.filter(({ api }) => api !== undefined)
+  }
+
+  get leader(): Host | undefined {
+    return this.ready.find(({ api }) => api?.peerStatus().role === 'leader')
+  }
+
+  describeFaults(): string {
+    const faults = this.members.flatMap(({ name, api, ipfs }) => [
+      ...(api === undefined ? [`${name} is down`] : ipfs.isUp ? [] : [`the IPFS of ${name} is down`]),
+      ...(ipfs.isReadOnly ? [`${name} is read-only`] : ipfs.hasRoomFor(0) ? [] : [`${name} is full`]),
+    ])
+    if (this.network.isPartitioned) faults.push(`cut: ${this.network.cuts.join(' ')}`)
+    const ids = this.members.map(({ id }) => id).sort()
+    return [...faults, `leader: ${this.leader?.name ?? 'none'}`, `by ID: ${ids.join(' ')}`].join(', ')
   }
 
   /** Whether other peers may have considered this peer unreachable at any point since `time`. */
@@ -112,7 +147,7 @@ export class World {
     this.#membersIndex = configurationIndex
     const before = this.members
     this.members = this.hosts.filter((host) => configuration.servers.some(({ id }) => id === host.id))
-    this.note(undefined, `the members are ${this.members.map(({ name }) => name).join(', ')}`)
+    this.disturb(`the members are ${this.members.map(({ name }) => name).join(', ')}`)
     for (const host of before) if (!this.isMember(host)) void this.#decommission(host, proposedAt)
   }
 
@@ -120,7 +155,7 @@ export class World {
   refreshMembers(): void {
     for (const { process } of this.hosts) {
       try {
-        if (process?.peer) this.#learnMembers(process.peer.raft.status())
+        if (process?.raftPeer) this.#learnMembers(process.raftPeer.raft.status())
       } catch (err) {
         if (!isClusterError(err, 'STOPPED')) throw err
       }
@@ -144,7 +179,7 @@ export class World {
 
   newDag(): Dag {
     const name = `file${this.#dags.size}`
-    const dag = dagOf(name, this.random.pick([1, 2, 3, 5, 8, 20]))
+    const dag = dagOf(name, this.random.pick(FILE_CHUNKS))
     this.#dags.set(dag.cid, dag)
     for (const block of dag.blocks) {
       this.#blocks.set(block.cid, block)
@@ -171,6 +206,12 @@ export class World {
     this.changedAt = this.now
     if (counter !== undefined) this.count(counter)
     if (line !== undefined) this.trace(line)
+  }
+
+  /** Like `note`, for a change that can make pins move. */
+  disturb(line: string): void {
+    this.disturbedAt = this.now
+    this.note(undefined, line)
   }
 
   violate(invariant: Invariant, text: string): void {
@@ -221,15 +262,14 @@ function unknown(cid: CidText): never {
  * The default settings of `ipfs-cluster-service`, but with a shorter grace period and slower heartbeats. Heartbeats
  * would otherwise dominate the run time.
  */
-function settingsOf(random: SeededRandom): PeerSettings {
+function settingsOf(random: SeededRandom, tag: string, graceMinutes: readonly number[]): PeerSettings {
   const snapshots = random.chance(0.3) && { snapshotThreshold: 8, trailingEntries: 2, snapshotIntervalMs: 10 * SECOND }
   return {
     ...defaultSettings,
-    cluster: { ...defaultSettings.cluster, repinGraceMs: random.pick([1, 1, 2, 10]) * MINUTE },
+    cluster: { ...defaultSettings.cluster, repinGraceMs: random.pick(graceMinutes) * MINUTE },
     raft: { tickMs: 500, heartbeatIntervalMs: 2_000, leaderLeaseMs: 4_500, electionTimeoutMs: 4_500, ...snapshots },
-    allocateBy: allocatorSection.parse({}).allocate_by,
+    allocateBy: [`tag:${tag}`, 'freespace'],
     disk: { metric_ttl: 30 * SECOND, metric_type: 'freespace' },
-    tags: { metric_ttl: 30 * SECOND, tags: { group: 'default' } },
     pinQueue: { metric_ttl: 30 * SECOND, weight_bucket_size: 100_000 },
   }
 }
