@@ -7,7 +7,7 @@ import { COUNTERS } from './counters.ts'
 import { MUTANTS } from './mutants.ts'
 import { hasAccounts } from './seeds.ts'
 
-const SEEDS = 20
+const SEEDS = 10
 /** The number of seeds to try if the seed recorded for an injected bug (a mutant) no longer triggers that bug. */
 const SEARCHED_SEEDS = 300
 

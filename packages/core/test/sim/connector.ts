@@ -48,6 +48,7 @@ export class Connector implements IpfsConnector {
   readonly keepsPins = false
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly pinsHoldUpGc: boolean
+  readonly canKeepBlocks: boolean
   readonly #world: IpfsEnvironment
   readonly #host: Machine
   readonly #node: IpfsNode
@@ -60,6 +61,8 @@ export class Connector implements IpfsConnector {
     this.#node = host.ipfs
     this.#clock = clock
     this.pinsHoldUpGc = host.ipfs.spec.pinsHoldUpGc
+    // Most nodes can, but a connector that a user supplies need not.
+    this.canKeepBlocks = host.ipfs.spec.isDiskVisible || this.pinsHoldUpGc
   }
 
   async start(): Promise<void> {}
@@ -154,12 +157,13 @@ export class Connector implements IpfsConnector {
     return this.#node.spec.isDiskVisible ? BigInt(this.#node.freeBytes) : undefined
   }
 
-  async *repoGc(options?: AbortOptions): AsyncIterable<GcKey> {
+  async *repoGc(options?: { readonly keep?: readonly CidText[] } & AbortOptions): AsyncIterable<GcKey> {
     await this.#wait(options)
     while (this.pinsHoldUpGc && this.#fetches.size > 0) await this.#wait(options, 1_000)
     const pinned = [...this.#node.pins.keys()].map((cid) => this.#world.dagOf(cid))
     const needed = [...pinned, ...[...this.#fetches].map(({ dag }) => dag)]
     const kept = new Set(needed.flatMap(({ blocks }) => blocks.map(({ cid }) => cid)))
+    if (this.canKeepBlocks) for (const cid of options?.keep ?? []) kept.add(cid)
     const garbage = [...this.#node.blocks.keys()].filter((cid) => !kept.has(cid))
     if (garbage.length > 0) this.#assertWritable()
     checkCollection(this.#world, this.#host, new Set(garbage))

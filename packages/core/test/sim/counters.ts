@@ -17,7 +17,7 @@ export const COUNTERS = [
   // Actions of the cluster.
   ...(['starts', 'transfers', 'ipfsPins', 'ipfsUnpins', 'collections', 'pinTimeouts', 'noSpaceErrors'] as const),
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
-  'readOnlyErrors',
+  ...(['readOnlyErrors', 'heldRepairs'] as const),
   ...(['pinnedRequests', 'expiredRequests', 'releasedRequests', 'retiredReplacements', 'retiredVersions'] as const),
   // Invariant checks.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),

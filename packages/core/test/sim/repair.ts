@@ -53,7 +53,7 @@ export async function recoverIfHeld(world: World): Promise<void> {
   for (const host of world.ready) {
     if (!host.api?.alerts().some(({ name }) => name === 'repairs_held')) continue
     if (await request(world, host, 'recover', (api, options) => follow(api.recoverAll(options)), MINUTE))
-      world.count('recover', `recover through ${host.name} succeeds, since repairs were held`)
+      world.count('heldRepairs', `recover through ${host.name} succeeds, since repairs were held`)
   }
 }
 
