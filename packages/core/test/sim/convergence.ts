@@ -13,7 +13,7 @@ export async function converge(world: World): Promise<void> {
   let stillSince = world.now
   let index = 0
   world.moves.countMoves(true)
-  for (const until = world.now + LIMIT_MS; world.now < until; await world.sleep(POLL_MS)) {
+  for (const until = world.now + LIMIT_MS; stillSince < until; await world.sleep(POLL_MS)) {
     if (world.violations.has('moves')) return
     await recoverIfHeld(world)
     const api = (world.isCrdt ? world.ready[0] : world.leader)?.api

@@ -169,10 +169,12 @@ export class Oracle {
   lastCopiesOf(host: Machine, removedAt: number): readonly Content[] {
     const { members } = this.#world
     if (this.silentRemovals.get(host)?.()) return []
-    const decidedAt = this.#announcements.get(host)?.since ?? removedAt
+    const { since: decidedAt = removedAt, isForced = false } = this.#announcements.get(host) ?? {}
+    // A forced removal does not wait for the other replicas to be read.
+    const remaining = (dag: Dag) =>
+      isForced ? this.#replicas(dag.cid, members, removedAt) : this.#readable(dag, members, removedAt)
     return this.pinned.filter(({ dag, hitAt, isOnlyUploaded }) => {
-      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#readable(dag, members, removedAt) > 0)
-        return false
+      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || remaining(dag) > 0) return false
       return host.ipfs.holds(dag) || (isOnlyUploaded && dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
     })
   }
