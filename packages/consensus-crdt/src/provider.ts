@@ -1,4 +1,4 @@
-import { MerkleCrdt, topicOf } from '@cluster/crdt'
+import { type CrdtTransport, MerkleCrdt, topicOf } from '@cluster/crdt'
 import {
   type BatchedWrite,
   ClusterError,
@@ -16,11 +16,11 @@ import { parsePeerAddress } from '@cluster/peerstore'
 import type { CrdtContext } from './context.ts'
 import { CrdtFolder } from './folder.ts'
 import { HeadExchange } from './head-exchange.ts'
-import { type GossipHost, Libp2pTransport } from './libp2p-transport.ts'
+import { type GossipHost, Libp2pTransport, type Libp2pTransportDeps } from './libp2p-transport.ts'
 import { Neighbours } from './neighbours.ts'
 import { writeOf } from './records.ts'
 import { type CrdtSettings, defaultCrdtSettings } from './section.ts'
-import { type CrdtInfo, CrdtState, createDag } from './state.ts'
+import { type CrdtInfo, CrdtState, type CrdtStateOptions, createDag } from './state.ts'
 import { SyncState } from './sync-state.ts'
 
 export interface CrdtOptions {
@@ -41,28 +41,43 @@ export interface CrdtSession extends ConsensusSession {
   info(): CrdtInfo
 }
 
+type Transport = CrdtTransport &
+  Pick<Libp2pTransport, 'start' | 'raftPeers' | 'connectedPeers' | 'attach' | 'handOver' | 'stop'>
+
+/** The network, and what takes the place of a folder. Simulations supply their own. */
+export interface CrdtAdapters {
+  readonly transport: (deps: Omit<Libp2pTransportDeps, 'libp2p'>) => Transport
+  readonly memory?: CrdtStateOptions['memory'] & { readonly hasBeenSynced: boolean }
+}
+
 /** Returns the `consensus` option of `createPeer` for a cluster without a leader (docs/crdt.md). */
 export const crdtConsensus =
   (options: CrdtOptions) =>
   (context: CrdtContext): ConsensusProvider<CrdtSession> =>
-    new CrdtProvider(options, { ...context, logger: context.logger.child('crdt') })
+    new CrdtProvider(
+      options,
+      { ...context, logger: context.logger.child('crdt') },
+      { transport: (deps) => new Libp2pTransport({ ...deps, libp2p: options.libp2p }) },
+    )
 
 const peersAt = (addresses: readonly MultiaddrText[] = []) => addresses.map((address) => parsePeerAddress(address).peer)
 
-class CrdtProvider implements ConsensusProvider<CrdtSession> {
+export class CrdtProvider implements ConsensusProvider<CrdtSession> {
   readonly folder: CrdtFolder | undefined
-  readonly #options: CrdtOptions
+  readonly #options: Omit<CrdtOptions, 'libp2p'>
+  readonly #memory: CrdtAdapters['memory']
   readonly #context: CrdtContext
   readonly #settings: CrdtSettings
   readonly #trusted: ReadonlySet<string>
-  readonly #transport: Libp2pTransport
+  readonly #transport: Transport
   readonly #topic: string
   #exchange: HeadExchange | undefined
 
-  constructor(options: CrdtOptions, context: CrdtContext) {
-    const { libp2p, folder, bootstrap, trustsBootstrap = true } = options
+  constructor(options: Omit<CrdtOptions, 'libp2p'>, context: CrdtContext, { transport, memory }: CrdtAdapters) {
+    const { folder, bootstrap, trustsBootstrap = true } = options
     this.folder = folder === undefined ? undefined : new CrdtFolder(folder)
     this.#options = options
+    this.#memory = memory
     this.#context = context
     this.#settings = { ...defaultCrdtSettings, ...options.settings }
     this.#trusted = new Set([
@@ -71,7 +86,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
       ...(trustsBootstrap ? peersAt(bootstrap) : []),
     ])
     this.#topic = topicOf(this.#settings.clusterName)
-    this.#transport = new Libp2pTransport({ ...context, libp2p, topic: this.#topic, isTrusted: this.#isTrusted })
+    this.#transport = transport({ ...context, topic: this.#topic, isTrusted: this.#isTrusted })
   }
 
   readonly #isTrusted = (peer: PeerId): boolean => this.#trusted.has('*') || this.#trusted.has(peer)
@@ -99,7 +114,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
   async open({ journal, presentPeers }: SessionHooks): Promise<CrdtSession> {
     const { folder } = this
     const { clock, logger } = this.#context
-    const state = await CrdtState.open({ folder, journal, clock, logger })
+    const state = await CrdtState.open({ folder, memory: this.#memory, journal, clock, logger })
     const { store, pinset } = state
     void pinset.buildIndex()
     const failed = Promise.withResolvers<unknown>()
@@ -205,7 +220,7 @@ class CrdtProvider implements ConsensusProvider<CrdtSession> {
       expected: others([...configured, ...context.network.knownPeers]).filter(isTrusted),
       connectedTrusted: () =>
         transport.connectedPeers().filter((peer) => isTrusted(peer) && !transport.raftPeers.has(peer)),
-      wasSyncedBefore: this.folder?.hasBeenSynced === true,
+      wasSyncedBefore: (this.folder ?? this.#memory)?.hasBeenSynced === true,
     })
     this.#exchange = exchange
     const present = () => others(peers.storagePeers())

@@ -10,7 +10,7 @@ import {
   type PinWrite,
   type StateJournal,
 } from '@cluster/interface'
-import { damageIn, levelStores, memoryStores, PinStore } from '@cluster/pinset'
+import { damageIn, levelStores, memoryStores, PinStore, type StateStores } from '@cluster/pinset'
 import { ClassicLevel } from 'classic-level'
 import { MemoryLevel } from 'memory-level'
 import type { CrdtFolder } from './folder.ts'
@@ -22,6 +22,8 @@ const IMPORT_BATCH = 4_096
 export interface CrdtStateOptions {
   /** Without a folder, the state is kept in memory. */
   readonly folder: CrdtFolder | undefined
+  /** The in-memory databases of an earlier run. */
+  readonly memory?: { readonly dag: Level; readonly stores: StateStores } | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly journal?: StateJournal
@@ -51,12 +53,18 @@ export class CrdtState {
 
   /** Opens both, and brings the pinset up to date. Throws LOCKED, DATA_DAMAGED, DISK_FAILED. */
   static async open(options: CrdtStateOptions): Promise<CrdtState> {
-    const { folder, logger } = options
-    const level = folder ? await openLevel(folder) : new MemoryLevel<string, Uint8Array>({ valueEncoding: 'view' })
+    const { folder, memory, logger } = options
+    await memory?.dag.open()
+    const level = folder
+      ? await openLevel(folder)
+      : (memory?.dag ?? new MemoryLevel<string, Uint8Array>({ valueEncoding: 'view' }))
     let pinset: PinStore | undefined
     try {
       const store = await CrdtStore.open(level)
-      pinset = await PinStore.open({ ...options, stores: folder ? levelStores(folder.statePath) : memoryStores() })
+      pinset = await PinStore.open({
+        ...options,
+        stores: folder ? levelStores(folder.statePath) : (memory?.stores ?? memoryStores()),
+      })
       const applied = pinset.appliedIndex()
       if (applied > store.sequence)
         throw damaged(folder?.dagPath ?? '', `it has ${store.sequence} changes, but the pinset has ${applied}`)
