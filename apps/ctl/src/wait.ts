@@ -1,5 +1,6 @@
 import {
   type CidText,
+  distinctReplicas,
   type GlobalPinInfo,
   isEverywhere,
   type Pin,
@@ -111,7 +112,20 @@ function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions):
   const failed = peerMap.values().find(({ status }) => FAILED.has(status))
   if (failed !== undefined) throw waitError(target, failed.error)
   const atTarget = statuses.filter((status) => status === TrackerStatus[target]).length
-  if (limit > 0) return { reached: atTarget, wanted: Math.min(limit, statuses.length) }
+  const wanted = Math.min(limit, statuses.length)
+  if (limit > 0 && target === 'unpinned') return { reached: atTarget, wanted }
+  if (limit > 0) {
+    const holders = [...peerMap].filter(([, { status }]) => status === TrackerStatus.pinned)
+    const counted = distinctReplicas(holders, ([, { ipfsPeerId }]) => ipfsPeerId)
+    const isOver = statuses.every((status) => status === TrackerStatus.pinned || status === TrackerStatus.remote)
+    const [sharer] = holders.find((holder) => !counted.includes(holder)) ?? []
+    if (isOver && counted.length < wanted && sharer !== undefined)
+      throw waitError(
+        target,
+        `only ${counted.length} of ${wanted} replicas exist: ${sharer} uses the same IPFS node as another peer. Give each peer its own node`,
+      )
+    return { reached: counted.length, wanted }
+  }
   const remote = statuses.filter((status) => target === 'pinned' && status === TrackerStatus.remote).length
   return { reached: atTarget + remote, wanted: statuses.length }
 }

@@ -127,3 +127,13 @@ describe('the status after a command', () => {
     expect(script.ms).toBe(ms)
   })
 })
+
+it('counts peers that share an IPFS node once, and fails if no other peer is left to wait for', async () => {
+  const { peerMap, ...info } = infoOf(['pinned', 'pinned', 'remote'])
+  const shared = new Map([...peerMap].map(([peer, status]) => [peer, { ...status, ipfsPeerId: 'one node' }]))
+  const client = { status: async () => ({ ...info, peerMap: shared }) }
+  const wait = (limit: number) => waitForStatus(client, { cid: CID, target: 'pinned', limit, timeoutMs: 0 })
+  await expect(wait(2)).rejects.toThrow('only 1 of 2 replicas exist: P1 uses the same IPFS node')
+  await wait(1)
+  await wait(0)
+})

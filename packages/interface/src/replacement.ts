@@ -1,5 +1,6 @@
+import { distinctReplicas } from './distinct-replicas.ts'
 import { type CidText, isEverywhere, type Pin } from './pin.ts'
-import { type GlobalPinInfo, TrackerStatus } from './status.ts'
+import { type GlobalPinInfo, type PeerPinStatus, TrackerStatus } from './status.ts'
 
 /**
  * The metadata key that marks a pin for replacement; its value is `OLD_CID NEW_CID`. The old pin is removed once enough
@@ -28,6 +29,8 @@ const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
   TrackerStatus.unpinned,
 ])
 
+const countOf = (peers: readonly PeerPinStatus[]): number => distinctReplicas(peers, (peer) => peer.ipfsPeerId).length
+
 /**
  * Reports whether enough peers hold a pin. If the required number of replicas can no longer be reached, `fault`
  * explains why. A pin with replication factor -1 must be held by all reachable peers.
@@ -35,7 +38,7 @@ const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
 export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
   const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)
   const reachable = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
-  const needed = isEverywhere(pin) ? reachable.length : Math.min(pin.replicationFactorMin, pin.allocations.length)
+  const needed = isEverywhere(pin) ? countOf(reachable) : Math.min(pin.replicationFactorMin, pin.allocations.length)
   // Check the timestamp too. A peer that has not received the new pin yet may still report an older pin of the same
   // CID, such as a direct pin. Timestamps are compared in whole seconds, because that is the precision that peers
   // store.
@@ -43,8 +46,11 @@ export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isH
   const holders = reachable.filter(
     ({ status, timestamp = 0n }) => status === TrackerStatus.pinned && timestamp / SECOND >= since,
   )
-  if (holders.length >= Math.max(1, needed)) return { isHeld: true }
+  if (countOf(holders) >= Math.max(1, needed)) return { isHeld: true }
   const failed = peers.filter(({ status }) => FAILED_STATUSES.has(status))
-  if (peers.length - failed.length >= Math.max(1, needed)) return { isHeld: false }
-  return { isHeld: false, fault: failed.map(({ peername, error }) => `${peername}: ${error || 'unpinned'}`).join('; ') }
+  const others = peers.filter(({ status }) => !FAILED_STATUSES.has(status))
+  if (countOf(others) >= Math.max(1, needed)) return { isHeld: false }
+  const faults = failed.map(({ peername, error }) => `${peername}: ${error || 'unpinned'}`)
+  if (countOf(others) < others.length) faults.push('some of its peers share an IPFS node, and so have only one replica')
+  return { isHeld: false, fault: faults.join('; ') }
 }

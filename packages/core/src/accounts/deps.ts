@@ -14,7 +14,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly peers: Pick<PeerService, 'version'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly pins: PinService
-  readonly placement: Pick<Placement, 'bestCandidates' | 'failOver'>
+  readonly placement: Pick<Placement, 'bestCandidates'>
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>

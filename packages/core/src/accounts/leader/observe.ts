@@ -1,7 +1,8 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type AbortOptions, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
+import { type AbortOptions, distinctReplicas, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
+import { decodePing, hasEmbeddedNode } from '../../peers/index.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
@@ -33,6 +34,8 @@ interface Watched extends Pending {
   /** Including those that are down. */
   readonly allocated: readonly PeerId[]
   readonly answers: Map<PeerId, Progress>
+  /** The IPFS node of each member that is up. */
+  readonly nodes: ReadonlyMap<PeerId, PeerId | undefined>
 }
 
 /** Asks the allocated peers about requests, and returns the reports for those whose status or size has changed. */
@@ -46,6 +49,7 @@ export async function observe(
   const isUp = (peer: PeerId) =>
     peer === self || deps.isConnected(peer) || monitor.latest('ping').some((ping) => ping.peer === peer)
   const live = peerSet.storagePeers().filter(isUp)
+  const nodes = new Map(live.map((peer) => [peer, decodePing(monitor.latestOf('ping', peer)?.value).ipfsId]))
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
   for (const { request, confirmations } of pending) {
@@ -55,15 +59,14 @@ export async function observe(
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, confirmations, pin, checksQuota, allocated, answers: new Map() },
+      { request, confirmations, pin, checksQuota, allocated, answers: new Map(), nodes },
       live.filter((peer) => allocated.includes(peer)),
     ])
   }
   await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
-  const moved = await Promise.all(asked.map(([watched]) => failOver(deps, watched, options)))
-  const all = asked.flatMap(([watched], i) => (moved[i] ? [] : watched))
+  const all = asked.map(([watched]) => watched)
   const confirmed = await confirm(deps, reporter, all, options)
-  for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
+  for (const watched of all) findings.set(watched.request, findingOf(deps, watched, confirmed.get(watched)))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
       finding.status !== known.status ||
@@ -73,13 +76,12 @@ export async function observe(
   })
 }
 
-/** A request inherits the peers of others' pins, so it must not fail just because it got different ones. */
-async function failOver({ placement }: AccountDeps, watched: Watched, options: AbortOptions): Promise<boolean> {
-  const { request, pin, answers } = watched
-  const rejecting = pin.allocations.filter((peer) => answers.get(peer)?.isRejected)
-  const isShort = rejecting.length > 0 && pin.allocations.length - rejecting.length < request.replicationFactorMin
-  return isShort && isPadded(request) && placement.failOver(pin, rejecting, options)
-}
+/**
+ * Whether the reconciler has a peer to put in place of one whose Kubo rejects the pin. A request inherits the peers of
+ * others' pins, so it must not fail just because it got different ones.
+ */
+const hasEmbeddedCandidate = ({ placement, monitor }: AccountDeps, { allocated, nodes }: Watched): boolean =>
+  placement.bestCandidates(nodes.size).some((peer) => !allocated.includes(peer) && hasEmbeddedNode(monitor, peer))
 
 /** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
 function needsRead({ request, checksQuota }: Watched): boolean {
@@ -166,10 +168,15 @@ const holdersOf = ({ answers }: Watched): PeerId[] =>
   [...answers].flatMap(([peer, { status }]) => (status === 'pinned' ? peer : [])).sort()
 
 /** A request for all peers needs those that are up. */
-const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched): number =>
-  min < 0 ? Math.max(1, answers.size) : min
+const neededOf = (watched: Watched): number => {
+  const min = watched.request.replicationFactorMin
+  return min < 0 ? Math.max(1, replicasOn(watched, watched.answers.keys())) : min
+}
 
-const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
+const replicasOn = ({ nodes }: Watched, peers: Iterable<PeerId>): number =>
+  distinctReplicas(peers, (peer) => nodes.get(peer)).length
+
+const isReplicated = (watched: Watched): boolean => replicasOn(watched, holdersOf(watched)) >= neededOf(watched)
 
 /**
  * Content that the cluster cannot decode has no known size, and would block garbage collection on embedded nodes. All
@@ -183,8 +190,9 @@ function isUndecodable({ request, allocated, answers, checksQuota }: Watched, co
   return count > 0 && (isPadded(request) || count === allocated.length)
 }
 
-function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
+function findingOf(deps: AccountDeps, watched: Watched, confirmed: Progress | undefined): Finding {
   const { request } = watched
+  const now = deps.clock.now()
   const isInvalid = isUndecodable(watched, confirmed)
   const answers = [...watched.answers.values()]
   // Only a Kubo peer gets as far as measuring undecodable content, so that size would reveal the allocation.
@@ -194,9 +202,10 @@ function findingOf(watched: Watched, confirmed: Progress | undefined, now: numbe
   if (isInvalid) return { status: 'failed', error: NOT_DECODABLE, releases: true, size }
   if (confirmed !== undefined) return { status: 'pinned', size }
   // An attempt that began for someone else's pin times out early, so each request waits for a timeout of its own.
-  const failed = answers.filter(({ status, timeoutMs }) =>
-    timeoutMs === undefined ? status === 'failed' : Math.abs(now - request.createdAt) >= timeoutMs,
-  ).length
+  const failed = answers.filter(({ status, timeoutMs, isRejected }) => {
+    if (isRejected && hasEmbeddedCandidate(deps, watched)) return false
+    return timeoutMs === undefined ? status === 'failed' : Math.abs(now - request.createdAt) >= timeoutMs
+  }).length
   // The status stays `failed` through the retries, instead of changing with each attempt.
   if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))
     return { status: 'failed', error: NOT_FETCHED, size }
