@@ -1,4 +1,5 @@
 import {
+  type AbortOptions,
   assertNotDiverged,
   ClusterError,
   type ConsensusSession,
@@ -29,7 +30,7 @@ export interface LocalPeerDeps {
   readonly credentials: CredentialPolicy
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly tracker: ControlledTracker
-  readonly replicas: Pick<ReplicaObserver, 'reporter'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader'>
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly intake: BlockIntake
@@ -41,6 +42,11 @@ export interface LocalPeerDeps {
 export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer => {
   const { self, tracker, ipfs, intake, consensus } = deps
   const { peers, monitoring, placement, status, content, undo } = services
+  const collect = (options: { isForced?: boolean } & AbortOptions) =>
+    // The IPFS node of a follower belongs to its owner, who may keep unpinned content there.
+    onlyFollows(deps)
+      ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
+      : content.collectHere(options)
   return {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.
@@ -92,11 +98,9 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       return holdings
     },
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
-    repoGcLocal: (options) =>
-      // The IPFS node of a follower belongs to its owner, who may keep unpinned content there.
-      onlyFollows(deps)
-        ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
-        : content.collectHere(options),
+    readReplica: (request, options) => deps.replicas.reader.readHere(request, options),
+    repoGcLocal: collect,
+    repoGcForced: (options) => collect({ ...options, isForced: true }),
     async requireCredentials({ from }) {
       // Without raft, any peer can make this call. With raft, so can another cluster that has the same secret.
       const { isCaughtUp, isEnabled } = services.accounts.api

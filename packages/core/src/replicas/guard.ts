@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   type Clock,
+  distinctReplicas,
   isEverywhere,
   type PeerId,
   type Pin,
@@ -9,7 +10,10 @@ import {
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ReadResult } from '../rpc/replica-read.ts'
 import type { ObservedPin } from './observed.ts'
+import type { ReplicaReader } from './reader.ts'
+import type { Report } from './report.ts'
 
 export interface GuardDeps {
   readonly members: () => readonly PeerId[]
@@ -22,6 +26,8 @@ export interface GuardDeps {
   readonly status: RemotePeers['status']
   /** Whether a peer, which may be the local one, has pinned at least the root block. */
   readonly pinsRoot: (peer: PeerId, pin: Pin, options: AbortOptions) => Promise<boolean>
+  readonly reader: Pick<ReplicaReader, 'read'>
+  readonly lastReportOf: (peer: PeerId) => Report | undefined
   readonly clock: Clock
 }
 
@@ -34,6 +40,13 @@ export interface Cover {
   readonly needed: number
 }
 
+export interface Confirmation extends Cover {
+  /** Set if the pin has too few replicas only because some are still being read. Ask again later. */
+  readonly isReading?: boolean
+  /** The peer whose replica has been read whole. */
+  readonly reader?: PeerId
+}
+
 export interface CoverOptions {
   /**
    * Do not count this peer's replica. The pin is still allocated to the peer, but the peer is about to drop the
@@ -44,6 +57,8 @@ export interface CoverOptions {
   readonly dropping?: readonly PeerId[]
   /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */
   readonly isLenient?: boolean
+  /** Requires one replica, whatever the pin's minimum. */
+  readonly needsOne?: boolean
 }
 
 export interface ConfirmOptions extends CoverOptions, AbortOptions {
@@ -56,6 +71,8 @@ const rootStatus = (isPinned: boolean) => ({
   ipfsPeerId: undefined,
 })
 
+const mayBeIntact = (result: ReadResult): boolean => result === 'intact' || result === 'reading'
+
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
 /**
@@ -65,6 +82,8 @@ export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
  * A replica counts only if its peer is in the pin's allocations and is not departing. Otherwise two peers could each
  * drop a replica while relying on the other's. Replicas on the same IPFS node count once, and not at all if one of them
  * is being dropped. The replica of an untrusted peer never makes up for that of a trusted one.
+ *
+ * A list of pins can outlive the blocks, so `confirm` has one replica read whole, and a path of each other one.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -101,38 +120,71 @@ export class ReplicaGuard {
 
   /** Counts a pin's replicas without querying any peer, using what the members have already reported. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
-    const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
-    const held = this.#witnesses(pin, options).filter(holds).length
-    return { held, needed: this.#needed(pin, options) }
+    const holders = this.#witnesses(pin, options).filter((peer) => replicas.get(peer) === 'pinned')
+    return { held: this.#counted(holders, options).length, needed: this.#needed(pin, options) }
   }
 
-  /** Counts a pin's replicas by querying the peers now. Each peer checks its IPFS node. */
-  async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Cover> {
-    const { status, pinsRoot, clock, ipfsIdOf } = this.#deps
-    const { signal, without, dropping = [] } = options
+  /**
+   * Counts the replicas that the peers list and can read now. A peer that cannot read its replica starts to repair it.
+   * Long reads go on in the background, and count in a later call.
+   */
+  async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Confirmation> {
+    const { reader } = this.#deps
+    const { signal, isRootOnly } = options
     const needed = this.#needed(pin, options)
+    const holders = await this.#listing(pin, needed, options)
+    const [first] = holders
+    // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.
+    if (first === undefined || holders.length < needed) return { held: holders.length, needed }
+    const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
+    const results = await Promise.all(
+      holders.map((peer) => reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })),
+    )
+    const held = results.filter((result) => result === 'intact').length
+    return { held, needed, reader: first, isReading: held < needed && results.every(mayBeIntact) }
+  }
+
+  /**
+   * Returns up to `needed` peers that list the pin. The first is the same in every call while nothing changes, so that a
+   * long read is not started on another peer too.
+   */
+  async #listing(pin: Pin, needed: number, options: ConfirmOptions): Promise<readonly PeerId[]> {
+    const { status, pinsRoot, clock, ipfsIdOf, lastReportOf } = this.#deps
+    const { signal } = options
+    const rank = (peer: PeerId) => {
+      const report = lastReportOf(peer)
+      if (report?.stateOf(pin) !== 'pinned') return 2
+      // A Go peer cannot be made to read.
+      return report.kind === 'go' ? 1 : 0
+    }
+    const witnesses = this.#witnesses(pin, options).toSorted((a, b) => rank(a) - rank(b))
     const call = (peer: PeerId, to: AbortOptions): Promise<Pick<PinInfo, 'status' | 'ipfsPeerId'>> =>
       options.isRootOnly ? pinsRoot(peer, pin, to).then(rootStatus) : status(peer, pin.cid, to)
-    const nodes = new Set(
-      [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
-    )
-    let held = 0
-    for await (const reply of callAll(this.#witnesses(pin, options), call, { clock, ...(signal && { signal }) })) {
-      if (!('value' in reply) || reply.value.status !== TrackerStatus.pinned) continue
-      const node = reply.value.ipfsPeerId ?? ipfsIdOf(reply.peer) ?? reply.peer
-      if (!nodes.has(node)) held++
-      nodes.add(node)
+    const nodes = new Map<PeerId, PeerId | undefined>()
+    let holders: readonly PeerId[] = []
+    let hasFirstReplied = false
+    for await (const reply of callAll(witnesses, call, { clock, ...(signal && { signal }) })) {
+      hasFirstReplied ||= reply.peer === witnesses[0]
+      if ('value' in reply && reply.value.status === TrackerStatus.pinned) nodes.set(reply.peer, reply.value.ipfsPeerId)
+      const listing = witnesses.filter((peer) => nodes.has(peer))
+      holders = this.#counted(listing, options, (peer) => nodes.get(peer) ?? ipfsIdOf(peer))
       // Stop early: the remaining peers may be down, and would delay the result.
-      if (held >= needed) break
+      if (hasFirstReplied && holders.length >= needed) break
     }
-    return { held, needed }
+    return holders.slice(0, needed)
+  }
+
+  #counted(holders: readonly PeerId[], { without, dropping = [] }: CoverOptions, nodeOf = this.#deps.ipfsIdOf) {
+    const gone = without === undefined ? dropping : [without, ...dropping]
+    return distinctReplicas([...gone, ...holders], nodeOf).filter((peer) => !gone.includes(peer))
   }
 
   #witnesses(pin: Pin, { without, dropping = [] }: CoverOptions): readonly PeerId[] {
     return this.guarantors(pin, without).filter((peer) => dropping.every((other) => this.standsIn(peer, other)))
   }
 
-  #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false }: CoverOptions): number {
+  #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false, needsOne }: CoverOptions): number {
+    if (needsOne) return 1
     return Math.max(1, isLenient ? Math.min(min, this.staying(without).length) : min)
   }
 }

@@ -33,6 +33,7 @@ import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { progressReply, progressRequest } from './progress.ts'
+import { readRequest, readResult } from './replica-read.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 
 /**
@@ -253,6 +254,17 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1_024,
   }),
+  /** Starts reading the peer's replica of a pin from disk, or tells how that read has ended. */
+  'PinTracker.ReadReplica': unary({
+    ...small,
+    as: 'readReplica',
+    arg: json((text) => readRequest.parse(JSON.parse(text)), JSON.stringify),
+    reply: json((text) => readResult.parse(text), String),
+    access: 'trusted',
+    replyBytesMax: 1_024,
+  }),
+  /** Like `Cluster.RepoGCLocal`, but also deletes the blocks of pins that have no confirmed replica. */
+  'Cluster.RepoGCForced': unary({ ...clusterMethods['Cluster.RepoGCLocal'], as: 'repoGcForced' }),
   /** Verifies the peer's allocated pins against its IPFS node. */
   'PinTracker.Verify': unary({
     ...small,

@@ -196,6 +196,10 @@ class RecordingPeer implements LocalPeer {
     this.#take('pinSizes', cids)
     return [{ depth: -1, bytes: 2 ** 40 }, null]
   }
+  async readReplica({ isWhole }: { isWhole: boolean }) {
+    return isWhole ? ('reading' as const) : ('intact' as const)
+  }
+  repoGcForced = () => this.repoGcLocal()
   async storesWhole(cid: string) {
     return cid === cidOf(1)
   }
@@ -428,6 +432,8 @@ describe('peer RPC', () => {
   test('returns the holdings for a bounded list of CIDs', async () => {
     expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
+    expect(await remote.readReplica(to, { cid: cidOf(1), maxDepth: -1, isWhole: true })).toBe('reading')
+    expect(await remote.repoGcForced(to)).toEqual(await remote.repoGcLocal(to))
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })
 

@@ -1,10 +1,11 @@
 import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { catchUp } from '../../common/consensus.ts'
+import type { RoundOptions } from '../../replicas/departure-reads.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import type { Departure, DepartureOptions } from './departure.ts'
+import { type Departure, type DepartureOptions, isOnDisk } from './departure.ts'
 
 /**
  * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
@@ -23,8 +24,20 @@ export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Pro
 }
 
 /**
- * Rechecks the pins that had too few replicas on other peers (`uncovered`). Returns whether all of them have enough
- * replicas now, or within a few seconds.
+ * Continues to read the replicas that would remain of a departing peer's pins. Pins with too few listed replicas are
+ * skipped: `assessDeparture` counts those.
+ */
+export async function readRemaining({ replicas }: MoveDeps, survey: Survey, options: RoundOptions) {
+  async function* covered() {
+    for await (const chunk of survey.all())
+      yield chunk.filter((each) => isOnDisk(each, options.without) && isCovered(replicas.guard.observed(each, options)))
+  }
+  return replicas.departureReads.round(covered(), options)
+}
+
+/**
+ * Whether the cluster can do without the peer's replicas. The pins that had too few on other peers (`uncovered`) must
+ * have enough now, or within a few seconds, and the remaining replicas of all its pins must have been read.
  */
 export async function settles(
   deps: MoveDeps,
@@ -44,5 +57,7 @@ export async function settles(
       await pause(clock, SETTLE_MS, options.signal)
     }
   }
-  return true
+  using survey = await replicas.survey(options)
+  const { left, failed } = await readRemaining(deps, survey, { ...options, without: peer })
+  return left + failed === 0
 }
