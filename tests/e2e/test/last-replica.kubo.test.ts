@@ -146,7 +146,10 @@ it('a pin whose only holder has failed is reported as unavailable everywhere, ev
   for (const name of ['under_replicated', 'unavailable', 'scarce'])
     expect(metrics).toMatch(new RegExp(`^ipfscluster_pins_${name} 1$`, 'm'))
 
-  const removal = await peer.ctl('peers', 'rm', holder.peer.id)
+  const refusal = await peer.ctl('peers', 'rm', holder.peer.id)
+  expect(refusal.code).not.toBe(0)
+  expect(refusal.stdout + refusal.stderr).toContain(`may have the last replica of 1 pin: ${lost}`)
+  const removal = await peer.ctl('peers', 'rm', '--force', holder.peer.id)
   expect(removal.code).toBe(0)
   expect(removal.stderr).toMatch(new RegExp(`WARNING: 1 pin may lose its last replica.*\\n.*${lost}`))
   expect(await listed('--unavailable')).toEqual([lost])

@@ -1,9 +1,10 @@
-import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
+import { type AbortOptions, ClusterError, isOneOf, type PeerId, type PeerRemoval } from '@cluster/interface'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
+import { readRemaining } from './reconciler/departure-check.ts'
 import { expel } from './reconciler/leave.ts'
 import { removalRefusal } from './reconciler/obstacles.ts'
 import type { Reconciler } from './reconciler/reconciler.ts'
@@ -11,7 +12,8 @@ import { polls } from './watch.ts'
 
 /** A forced removal stops waiting when no pin was reallocated for this long. The reconciler continues afterwards. */
 const NO_PROGRESS_MS = 30_000
-const LAST_STEP = 'uploads to or through the leaving peer must finish, and then all members verify their replicas'
+const LAST_STEP =
+  'uploads to or through the leaving peer must finish, and then the other members read the replicas that remain'
 const LAST_STEP_NOTICE_MS = 5_000
 /**
  * The admin states that a removal sets on the departing peer. `evict` stays set after the removal, so that pins still
@@ -20,7 +22,7 @@ const LAST_STEP_NOTICE_MS = 5_000
 const LEAVE_STATES = ['drain', 'leave', 'evict'] as const
 
 export interface RemovalOptions extends AbortOptions {
-  /** Removes the peer without waiting until other peers have copied its pins. */
+  /** Removes the peer without waiting until other peers have copied its pins, even if pins lose their last replica. */
   readonly isForced?: boolean
   /**
    * Allows the removal even if fewer peers remain than a pin's minimum replication factor, as Go does. All remaining
@@ -36,17 +38,14 @@ export async function removePeer(
   peer: PeerId,
   options: AbortOptions = {},
 ): Promise<void> {
-  for await (const [progress] of removalOf(deps, reconciler, peer, { ...options, isLenient: true })) {
-    const last = progress?.lastReplicas
-    if (last?.count && !progress?.isRemoved)
-      deps.logger.warn('the peer being removed may have the last replica of pins', { peer, ...last })
-  }
+  for await (const _ of removalOf(deps, reconciler, peer, { ...options, isLenient: true }));
 }
 
 /**
  * Marks a peer as leaving, and yields progress updates until the reconciler has removed the peer. The removal continues
- * even if this call is interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member
- * succeeds. Throws LAST_PEER, PEER_NEEDED, QUORUM_NEEDED, CANCELLED, NO_MEMBERSHIP.
+ * even if this call is interrupted. An unreachable peer is removed without waiting for new replicas, unless it is leaving
+ * already. As in Go, removing a non-member succeeds. Throws LAST_PEER, LAST_REPLICA, PEER_NEEDED, QUORUM_NEEDED,
+ * CANCELLED, NO_MEMBERSHIP.
  */
 export async function* removalOf(
   deps: PlacementDeps,
@@ -66,22 +65,49 @@ export async function* removalOf(
     yield [{ isRemoved: true, wasMember: false, moved: 0, pending: 0, short: 0, why: '' }]
     return
   }
-  const first = await assess(deps, peer, { ...how, readsAll: true })
-  const isAbrupt = isForced || !first.isReachable
-  // If a graceful removal of `peer` is already in progress, only report its progress and skip the checks below. A
-  // removal that has begun does not fail on those checks: it waits until they pass.
-  const isWatching = !isAbrupt && adminStates.has('leave', peer)
+  // If a removal of `peer` is already in progress, only report its progress. A removal that has begun does not fail on
+  // the checks below: it waits until they pass.
+  const isWatching = !isForced && adminStates.has('leave', peer)
+  let first = await assess(deps, peer, { ...how, readsAll: true })
   if (!isWatching && first.refusal !== undefined) throw first.refusal
+  if (!isForced && !first.isReachable) assertNoLastReplica(peer, first.departure)
+  if (!isForced && !isWatching && !first.isReachable) first = yield* untilOthersAreRead(deps, peer, first, how)
+  const isAbrupt = isForced || (!isWatching && !first.isReachable)
   if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
   const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, peer))
   try {
-    yield* depart(deps, reconciler, peer, { first, isAbrupt, isLenient, ...options })
+    yield* depart(deps, reconciler, peer, { first, isAbrupt, isForced, isLenient, ...options })
   } catch (err) {
-    // Cancel the pending removal. Otherwise the peer would be removed later, as soon as the cluster has a quorum
-    // without it, although the caller got an error.
-    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unset)
+    // Cancel the pending removal. Otherwise the peer would be removed later, as soon as the obstacle is gone, although
+    // the caller got an error.
+    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA'])) await withdraw(deps, peer, unset)
     throw err
   }
+}
+
+function assertNoLastReplica(peer: PeerId, { lastReplicas: { count, examples } }: Departure): void {
+  if (count > 0) throw new ClusterError('LAST_REPLICA', { peer, pins: count, cids: examples.map(({ cid }) => cid) })
+}
+
+/** Has one other replica of each pin of an unreachable peer read, and returns the assessment after that. */
+async function* untilOthersAreRead(
+  deps: PlacementDeps,
+  peer: PeerId,
+  first: Assessment,
+  options: DepartureOptions,
+): AsyncGenerator<readonly PeerRemoval[], Assessment> {
+  let seen = first
+  for await (const _ of polls(deps, options)) {
+    using survey = await deps.replicas.survey(options)
+    const { left, failed } = await readRemaining(deps, survey, { ...options, without: peer, needsOne: true })
+    const reading = left + failed
+    // A failed read may have shown that the peer has a last replica after all.
+    if (failed > 0 || left === 0) seen = await assess(deps, peer, { ...options, readsAll: true })
+    if (!seen.isReachable) assertNoLastReplica(peer, seen.departure)
+    if (reading === 0 || seen.isReachable) break
+    yield [{ isRemoved: false, moved: 0, pending: reading, reading, short: 0, why: '' }]
+  }
+  return seen
 }
 
 async function withdraw(
@@ -99,9 +125,10 @@ async function* depart(
   {
     first,
     isAbrupt,
+    isForced,
     isLenient,
     ...options
-  }: { first: Assessment; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
+  }: { first: Assessment; isAbrupt: boolean; isForced: boolean; isLenient: boolean } & AbortOptions,
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { adminStates, self } = deps
   const how = { ...options, isLenient }
@@ -110,22 +137,26 @@ async function* depart(
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
   for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
-  if (!first.isReachable) {
+  const isRemoved = isAbrupt && !first.isReachable
+  if (isRemoved) {
     // `assess` also exchanges admin records with the other members. So if two peers are being removed concurrently, at
     // least one of the removals learns about the other.
     await catchUp(deps, options)
     const { departure } = await assess(deps, peer, { ...how, readsAll: true })
+    if (!isForced) assertNoLastReplica(peer, departure)
     warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
     await expel(deps, peer, options)
   }
   const steps = isAbrupt ? abruptly(deps, peer, how) : gracefully(deps, peer, how)
   for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
-    const isRemoved = !first.isReachable
     // Refresh the warning about last replicas: the departing peer may have received more pins, or the other peers that
     // hold its pins may now be leaving too.
     if (isAbrupt && !isRemoved) warning = { lastReplicas: departure.lastReplicas }
-    yield [{ ...progress.of(departure), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) }]
+    const unread = isAbrupt ? 0 : deps.replicas.departureReads.left(peer)
+    yield [
+      { ...progress.of(departure, unread), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) },
+    ]
   }
   const { short, why } = progress.of(first.departure)
   const moved = Math.max(0, progress.allocated - short)

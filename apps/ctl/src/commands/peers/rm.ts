@@ -3,7 +3,7 @@ import type { PeerId, PeerRemoval } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
-import { lastReplicasText, stuckText } from '../../format/replicas.ts'
+import { departureLine, lastReplicasText, stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { isUnknownRoute } from '../../unknown-route.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
@@ -13,11 +13,14 @@ export class PeersRm extends BaseCommand {
   static override summary = 'remove a peer from the Cluster'
   static override description = `
 This command marks a peer as leaving. The peer gets no new pins, is removed as soon as
-other peers hold its pins, and then shuts down. Until then, "peers drain --undo" cancels
-the removal. The removal is rejected if too few peers would remain for its pins.
+other peers hold its pins and have read them, and then shuts down. Until then, "peers
+drain --undo" cancels the removal. The removal is rejected if too few peers would remain
+for its pins.
 
-An unreachable peer, or any peer with --force, is removed immediately. The command first
-prints how many pins may lose their last replica; "peers check" shows that in advance.
+An unreachable peer is removed as soon as one other replica of each of its pins has been
+read. If it may have the last replica of a pin, the command fails and names the pins;
+"peers check" shows them in advance. Only --force gives up a last replica: it removes any
+peer immediately.
 
 A removal that would leave the cluster without a quorum of reachable peers is rejected,
 even with --force: remove the unreachable peers first. If the peer is not a member, the
@@ -44,8 +47,7 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerRemoval> = {
-  line: ({ moved, pending }) =>
-    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
+  line: departureLine,
   notices: ({ lastReplicas, stuck, waitingFor }) => [
     lastReplicasText(lastReplicas),
     stuckText(stuck),

@@ -47,6 +47,8 @@ export class UnreportedContent {
   async mark(pins: readonly ObservedPin[], options: AbortOptions): Promise<readonly ObservedPin[]> {
     const report = this.#report
     if (report === undefined) return pins
+    const { lastSeen } = this.#deps.replicas
+    if (!report.isReachable) return pins.map((each) => (confirmedOf(each) === 0 ? lastSeen.corrected(each) : each))
     const marked = new Map<ObservedPin, ObservedPin>()
     const queue = this.#inDoubt(report, pins).values()
     const worker = async () => {

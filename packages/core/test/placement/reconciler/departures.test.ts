@@ -80,13 +80,14 @@ describe.each([
     expect([removal.outcome, world.members]).toEqual(['done', [first, second]])
   })
 
-  it('is reported when its dead peer is removed, even after the pin was reallocated', async () => {
+  it('is reported when its dead peer is removed by force, even after the pin was reallocated', async () => {
     await withOnlyReplica(options)
     await world.first.cluster.pin(pinOf(b, on(first, third)))
     await world.clock.advance(1_000)
     world.crash(2)
     await world.clock.advance(300_000)
-    const removal = remove(third)
+    await expect(world.run(world.first.cluster.peerRemove(third))).rejects.toMatchObject({ data: { cids: [a] } })
+    const removal = remove(third, { isForced: true })
     await world.clock.advance(10_000)
     expect(removal.seen[0]).toMatchObject({ lastReplicas: { count: 1, examples: [{ cid: a }] } })
     expect(removal.outcome).toBe('done')

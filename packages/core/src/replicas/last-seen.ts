@@ -1,0 +1,78 @@
+import { type CidText, type Clock, isAllocatedTo, millisOf, type PeerId, type Pin } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
+import { mayHold, type ObservedPin } from './observed.ts'
+import type { Report } from './report.ts'
+
+interface Sighting {
+  /** In Unix milliseconds. */
+  readonly at: number
+  /** Undefined if the member has been down since this peer started. */
+  readonly report: Report | undefined
+}
+
+interface Outage {
+  readonly created: CidSet
+  /** The member may still have a pin that was removed and created again. */
+  readonly removed: CidSet
+}
+
+/**
+ * Tells which pins a member that is down cannot have. Without that, it might have the last replica of every pin that
+ * nobody can fetch, or that is being fetched right now.
+ */
+export class LastSeen {
+  readonly #clock: Clock
+  readonly #sightings = new Map<PeerId, Sighting>()
+  readonly #outages = new Map<PeerId, Outage>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Call this with the reports of each survey. */
+  record(reports: ReadonlyMap<PeerId, Report>): void {
+    const at = this.#clock.now()
+    for (const peer of this.#sightings.keys()) if (!reports.has(peer)) this.#sightings.delete(peer)
+    for (const peer of this.#outages.keys()) if (reports.get(peer)?.isReachable !== false) this.#outages.delete(peer)
+    for (const [peer, report] of reports) {
+      if (report.isReachable || !this.#sightings.has(peer))
+        this.#sightings.set(peer, { at, report: report.confirms && !report.isBehind ? report : undefined })
+      if (!report.isReachable && !this.#outages.has(peer))
+        this.#outages.set(peer, { created: new CidSet(), removed: new CidSet() })
+    }
+  }
+
+  /** Call this when a CID enters the pinset, or leaves it (without `pin`). */
+  changed(cid: CidText, pin: Pin | undefined): void {
+    for (const [peer, { created, removed }] of this.#outages) {
+      if (pin === undefined) removed.add(cid)
+      // A peer that is catching up also applies old writes.
+      else if (!removed.has(cid) && writtenAt(pin) > (this.#sightings.get(peer)?.at ?? 0)) created.add(cid)
+    }
+  }
+
+  /** Replaces `unknown` with `absent` for the members that are down and cannot have the pin. */
+  corrected(observed: ObservedPin): ObservedPin {
+    const lacking = [...this.#outages.keys()].filter(
+      (peer) => observed.replicas.get(peer) === 'unknown' && this.#lacks(peer, observed.pin),
+    )
+    if (lacking.length === 0) return observed
+    return {
+      ...observed,
+      replicas: new Map([...observed.replicas, ...lacking.map((peer) => [peer, 'absent'] as const)]),
+    }
+  }
+
+  #lacks(peer: PeerId, pin: Pin): boolean {
+    // A peer that was chosen for a new pin has published metrics, so only this peer may be cut off from it.
+    if (this.#outages.get(peer)?.created.has(pin.cid)) return !pin.allocations.includes(peer)
+    const { at = 0, report } = this.#sightings.get(peer) ?? {}
+    const deviation = report?.deviationOf(pin.cid)
+    // A download that was making progress may have finished since.
+    if (deviation !== undefined) return deviation !== 'fetching' && !mayHold(deviation)
+    return report?.kind === 'current' && !isAllocatedTo(pin, peer) && writtenAt(pin) < at
+  }
+}
+
+/** Rounded up, because peers store whole seconds. NaN compares as neither before nor after any time. */
+const writtenAt = ({ timestamp }: Pin): number => (timestamp === undefined ? Number.NaN : millisOf(timestamp) + 999)

@@ -1,0 +1,226 @@
+import { type CidText, type PeerId, pinOf } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { lacksMethod } from '../../src/rpc/lacks-method.ts'
+import { completeLocalPeer } from '../../src/rpc/supplied.ts'
+import { cidOf } from '../support/cids.ts'
+import { PEERS, type Peer, World } from '../support/world.ts'
+
+const a = cidOf('a')
+const [first, second, third] = PEERS
+const MINUTE = 60_000
+let world: World
+afterEach(() => world.stop())
+
+/** Without `peers`, pins on all of them. */
+async function pin(cid: CidText, min = -1, ...peers: PeerId[]): Promise<void> {
+  const factors = { replicationFactorMin: min, replicationFactorMax: peers.length || -1 }
+  await world.first.cluster.pin(pinOf(cid, { ...factors, userAllocations: peers }))
+  await world.clock.advance(5_000)
+}
+
+/** Lets a peer serve the block to peers that repair it. */
+const serve = ({ ipfs }: Peer, cid: CidText) => ipfs.blocks.set(cid, Uint8Array.of(1))
+
+/** Makes each whole read take `ms`, and returns the CIDs of those that have begun. */
+function slowReads({ ipfs }: Peer, ms: number): CidText[] {
+  const begun: CidText[] = []
+  const readBack = ipfs.readBack.bind(ipfs)
+  vi.spyOn(ipfs, 'readBack').mockImplementation(async (pin, options) => {
+    if (options?.isWhole) begun.push(pin.cid)
+    for (let left = options?.isWhole ? ms : 0; left > 0; left -= 10_000) {
+      await pause(world.clock, 10_000, options?.signal)
+      options?.onProgress?.({ blocks: 1, bytes: 1 })
+    }
+    return readBack(pin, options)
+  })
+  return begun
+}
+
+const drain = (peer: PeerId) => Array.fromAsync(world.first.cluster.peerDrain(peer))
+const removal = (peer: PeerId, isForced = false) => Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced }))
+
+describe('a replica that is listed, but whose blocks are lost,', () => {
+  it.each([
+    ['a removal', () => removal(second)],
+    ['a drain', () => drain(second)],
+  ])('is refetched before %s ends', async (_, depart) => {
+    world = await World.start(2)
+    await pin(a)
+    serve(world.peer(1), a)
+    world.first.ipfs.lost.add(a)
+    await world.run<unknown>(depart())
+    expect(world.first.ipfs.lost).toEqual(new Set())
+  })
+
+  it('holds up a removal, and shows in the health, while it cannot be refetched', async () => {
+    world = await World.start(2)
+    await pin(a)
+    world.first.ipfs.lost.add(a)
+    const removing = removal(second)
+    await world.clock.advance(MINUTE)
+    expect(world.members).toContain(second)
+    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 0 })
+    serve(world.peer(1), a)
+    await world.run(removing, 10 * MINUTE)
+  })
+
+  it('keeps the draining peer allocated', async () => {
+    world = await World.start(2)
+    await pin(a, 1, first, second)
+    world.first.ipfs.lost.add(a)
+    await world.first.deps.adminStates.set('drain', second, Number.MAX_SAFE_INTEGER)
+    await world.clock.advance(MINUTE)
+    expect(world.first.state.pins.get(a)?.allocations).toContain(second)
+  })
+
+  it('does not take over from a peer that has lost its allocation', async () => {
+    world = await World.start(2)
+    await pin(a, 1, first, second)
+    world.first.ipfs.lost.add(a)
+    await world.first.deps.consensus.logPin({ ...pinOf(a), ...world.first.state.pins.get(a), allocations: [first] })
+    await world.clock.advance(MINUTE)
+    expect(world.peer(1).ipfs.pinned.has(a)).toBe(true)
+  })
+
+  it.each([0, 1])('on peer %i of two does not make the third safe to wipe', async (index) => {
+    world = await World.start(3)
+    await pin(a, 2, first, second, third)
+    world.peer(index).ipfs.lost.add(a)
+    const { wipe } = await world.run(world.first.cluster.peerCheck(third))
+    expect(wipe).toMatchObject({ isSafe: false, pins: { count: 1, examples: [{ cid: a }] } })
+  })
+
+  it('is found on an earlier release too', async () => {
+    world = await World.start(2)
+    const { readReplica, ...earlier } = world.first.local
+    world.first.local = completeLocalPeer(earlier)
+    await expect(
+      world.peer(1).deps.remote.readReplica(first, { cid: a, maxDepth: -1, isWhole: true }),
+    ).rejects.toSatisfy(lacksMethod)
+    await pin(a)
+    serve(world.peer(1), a)
+    world.first.ipfs.lost.add(a)
+    await world.run(removal(second))
+    expect(world.first.ipfs.lost).toEqual(new Set())
+  })
+})
+
+describe('a replica that takes long to read', () => {
+  it.each([
+    ['on all peers', () => pin(a)],
+    ['on some peers', () => pin(a, 1, first, second)],
+  ])('is read once for a pin %s, and the drain says so', async (_, pinned) => {
+    world = await World.start(2)
+    await pinned()
+    const begun = slowReads(world.first, 20 * MINUTE)
+    const progress = (await world.run(drain(second), 22 * MINUTE)).flat()
+    expect(begun).toEqual([a])
+    expect(progress).toContainEqual(expect.objectContaining({ pending: 1, reading: 1 }))
+  })
+
+  it('shares the disk with only a few other reads, and none is repeated', async () => {
+    world = await World.start(2)
+    const cids = Array.from({ length: 20 }, (_, i) => cidOf(`pin ${i}`))
+    for (const cid of cids) await pin(cid)
+    const begun = slowReads(world.first, 9 * MINUTE)
+    const removing = removal(second)
+    await world.clock.advance(MINUTE)
+    expect(begun).toHaveLength(8)
+    await world.run(removing, 30 * MINUTE)
+    expect(begun.toSorted()).toEqual(cids.toSorted())
+  })
+
+  it('leaves the verdict on a wipe open until a later check', async () => {
+    world = await World.start(3)
+    await pin(a)
+    slowReads(world.first, MINUTE)
+    const check = () => world.run(world.first.cluster.peerCheck(third))
+    expect(await check()).toMatchObject({ stop: { isSafe: true }, wipe: { isSafe: false }, reading: 1 })
+    await world.clock.advance(MINUTE)
+    expect((await check()).wipe.isSafe).toBe(true)
+  })
+
+  it('is no longer read when nobody asks for the result', async () => {
+    world = await World.start(2)
+    await pin(a)
+    slowReads(world.first, 600 * MINUTE)
+    await world.run(world.first.cluster.peerCheck(second))
+    const [, options] = vi.mocked(world.first.ipfs.readBack).mock.calls.find(([, asked]) => asked?.isWhole) ?? []
+    await world.clock.advance(16 * MINUTE)
+    expect(options?.signal?.aborted).toBe(true)
+  })
+})
+
+describe('removing an unreachable peer', () => {
+  const refusal = { code: 'LAST_REPLICA', data: { peer: third, pins: 1, cids: [a] } }
+  const crash = async () => {
+    await world.clock.advance(MINUTE)
+    world.crash(2)
+    await world.clock.advance(MINUTE)
+  }
+
+  it('needs force if it may have a last replica, and changes nothing otherwise', async () => {
+    world = await World.start(3)
+    await pin(a, 1, third)
+    await crash()
+    await expect(world.run(removal(third))).rejects.toMatchObject(refusal)
+    await expect(world.run(world.first.cluster.peerRemove(third))).rejects.toMatchObject(refusal)
+    expect(world.first.deps.adminStates.has('drain', third)).toBe(false)
+    await world.run(removal(third, true))
+    expect(world.members).not.toContain(third)
+  })
+
+  it('needs force if the other replica cannot be read', async () => {
+    world = await World.start(3)
+    await pin(a, 2, first, third)
+    world.first.ipfs.lost.add(a)
+    world.peer(1).ipfs.stuck.add(a)
+    await crash()
+    await expect(world.run(removal(third))).rejects.toMatchObject(refusal)
+  })
+
+  it.each([false, true])('needs force for a pin that was given to other peers since (unpinned: %s)', async (unpins) => {
+    world = await World.start(3)
+    await pin(a, 1, third)
+    await crash()
+    world.first.ipfs.stuck.add(a)
+    if (unpins) await world.first.cluster.unpin(a)
+    await pin(a, 1, first)
+    expect(world.first.state.pins.get(a)?.allocations).toEqual([first])
+    await expect(world.run(removal(third))).rejects.toMatchObject(refusal)
+  })
+
+  it('needs no force for pins with other replicas, or pins that it never had', async () => {
+    world = await World.start(3)
+    const [own, others, later] = [cidOf('own'), cidOf('others'), cidOf('later')]
+    for (const { ipfs } of world.peers.values()) for (const cid of [own, others, later]) ipfs.stuck.add(cid)
+    await pin(a, 2, first, third)
+    await pin(own, 1, third)
+    await pin(others, 1, first)
+    await crash()
+    await pin(later)
+    await world.run(world.first.cluster.peerRemove(third))
+    expect(world.members).not.toContain(third)
+  })
+
+  it.each([1, 2])('does not cut a graceful removal short (%i replicas)', async (count) => {
+    world = await World.start(3)
+    await pin(a, count, ...[third, first].slice(0, count))
+    for (const { ipfs } of [world.first, world.peer(1)]) ipfs.stuck.add(a)
+    const interrupted = new AbortController()
+    const watching = Array.fromAsync(world.first.cluster.peerRemoval(third, { signal: interrupted.signal }))
+    await world.clock.advance(5_000)
+    interrupted.abort()
+    await expect(watching).rejects.toThrow()
+    await crash()
+    const rerun = removal(third).catch((err: unknown) => err)
+    await world.clock.advance(MINUTE)
+    expect(world.members).toContain(third)
+    world.revive(2)
+    for (const { ipfs } of world.peers.values()) ipfs.release(a)
+    if (count === 1) expect(await rerun).toMatchObject(refusal)
+    await world.clock.advance(5 * MINUTE)
+    expect(world.members).not.toContain(third)
+  })
+})
