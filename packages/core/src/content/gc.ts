@@ -1,32 +1,34 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type CidText,
   type Clock,
   ClusterError,
   type ConsensusSession,
   errorText,
   type GcKey,
+  type GcOptions,
   type GcProgress,
   type IpfsConnector,
+  type Logger,
   type PeerId,
   type PeerSet,
-  type Pin,
   type RepoGc,
 } from '@cluster/interface'
 import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import type { PinService } from '../pins/index.ts'
-import { confirmedOf, isAwaited } from '../replicas/observed.ts'
-import type { ReplicaObserver } from '../replicas/observer.ts'
+import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
-import { hasAllBlocks, hasRoot, isRootPinned } from '../tracker/root-checks.ts'
+import type { AddHolds } from './adder/add-holds.ts'
+import { type UnconfirmedDeps, unconfirmedBlocks } from './unconfirmed-blocks.ts'
 import { type UploadsDeps, untilPinned } from './uploads.ts'
 
-export interface GcDeps extends UploadsDeps {
+export interface GcDeps extends UploadsDeps, UnconfirmedDeps {
   readonly self: PeerId
   readonly identity: OwnIdentity
   readonly settings: Pick<ClusterSettings, 'followerMode'>
@@ -34,13 +36,12 @@ export interface GcDeps extends UploadsDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly pins: Pick<PinService, 'pinClusterDags'>
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
-  readonly replicas: Pick<ReplicaObserver, 'survey' | 'guard'>
-  /** Whether a recursive pin also stands for a direct one. */
-  readonly needsRoot: (pin: Pin) => boolean
+  readonly holds: Pick<AddHolds, 'begin'>
   readonly ipfs: IpfsConnector
-  readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'version'>
+  readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly clock: Clock
+  readonly logger: Logger
 }
 
 /**
@@ -50,15 +51,17 @@ export interface GcDeps extends UploadsDeps {
 const KEYS_MAX = 50_000
 
 interface CollectOptions extends AbortOptions {
-  /**
-   * Set if the disk is full, probably with the blocks of a pin that was too large for it. Garbage collection then runs
-   * even if it removes the only partial copy of a pin.
-   */
+  /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted. */
   readonly isFull?: boolean
+  /** Also deletes the blocks of pins that have no confirmed replica. */
+  readonly isForced?: boolean
 }
 
 /** Collects garbage on all peers, one at a time. A peer's failure is reported in its result. */
-export async function collectGarbage(deps: GcDeps, options: LocalOption = {}): Promise<readonly RepoGc[]> {
+export async function collectGarbage(
+  deps: GcDeps,
+  options: CollectOptions & LocalOption = {},
+): Promise<readonly RepoGc[]> {
   if (options.local) return [await collectLocalGarbage(deps, options)]
   const results: RepoGc[] = []
   for (const peer of deps.peerSet.storagePeers()) results.push(await collectOn(deps, peer, options))
@@ -79,10 +82,17 @@ export async function* collectWithProgress(deps: GcDeps, options: AbortOptions):
 
 const nameOf = ({ peerNames }: GcDeps, peer: PeerId): string => peerNames.nameOf(peer) ?? ''
 
-async function collectOn(deps: GcDeps, peer: PeerId, options: AbortOptions): Promise<RepoGc> {
+async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): Promise<RepoGc> {
   try {
     if (peer === deps.self) return await collectLocalGarbage(deps, options)
-    return await callWhileResponsive(deps, peer, options, (to) => deps.remote.repoGcLocal(peer, to))
+    return await callWhileResponsive(deps, peer, options, async (to) => {
+      try {
+        if (options.isForced) return { ...(await deps.remote.repoGcForced(peer, to)), isForced: true }
+      } catch (err) {
+        if (!lacksMethod(err)) throw err
+      }
+      return deps.remote.repoGcLocal(peer, to)
+    })
   } catch (err) {
     options.signal?.throwIfAborted()
     return { peer, peername: nameOf(deps, peer), keys: [], more: 0, error: errorText(err) }
@@ -116,10 +126,20 @@ export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions 
   } finally {
     resume()
   }
-  return { peer: self, peername: identity.current.peername, keys, more, error }
+  return {
+    peer: self,
+    peername: identity.current.peername,
+    keys,
+    more,
+    error,
+    ...(options.isForced && { isForced: true }),
+  }
 }
 
-async function* collected(deps: GcDeps, { isFull = false, ...options }: CollectOptions): AsyncIterable<GcKey> {
+async function* collected(
+  deps: GcDeps,
+  { isFull = false, isForced, ...options }: CollectOptions,
+): AsyncIterable<GcKey> {
   const { self, peerSet, intake, tracker, ipfs } = deps
   const untilAllocated = untilPinned(deps, (pin) => pinnedHere(pin, self))
   const reopen = await intake.close(untilAllocated, { isAlone: peerSet.storagePeers().length === 1, ...options })
@@ -128,40 +148,38 @@ async function* collected(deps: GcDeps, { isFull = false, ...options }: CollectO
     await deps.pins.pinClusterDags(options)
     await tracker.pinLocalContent(options)
     // A follower accepts no uploads, so it is never their only source.
-    if (!onlyFollows(deps)) await assertNotOnlySource(deps, isFull, options)
+    const keep = isForced || onlyFollows(deps) ? [] : await blocksToKeep(deps, isFull, options)
     // The steps above can take long, and more writes may have been announced meanwhile.
     if (deps.consensus.sync?.isSynced === false)
       await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
-    yield* ipfs.repoGc(options)
+    // Without links, a temporary pin is removed as soon as the collection has ended.
+    const onHold: GcOptions['onHold'] = (nodes, ended) =>
+      deps.holds.begin(
+        nodes.map(({ cid }) => ({ cid, links: [] })),
+        ended,
+      )
+    yield* ipfs.repoGc({ ...options, keep, onHold })
   } finally {
     reopen()
   }
 }
 
-/**
- * Throws if this peer may have the only copy of a pin's content. Content that was added on this peer but allocated to
- * other peers is not pinned here, so garbage collection could delete it before those peers have fetched it.
- */
-async function assertNotOnlySource(deps: GcDeps, isFull: boolean, options: AbortOptions): Promise<void> {
-  using survey = await deps.replicas.survey(options)
-  for await (const chunk of survey.exceptions()) {
-    for (const observed of chunk) {
-      const { pin } = observed
-      if (confirmedOf(observed) > 0 || pinnedHere(pin, deps.self)) continue
-      const needsAll = isFull || !isAwaited(observed, deps.self)
-      const isSource = await (needsAll ? hasAllBlocks(deps.ipfs, pin, options) : hasRoot(deps.ipfs, pin.cid, options))
-      if (!isSource && !(await hasOnlyRoot(deps, pin, options))) continue
-      const why = `this peer may have the only copy of ${pin.cid}, which its allocated peers have not fetched yet`
-      throw new ClusterError('GC_MUST_WAIT', { why })
-    }
+/** Throws GC_MUST_WAIT if there are any, and IPFS cannot keep them. */
+async function blocksToKeep(deps: GcDeps, isFull: boolean, options: AbortOptions): Promise<readonly CidText[]> {
+  const byPin = await unconfirmedBlocks(deps, { ...options, isFull })
+  const [cid] = byPin.keys()
+  if (cid === undefined) return []
+  if (!deps.ipfs.canKeepBlocks) {
+    const why = `this peer may have the only copy of ${cid} or of a part of it, since no peer has confirmed a replica. \`ipfs gc --force\` deletes it`
+    throw new ClusterError('GC_MUST_WAIT', { why })
   }
-}
-
-/** Whether this peer stores the root that a direct request needs, and neither it nor an allocated peer has pinned it. */
-async function hasOnlyRoot({ needsRoot, ipfs, replicas }: GcDeps, pin: Pin, options: AbortOptions): Promise<boolean> {
-  if (!needsRoot(pin) || !(await hasRoot(ipfs, pin.cid, options))) return false
-  if (await isRootPinned(ipfs, pin.cid, options)) return false
-  return (await replicas.guard.confirm(pin, { ...options, isRootOnly: true })).held === 0
+  const blocks = [...byPin.values()].flat()
+  deps.logger.info('garbage collection keeps the blocks of pins that have no confirmed replica', {
+    pins: byPin.size,
+    blocks: blocks.length,
+    example: cid,
+  })
+  return blocks
 }
 
 /** Catches up with the log, which may contain pins written while this peer was offline. */

@@ -21,7 +21,12 @@ function loseChildren(ipfs: FakeIpfs): void {
   vi.spyOn(ipfs, 'pinLsCid').mockImplementation(async (wanted) =>
     wanted.maxDepth === 0 ? pinLsCid(wanted) : IpfsPinStatus.unpinned,
   )
-  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'a child is missing' })
+  vi.spyOn(ipfs, 'readBack').mockImplementation(async ({ maxDepth }) => ({
+    blocks: 1,
+    bytes: 1,
+    mended: 0,
+    ...(maxDepth === 0 ? { bad: 0, why: '' } : { bad: 1, why: 'a child is missing' }),
+  }))
 }
 
 describe("a direct request for the CID of another account's recursive request", () => {
@@ -108,14 +113,11 @@ describe("a direct request for the CID of another account's recursive request", 
     await eventually(() => expect(allocated.ipfs.pinned.size).toBe(0))
   })
 
-  it('keeps its only copy from garbage collection, until the allocated peer has pinned the root', async () => {
-    const { allocated, other } = await withoutRoot()
-    const collect = async () => (await other.running.cluster.repoGc({ local: true }))[0]?.error
+  it('keeps its only copy from garbage collection, even on a full peer', async () => {
+    const { other } = await withoutRoot()
     other.ipfs.blocks.set(cid, Uint8Array.of(1))
-    expect(await collect()).toContain(`may have the only copy of ${cid}`)
-    allocated.ipfs.blocks.set(cid, Uint8Array.of(1))
-    await allocated.running.cluster.recover(cid, { local: true })
-    await eventually(async () => expect(await collect()).toBe(''))
+    await other.running.internals.services.content.collectUnattended({})
+    expect(other.ipfs.kept).toEqual([cid])
   })
 })
 

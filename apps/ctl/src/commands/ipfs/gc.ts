@@ -1,5 +1,7 @@
 import { Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { ClientError } from '../../client-error.ts'
+import { escapeForTerminal } from '../../format/escape.ts'
 import { gcText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -9,13 +11,26 @@ export class IpfsGc extends BaseCommand {
 This command will instruct current Cluster peers to run "repo gc" on their
 respective IPFS daemons, one after the other.
 
+The blocks of a pin that has no confirmed replica are kept, since they may be
+all that is left of it. --force deletes them too.
+
 With --local, it runs only on the contacted peer.`
-  static override flags = { local: Flags.boolean({ description: 'run operation only on the contacted peer' }) }
+  static override flags = {
+    local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
+    force: Flags.boolean({ description: 'also delete the blocks of pins that have no confirmed replica' }),
+  }
   static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(IpfsGc)
     const { client, out } = await this.session(flags)
-    out.value(await client.repoGc({ local: flags.local }), ROUTES.repoGc.answer.codec, gcText)
+    const results = await client.repoGc({ local: flags.local, isForced: flags.force })
+    out.value(results, ROUTES.repoGc.answer.codec, gcText)
+    const unforced = results.filter(({ isForced }) => flags.force && !isForced).map(({ peer }) => peer)
+    if (unforced.length > 0)
+      throw new ClientError(
+        'collecting garbage',
+        `--force had no effect on ${escapeForTerminal(unforced.join(', '))}. It needs this release on both that peer and the contacted one`,
+      )
   }
 }

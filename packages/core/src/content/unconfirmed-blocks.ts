@@ -1,0 +1,93 @@
+import { linksOf, walkDag } from '@cluster/connector-kit'
+import {
+  type AbortOptions,
+  type CidText,
+  type IpfsConnector,
+  isClusterError,
+  type PeerId,
+  type Pin,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import type { CID } from 'multiformats/cid'
+import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
+import type { Survey } from '../replicas/survey.ts'
+import { hasAllBlocks } from '../tracker/root-checks.ts'
+
+const CONCURRENCY = 4
+
+export interface UnconfirmedDeps {
+  readonly self: PeerId
+  readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
+  /** Whether a recursive pin also stands for a direct one. */
+  readonly needsRoot: (pin: Pin) => boolean
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+}
+
+/**
+ * Returns the blocks that this peer stores of each pin without a confirmed replica. They may be all that is left of the
+ * content, or the source from which other peers are fetching it. `isFull` gives up the part of a pin that did not fit.
+ */
+export async function unconfirmedBlocks(
+  deps: UnconfirmedDeps,
+  { isFull, ...options }: { isFull: boolean } & AbortOptions,
+): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
+  const { replicas, needsRoot, ipfs } = deps
+  const kept = new Map<CidText, readonly CidText[]>()
+  using survey = await replicas.survey(options)
+  const keep = async (observed: ObservedPin) => {
+    const { pin } = observed
+    const isGivenUp = isFull && wasNeverComplete(deps, survey, observed) && !(await hasAllBlocks(ipfs, pin, options))
+    if (isGivenUp && !needsRoot(pin)) return
+    const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, options)
+    if (blocks.length > 0) kept.set(pin.cid, blocks)
+  }
+  for await (const chunk of survey.exceptions()) {
+    const queue = chunk.filter((observed) => confirmedOf(observed) === 0).values()
+    const worker = async () => {
+      for (const observed of queue) await keep(observed)
+    }
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+  }
+  return kept
+}
+
+/** Whether no member may hold the pin, and this peer's download has not ended for lack of a source. */
+function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Survey, observed: ObservedPin): boolean {
+  return [...replicas.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
+    if (peer === self) return state !== 'stalled' && state !== 'failed'
+    // An earlier release says nothing about the pins of other peers.
+    return !mayHold(state) || (state === 'unknown' && reports.get(peer)?.confirms === true)
+  })
+}
+
+/** The blocks below a missing one cannot be found. */
+async function storedBlocks(
+  ipfs: UnconfirmedDeps['ipfs'],
+  { cid: root, maxDepth }: Pin,
+  { signal = new AbortController().signal }: AbortOptions,
+): Promise<readonly CidText[]> {
+  const stored: CidText[] = []
+  const visit = async (cid: CID) => {
+    if (isIdentity(cid)) return cid.multihash.digest
+    try {
+      const data = await ipfs.blockGet(cid.toString(), { isOffline: true, signal })
+      stored.push(cid.toString())
+      return data
+    } catch (err) {
+      if (isClusterError(err, 'CONTENT_NOT_HERE')) return undefined
+      throw err
+    }
+  }
+  await walkDag({ root: parseCid(root), depth: maxDepth, signal, visit, links: decodableLinks })
+  return stored
+}
+
+/** Content that cannot be decoded must not make every collection fail. */
+function decodableLinks(cid: CID, data: Uint8Array): readonly CID[] {
+  try {
+    return linksOf(cid, data)
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,86 @@
+import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { dagOf, noise } from '../capacity/dags.ts'
+import { file } from '../support/uploads.ts'
+import { PEERS, World } from '../support/world.ts'
+
+const [A, B] = PEERS
+const dag = await dagOf(file('file', noise('content', 3_000)))
+const part = [dag.cid, ...[...dag.blocks.keys()].filter((cid) => cid !== dag.cid).slice(0, 1)].toSorted()
+let world: World
+afterEach(() => world.stop())
+
+/** The first peer stores a part of the content, and cannot fetch the rest. */
+beforeEach(async () => {
+  world = await World.start(3)
+  const { ipfs } = world.first
+  for (const [cid, data] of dag.blocks) if (part.includes(cid)) ipfs.blocks.set(cid, data)
+  ipfs.stuck.add(dag.cid)
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 2, bytes: 2, mended: 0, bad: 2, why: 'a block is missing' })
+})
+
+async function pinOn(...peers: PeerId[]): Promise<void> {
+  const factors = { replicationFactorMin: peers.length, replicationFactorMax: peers.length }
+  await world.first.cluster.pin(pinOf(dag.cid, { ...factors, userAllocations: peers }))
+  await world.clock.advance(30_000)
+}
+
+async function keptByHand(options: { isForced?: boolean } = {}) {
+  const results = await world.run(world.peer(2).cluster.repoGc(options))
+  expect(results[0]).toEqual(expect.objectContaining({ error: '', ...options }))
+  return world.first.ipfs.kept.toSorted()
+}
+
+async function keptWhenFull() {
+  await world.run(world.first.services.content.collectUnattended({}))
+  return world.first.ipfs.kept.toSorted()
+}
+
+describe('garbage collection', () => {
+  it('keeps a partial download while its only source is down, unless it is forced', async () => {
+    await pinOn(A, B)
+    expect(await keptByHand()).toEqual([])
+    world.crash(1)
+    expect(await keptByHand()).toEqual(part)
+    expect(await keptWhenFull()).toEqual(part)
+    expect(await keptByHand({ isForced: true })).toEqual([])
+  })
+
+  it('keeps the blocks of a pin that only other peers are allocated to, until one of them has it', async () => {
+    world.peer(1).ipfs.stuck.add(dag.cid)
+    await pinOn(B)
+    expect(await keptByHand()).toEqual(part)
+    world.peer(1).ipfs.release(dag.cid)
+    await world.clock.advance(1_000)
+    expect(await keptByHand()).toEqual([])
+  })
+
+  it('is skipped if IPFS cannot keep blocks, but only on the peers that store some', async () => {
+    for (const { ipfs } of world.peers.values()) ipfs.canKeepBlocks = false
+    await pinOn(A)
+    const results = await world.run(world.first.cluster.repoGc())
+    expect(results.map(({ error }) => error)).toEqual([expect.stringContaining(`the only copy of ${dag.cid}`), '', ''])
+    expect(world.first.ipfs.journal).not.toContain('gc')
+  })
+})
+
+describe('a full peer', () => {
+  it('releases the part of a pin that did not fit and that no peer holds', async () => {
+    for (const { ipfs } of world.peers.values())
+      vi.spyOn(ipfs, 'pin').mockImplementation(async ({ cid }, options) => {
+        if (options?.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+        throw new ClusterError('IPFS_NO_SPACE', { cid, why: 'the peer is full' })
+      })
+    await pinOn(A)
+    expect(await keptWhenFull()).toEqual([])
+  })
+
+  it('keeps a complete copy that other peers have yet to fetch', async () => {
+    const { ipfs } = world.first
+    for (const [cid, data] of dag.blocks) ipfs.blocks.set(cid, data)
+    vi.mocked(ipfs.readBack).mockRestore()
+    world.peer(1).ipfs.stuck.add(dag.cid)
+    await pinOn(B)
+    expect(await keptWhenFull()).toEqual([...dag.blocks.keys()].toSorted())
+  })
+})
