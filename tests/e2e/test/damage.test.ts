@@ -98,7 +98,8 @@ describe('corrupt files', () => {
     b.start()
     expect(await b.exited()).toBe(7)
     expect(b.log).toMatch(/peers rm.*state cleanup.*--bootstrap/)
-    await a.ctlOk('peers', 'rm', b.id)
+    // Without IPFS, no peer can confirm that it has the pin.
+    await a.ctlOk('peers', 'rm', '--force', b.id)
     expect((await b.service(['state', 'cleanup', '--force'])).code).toBe(0)
     b.start({ args: ['--bootstrap', c.address] })
     await b.ready()

@@ -4,7 +4,7 @@ import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
-import { readRemaining } from './reconciler/departure-check.ts'
+import { assertNoLastReplica, readRemaining } from './reconciler/departure-check.ts'
 import { expel } from './reconciler/leave.ts'
 import { removalRefusal } from './reconciler/obstacles.ts'
 import type { Reconciler } from './reconciler/reconciler.ts'
@@ -70,7 +70,7 @@ export async function* removalOf(
   const isWatching = !isForced && adminStates.has('leave', peer)
   let first = await assess(deps, peer, { ...how, readsAll: true })
   if (!isWatching && first.refusal !== undefined) throw first.refusal
-  if (!isForced && !first.isReachable) assertNoLastReplica(peer, first.departure)
+  if (!isForced && !first.isReachable) await assertNoLastReplica(deps, peer, first.departure, options)
   if (!isForced && !isWatching && !first.isReachable) first = yield* untilOthersAreRead(deps, peer, first, how)
   const isAbrupt = isForced || (!isWatching && !first.isReachable)
   if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
@@ -83,10 +83,6 @@ export async function* removalOf(
     if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA'])) await withdraw(deps, peer, unset)
     throw err
   }
-}
-
-function assertNoLastReplica(peer: PeerId, { lastReplicas: { count, examples } }: Departure): void {
-  if (count > 0) throw new ClusterError('LAST_REPLICA', { peer, pins: count, cids: examples.map(({ cid }) => cid) })
 }
 
 /** Has one other replica of each pin of an unreachable peer read, and returns the assessment after that. */
@@ -103,7 +99,7 @@ async function* untilOthersAreRead(
     const reading = left + failed
     // A failed read may have shown that the peer has a last replica after all.
     if (failed > 0 || left === 0) seen = await assess(deps, peer, { ...options, readsAll: true })
-    if (!seen.isReachable) assertNoLastReplica(peer, seen.departure)
+    if (!seen.isReachable) await assertNoLastReplica(deps, peer, seen.departure, options)
     if (reading === 0 || seen.isReachable) break
     yield [{ isRemoved: false, moved: 0, pending: reading, reading, short: 0, why: '' }]
   }
@@ -143,7 +139,7 @@ async function* depart(
     // least one of the removals learns about the other.
     await catchUp(deps, options)
     const { departure } = await assess(deps, peer, { ...how, readsAll: true })
-    if (!isForced) assertNoLastReplica(peer, departure)
+    if (!isForced) await assertNoLastReplica(deps, peer, departure, options)
     warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
     await expel(deps, peer, options)

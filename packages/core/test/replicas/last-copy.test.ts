@@ -191,6 +191,16 @@ describe('removing an unreachable peer', () => {
     await expect(world.run(removal(third))).rejects.toMatchObject(refusal)
   })
 
+  it('needs no force for a pin that reaches another peer within seconds', async () => {
+    world = await World.start(3)
+    world.first.ipfs.stuck.add(a)
+    await pin(a, 2, first, third)
+    world.crash(2)
+    world.clock.schedule(1_000, () => world.first.ipfs.release(a))
+    await world.run(removal(third))
+    expect(world.members).not.toContain(third)
+  })
+
   it('needs no force for pins with other replicas, or pins that it never had', async () => {
     world = await World.start(3)
     const [own, others, later] = [cidOf('own'), cidOf('others'), cidOf('later')]

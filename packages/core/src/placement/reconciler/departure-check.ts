@@ -1,8 +1,8 @@
-import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
+import { type AbortOptions, type CidText, ClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { catchUp } from '../../common/consensus.ts'
 import type { RoundOptions } from '../../replicas/departure-reads.ts'
-import { isCovered } from '../../replicas/guard.ts'
+import { type ConfirmOptions, isCovered } from '../../replicas/guard.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import { type Departure, type DepartureOptions, isOnDisk } from './departure.ts'
@@ -45,19 +45,40 @@ export async function settles(
   { uncovered, waiting, stuck }: Departure,
   options: DepartureOptions,
 ): Promise<boolean> {
-  const { state, replicas, clock } = deps
-  if (uncovered.count > waiting.length || stuck.count > 0) return false
+  const how = { ...options, without: peer }
+  if (uncovered.count > waiting.length || stuck.count > 0 || !(await becomeCovered(deps, waiting, how))) return false
+  using survey = await deps.replicas.survey(options)
+  const { left, failed } = await readRemaining(deps, survey, how)
+  return left + failed === 0
+}
+
+/** Throws LAST_REPLICA if the peer may have one. New pins get a few seconds to reach another peer. */
+export async function assertNoLastReplica(
+  deps: MoveDeps,
+  peer: PeerId,
+  { lastReplicas: { count, examples }, uncovered, waiting }: Departure,
+  options: AbortOptions,
+): Promise<void> {
+  const cids = examples.map(({ cid }) => cid)
+  const suspects = count === cids.length ? cids : uncovered.count === waiting.length ? waiting : undefined
+  if (suspects === undefined || !(await becomeCovered(deps, suspects, { ...options, without: peer, needsOne: true })))
+    throw new ClusterError('LAST_REPLICA', { peer, pins: count, cids })
+}
+
+async function becomeCovered(
+  { state, replicas, clock }: MoveDeps,
+  cids: readonly CidText[],
+  options: ConfirmOptions,
+): Promise<boolean> {
   const isOpen = async (pin: Pin | undefined) =>
-    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))
+    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, options))
   // Check one pin at a time: the first pin that still lacks replicas after the last round makes the result false.
   let rounds = SETTLE_ROUNDS
-  for (const cid of waiting) {
+  for (const cid of cids) {
     while (await isOpen(await state.get(cid))) {
       if (rounds-- === 0) return false
       await pause(clock, SETTLE_MS, options.signal)
     }
   }
-  using survey = await replicas.survey(options)
-  const { left, failed } = await readRemaining(deps, survey, { ...options, without: peer })
-  return left + failed === 0
+  return true
 }
