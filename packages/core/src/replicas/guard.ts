@@ -129,7 +129,7 @@ export class ReplicaGuard {
    * Long reads go on in the background, and count in a later call.
    */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Confirmation> {
-    const { reader } = this.#deps
+    const { reader, lastReportOf } = this.#deps
     const { signal, isRootOnly } = options
     const needed = this.#needed(pin, options)
     const holders = await this.#listing(pin, needed, options)
@@ -137,9 +137,11 @@ export class ReplicaGuard {
     // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.
     if (first === undefined || holders.length < needed) return { held: holders.length, needed }
     const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
-    const results = await Promise.all(
-      holders.map((peer) => reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })),
-    )
+    const read = async (peer: PeerId): Promise<ReadResult> =>
+      lastReportOf(peer)?.kind === 'go'
+        ? 'intact'
+        : reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
+    const results = await Promise.all(holders.map(read))
     const held = results.filter((result) => result === 'intact').length
     return { held, needed, reader: first, isReading: held < needed && results.every(mayBeIntact) }
   }
