@@ -5,8 +5,8 @@ import { expect } from 'vitest'
 import { within } from './checks.ts'
 import type { TestCluster } from './cluster.ts'
 import type { Peer } from './peer.ts'
-import { addText, cidOf, pin, pinnedEverywhere } from './pins.ts'
-import { noiseFile } from './small-disk.ts'
+import { addText, cidOf, pin, pinnedEverywhere, unpin } from './pins.ts'
+import { noiseFile, statusOf } from './small-disk.ts'
 
 const DAG_CBOR = 0x71
 export const MARKER = 'the only copy of'
@@ -29,23 +29,35 @@ export async function expectRemovalToRefetch(
   expect(await Promise.all(cids.map((cid) => staying.ctlOk('cat', cid)))).toEqual(texts)
 }
 
-/** Pins content of which only a part exists, on the only peer of a cluster. */
+/** Pins content of which only a part exists, on the only peer of a cluster. Its `pin_timeout` must be short. */
 export async function expectGcToKeepAPart(cluster: TestCluster, peer: Peer): Promise<void> {
   const store = async (name: string, bytes: number) =>
-    (await peer.ctlOk('add', '-Q', '--no-pin', await noiseFile(cluster, name, bytes))).trim()
+    (await peer.ctlOk('add', '-Q', '--wait', await noiseFile(cluster, name, bytes))).trim()
   const collect = async (...flags: string[]) => {
     const { peer_map } = JSON.parse(await peer.ctlOk('--enc=json', 'ipfs', 'gc', ...flags))
     expect(peer_map[peer.id].error).toBeUndefined()
     return peer_map[peer.id].keys.map(({ key }: { key: string }) => hashOf(key))
   }
   const [part, garbage] = [await store('part', 600_000), await store('garbage', 100)]
+  // A collection would wait a minute for new uploads that are not pinned, but not once it has seen their pins.
+  await collect()
   const root = encode([CID.parse(part), CID.parse(cidOf('nobody has this'))])
-  await pin(peer, CID.createV1(DAG_CBOR, identity.digest(root)).toString())
-  const removed = await collect()
-  expect(removed).toContain(hashOf(garbage))
-  expect(removed).not.toContain(hashOf(part))
-  // Kubo's temporary pin is removed in the background.
-  await within(10_000, [peer], async () => expect(await collect('--force')).toContain(hashOf(part)))
+  const unavailable = CID.createV1(DAG_CBOR, identity.digest(root)).toString()
+  await pin(peer, unavailable)
+  // A running download protects its blocks by itself.
+  await within(10_000, [peer], async () =>
+    expect((await statusOf(peer, unavailable)).peer_map[peer.id]?.status).toBe('pin_error'),
+  )
+  for (const cid of [part, garbage]) await unpin(peer, cid)
+  const removed: string[] = []
+  const collectUntil = (cid: string, ...flags: string[]) =>
+    within(10_000, [peer], async () => {
+      removed.push(...(await collect(...flags)))
+      expect(removed).toContain(hashOf(cid))
+    })
+  await collectUntil(garbage)
+  expect([...removed, ...(await collect())]).not.toContain(hashOf(part))
+  await collectUntil(part, '--force')
 }
 
 const hashOf = (cid: string): string => Buffer.from(CID.parse(cid).multihash.digest).toString('hex')

@@ -19,6 +19,7 @@ it('`ipfs gc` keeps what Kubo has of an unavailable pin, unless it is forced', a
   await using kubo = await Kubo.start()
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
+  await peer.configure({ 'ipfs_connector.ipfshttp.pin_timeout': '2s' })
   await cluster.startFixed()
   await expectGcToKeepAPart(cluster, peer)
 })

@@ -27,6 +27,7 @@ it('`peers rm` first restores the blocks that are corrupt in the remaining embed
 it('`ipfs gc` keeps what the embedded node has of an unavailable pin, unless it is forced', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer()
+  await peer.configure({ 'ipfs_connector.embedded.pin_timeout': '2s' })
   await cluster.startFixed()
   await expectGcToKeepAPart(cluster, peer)
 })
