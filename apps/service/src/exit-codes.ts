@@ -77,6 +77,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   CONTENT_NOT_HERE: EXIT.network,
   CONTENT_DAMAGED: EXIT.data,
   PEER_NEEDED: EXIT.refused,
+  LAST_REPLICA: EXIT.refused,
   QUORUM_NEEDED: EXIT.refused,
   CANCELLED: EXIT.refused,
   FOREIGN_PAGE: EXIT.refused,

@@ -21,6 +21,7 @@ export const ERROR_DATA = {
   MEMBERSHIP_CHANGE_PENDING: none,
   LAST_PEER: none,
   PEER_NEEDED: z.object({ peer: z.string(), pins: z.number(), cid: z.string(), why: z.string() }),
+  LAST_REPLICA: z.object({ peer: z.string(), pins: z.number(), cids: z.array(z.string()) }),
   QUORUM_NEEDED: z.object({ peer: z.string(), voters: z.number(), unreachable: z.array(z.string()) }),
   CANCELLED: z.object({ what: z.string() }),
   STARTING: none,

@@ -81,6 +81,11 @@ export const ERRORS: ErrorTable = {
       `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would fall below the minimum replication factor. For example, ${cid}: ${why}`,
     fix: 'add a peer or lower the replication factor of these pins, or use `--force` to proceed anyway',
   },
+  LAST_REPLICA: {
+    text: ({ peer, pins, cids }) =>
+      `${peer} is unreachable, and may have the last replica of ${pins} ${pins === 1 ? 'pin' : 'pins'}: ${cids.join(', ')}${pins > cids.length ? ' and more' : ''}. To give up that content, run \`ipfs-cluster-ctl peers rm --force ${peer}\`, or send \`POST /peers/${peer}/remove?force=true\``,
+    fix: 'start the peer again, so that other peers can copy these pins',
+  },
   QUORUM_NEEDED: {
     text: ({ peer, voters, unreachable }) =>
       voters === 0

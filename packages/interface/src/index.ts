@@ -75,6 +75,7 @@ export type {
 } from './consensus.ts'
 export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile } from './content.ts'
 export * from './deprecated.ts'
+export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
@@ -190,6 +191,7 @@ export type {
   ConnectOptions,
   Consensus,
   DecidePin,
+  GcOptions,
   HoldNode,
   Informer,
   IpfsConnector,

@@ -26,6 +26,8 @@ export interface PeerRemoval {
    * provides the content. The removal keeps waiting for these pins.
    */
   stuck?: BlockedPins
+  /** Number of pending pins whose replicas on other peers are being read. Missing if there are none. */
+  reading?: number
   /** What else the removal waits for, such as a quorum. */
   waitingFor?: string
   /**
@@ -48,6 +50,8 @@ export interface PeerDrain {
    */
   short: number
   why: string
+  /** Number of pending pins whose replicas on other peers are being read. Missing if there are none. */
+  reading?: number
   /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
   /**
@@ -166,6 +170,8 @@ export interface RepoGc {
   /** Number of removed blocks beyond those listed in `keys`. */
   more: number
   error: string
+  /** Set if the collection was forced. Go peers and earlier releases run an ordinary one instead. */
+  isForced?: true
 }
 
 /** Reported when a peer starts its garbage collection, and again when it is done. */

@@ -201,6 +201,11 @@ export interface BlockPutOptions extends AbortOptions {
   readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
 }
 
+export interface GcOptions extends BlockPutOptions {
+  /** Stored blocks to keep although they are not pinned. Their links are not followed. */
+  readonly keep?: readonly CidText[]
+}
+
 export interface ConnectOptions extends AbortOptions {
   /** If true, IPFS stays connected to the given peers and sends them all of its block requests. */
   readonly isLasting?: boolean
@@ -254,7 +259,9 @@ export interface IpfsConnector extends Startable {
   sourceCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
-  repoGc(options?: AbortOptions): AsyncIterable<GcKey>
+  repoGc(options?: GcOptions): AsyncIterable<GcKey>
+  /** True if `repoGc` supports `keep`. If not, the peer skips a collection that would have to keep blocks. */
+  readonly canKeepBlocks?: boolean
   /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
   /** True if the node runs in this process, and so pins all content that the cluster can decode. */
@@ -394,7 +401,7 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   /**
    * Removes a peer without losing replicas, and reports progress. A reachable peer is removed only once other peers
    * hold its pins. If too few peers would remain, the removal fails unless `isForced` is set. Throws PEER_NEEDED,
-   * QUORUM_NEEDED.
+   * LAST_REPLICA, QUORUM_NEEDED.
    */
   peerRemoval?(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]>
 
@@ -436,7 +443,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
-  repoGc(options?: { local?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
+  /** `isForced` also deletes the blocks of pins that have no confirmed replica. */
+  repoGc(options?: { local?: boolean; isForced?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
   /** Like `repoGc`, but reports each peer as it starts and finishes, and counts the blocks instead of listing them. */
   repoGcWithProgress?(options?: AbortOptions): AsyncIterable<readonly GcProgress[]>
   /** The totals over all repositories. Unreachable peers are omitted. */

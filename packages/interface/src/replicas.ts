@@ -47,6 +47,8 @@ export interface PeerCheck {
   readonly stop: Verdict
   /** Whether the peer is safe to stop, and the other peers also hold the minimum number of replicas of all its pins. */
   readonly wipe: Verdict
+  /** Number of pins whose other replicas have not been read yet. Until a later check has done so, a wipe is unsafe. */
+  readonly reading?: number
 }
 
 /** Queries about confirmed replicas. Results are not cached: each call queries the peers. */

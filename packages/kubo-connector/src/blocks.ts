@@ -36,7 +36,10 @@ const HOLD_TIMEOUT_MS = 10_000
 const REREAD_BYTES = 16 * 1024 * 1024
 /** Timeout for pinning with `block/put`. The call exceeds this time only when Kubo is about to collect garbage. */
 const PIN_TIMEOUT_MS = 1_000
-const imported = z.object({ Stats: z.object({ BlockCount: z.number() }).optional() })
+const imported = z.object({
+  Stats: z.object({ BlockCount: z.number() }).optional(),
+  Root: z.object({ PinErrorMsg: z.string().optional() }).nullish(),
+})
 const put = z.object({ Key: z.string() })
 
 /** Block counts for one import. Blocks with an identity CID are not sent. */
@@ -99,29 +102,43 @@ export async function blockPut(
   }
 }
 
-/**
- * Protects a stored block, but not its descendants, from garbage collection. To do so, this function pins a temporary
- * DAG node whose link to the block is a CID with the raw codec. Kubo finds the block by its hash alone, and does not
- * follow links in raw blocks.
- */
+/** Protects a stored block, but not its descendants, from garbage collection. */
 export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }: BlockPutOptions): Promise<void> {
   if (onHold === undefined) return
-  const holder = await holderOf([CID.createV1(raw.code, parseCid(text).multihash)])
+  using deadline = new Deadline(rpc.clock, HOLD_TIMEOUT_MS, {
+    signal,
+    expired: () => new Error('timed out storing a block in IPFS'),
+  })
+  using _ = await holdBlocks(rpc, [text], onHold, deadline)
+}
+
+/**
+ * Pins temporary DAG nodes whose links to the stored blocks are CIDs with the raw codec. Kubo finds a block by its hash
+ * alone, and does not follow links in raw blocks. `onHold` may remove the pins once the result is disposed of.
+ */
+export async function holdBlocks(
+  rpc: KuboRpc,
+  blocks: readonly CidText[],
+  onHold: BlockPutOptions['onHold'],
+  deadline: Deadline,
+): Promise<Disposable> {
+  const holders = await holdersOf(blocks.map((text) => CID.createV1(raw.code, parseCid(text).multihash)))
   const body = async function* () {
     yield Buffer.from(PART_HEADER)
-    yield carOf([holder])
+    yield carOf(holders)
     yield FOOT
   }
   const request = Promise.withResolvers<void>()
   try {
-    await onHold([holder], request.promise)
-    using deadline = new Deadline(rpc.clock, HOLD_TIMEOUT_MS, {
-      signal,
-      expired: () => new Error('timed out storing a block in IPFS'),
-    })
-    await importCar(rpc, body(), deadline)
-  } finally {
+    if (holders.length > 0) {
+      if (onHold === undefined) throw new ClusterError('BAD_REQUEST', { why: 'keeping blocks in Kubo needs onHold' })
+      await onHold(holders, request.promise)
+      await importCar(rpc, body(), deadline, { mustPin: true })
+    }
+    return { [Symbol.dispose]: () => request.resolve() }
+  } catch (err) {
     request.resolve()
+    throw err
   }
 }
 
@@ -155,13 +172,21 @@ async function pinWithoutReading(rpc: KuboRpc, holders: readonly Holder[], signa
 }
 
 /** Sends a CAR and returns the number of blocks that Kubo stored. */
-async function importCar(rpc: KuboRpc, car: AsyncIterable<Uint8Array>, deadline: Deadline): Promise<number> {
+async function importCar(
+  rpc: KuboRpc,
+  car: AsyncIterable<Uint8Array>,
+  deadline: Deadline,
+  { mustPin = false } = {},
+): Promise<number> {
   const stream = Readable.from(car, { objectMode: false, highWaterMark: HIGH_WATER })
   const body = { type: `multipart/form-data; boundary=${BOUNDARY}`, stream }
   let stored = 0
   try {
     for await (const batch of rpc.objects(imported, { path: PATH, deadline, kind: 'long', body })) {
-      for (const { Stats } of batch) stored += Stats?.BlockCount ?? 0
+      for (const { Stats, Root } of batch) {
+        if (mustPin && Root?.PinErrorMsg) throw new ClusterError('IPFS_FAILED', { why: Root.PinErrorMsg })
+        stored += Stats?.BlockCount ?? 0
+      }
     }
   } finally {
     stream.destroy()

@@ -8,6 +8,7 @@ import {
   ClusterError,
   type ConnectOptions,
   type GcKey,
+  type GcOptions,
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
@@ -28,7 +29,7 @@ import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import { blockPut, holdBlock } from './blocks.ts'
+import { blockPut, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
@@ -308,9 +309,15 @@ export class KuboConnector implements IpfsConnector {
     }
   }
 
-  async *repoGc(options: AbortOptions = {}): AsyncGenerator<GcKey> {
+  /** Kubo keeps blocks by a temporary pin, which `unpin_disable` would make permanent. */
+  get canKeepBlocks(): boolean {
+    return !this.keepsPins
+  }
+
+  async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
     const path = 'repo/gc?stream-errors=true'
     using deadline = this.#rpc.deadline(path, this.#config.repogc_timeout, options.signal)
+    using _ = await holdBlocks(this.#rpc, options.keep ?? [], options.onHold, deadline)
     this.#changed()
     for await (const batch of this.#rpc.objects(collected, { path, deadline, kind: 'long' })) {
       for (const { Key, Error: error } of batch) {

@@ -188,7 +188,7 @@ const gcKeyFields: FieldsFor<GcKey> = {
   error: optional('e', text()),
 }
 
-const repoGcFields: FieldsFor<RepoGc> = {
+const repoGcFields: FieldsFor<Omit<RepoGc, 'isForced'>> = {
   peer: optional('p', peerId()),
   peername: optional('pn', text()),
   keys: field('k', array(struct('ugorji', gcKeyFields), { maxLength: 10_000_000 })),

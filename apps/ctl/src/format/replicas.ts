@@ -3,6 +3,7 @@ import {
   type GlobalPinInfo,
   isUnderReplicated,
   type PeerCheck,
+  type PeerDrain,
   type Verdict,
 } from '@cluster/interface'
 import { countOf, humanBytes } from './human.ts'
@@ -28,6 +29,12 @@ function exampleLines({ count, examples }: BlockedPins): readonly string[] {
   )
   return count > lines.length && lines.length > 0 ? [...lines, `    - and ${count - lines.length} more`] : lines
 }
+
+/** The progress of a drain or a removal. */
+export const departureLine = ({ moved, pending, reading }: Pick<PeerDrain, 'moved' | 'pending' | 'reading'>): string =>
+  `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers${reading ? `; ${readingText(reading)}` : ''}`
+
+export const readingText = (pins: number): string => `reading the other replicas of ${countOf(pins, 'pin')}`
 
 export const stuckText = (stuck: BlockedPins | undefined): string =>
   stuck === undefined || stuck.count === 0

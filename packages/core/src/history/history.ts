@@ -75,6 +75,7 @@ export class History implements StateJournal {
   readonly #recent = new Set<string>()
   #onChange = () => {}
   #serial = 0
+  #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void) | undefined
 
   private constructor(deps: HistoryDeps, level: Level, meta: Meta, holds: Holds) {
     this.#deps = deps
@@ -111,6 +112,11 @@ export class History implements StateJournal {
    */
   onChange(listener: () => void): void {
     this.#onChange = listener
+  }
+
+  /** Sets the listener that is called when a CID enters the pinset, or leaves it (without `pin`). */
+  onEntersOrLeaves(listener: (cid: CidText, pin: Pin | undefined) => void): void {
+    this.#onEntersOrLeaves = listener
   }
 
   /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
@@ -169,6 +175,7 @@ export class History implements StateJournal {
   record(write: PinWrite, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
+    if (before === undefined || write.pin === undefined) this.#onEntersOrLeaves?.(cid, write.pin)
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
     // its grace period, which a purge may have ended in the meantime.
     if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return

@@ -288,7 +288,7 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.content.addCar(car, addOptions, options)
   }
 
-  repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
+  repoGc(options?: { isForced?: boolean } & LocalOption): Promise<readonly RepoGc[]> {
     return this.#services.content.collect(options)
   }
 

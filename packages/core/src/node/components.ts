@@ -190,6 +190,7 @@ export class Components {
       ipfsId: () => this.identity.current.ipfsId,
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
+    this.history.onEntersOrLeaves((cid, pin) => this.replicas.lastSeen.changed(cid, pin))
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
   }

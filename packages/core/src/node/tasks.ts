@@ -19,7 +19,7 @@ export interface TasksDeps {
   readonly consensus: Mode
   readonly adminStates: AdminStates
   readonly peerNames: Startable
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports'>
   readonly capacity: Capacity
   readonly monitor: Pick<Monitor, 'onMetric'>
   readonly tracker: Pick<ControlledTracker, 'recoverAll'>
@@ -61,6 +61,7 @@ export class Tasks implements Startable {
     this.#all = [
       deps.peerNames,
       replicas.reporter,
+      replicas.reader,
       this.#push,
       monitoring.relay,
       ...(isLeaderless(deps) ? [monitoring.announcer] : []),

@@ -1,6 +1,7 @@
 import { type AbortOptions, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
 import { allocate } from './allocator/allocate.ts'
+import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
 import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
 
@@ -56,7 +57,7 @@ function allocateBySize(
 
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
 export function allocateNow(
-  { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates }: AllocationDeps,
+  { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, replicas }: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
@@ -85,7 +86,7 @@ export function allocateNow(
       excluded: rejected,
       metrics,
     },
-    allocator,
+    avoidingSharedNodes(allocator, replicas.reports, [...current, ...pin.allocations]),
   )
 }
 

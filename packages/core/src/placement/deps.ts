@@ -32,6 +32,7 @@ export interface AllocationDeps {
   readonly inFlight: InFlight
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'>
   readonly capacity: Capacity
+  readonly replicas: Pick<ReplicaObserver, 'reports'>
   readonly remote: Pick<RemotePeers, 'id'>
   readonly clock: Clock
   readonly logger: Logger

@@ -45,7 +45,7 @@ export async function* drainPeer(
     // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
     // without an error.
     if (departure.movable > 0) await catchUp(deps, options)
-    yield [{ ...progress.of(departure), everywhere }]
+    yield [{ ...progress.of(departure, replicas.departureReads.left(peer)), everywhere }]
     if (!(await isDone(departure))) continue
     departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
     if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
@@ -67,12 +67,16 @@ export class DepartureProgress {
     return this.#allocated
   }
 
-  of(departure: Departure): Omit<PeerDrain, 'everywhere'> {
+  /** `unread` is the number of pins whose remaining replicas the final check has yet to read. */
+  of(departure: Departure, unread = 0): Omit<PeerDrain, 'everywhere'> {
     const { allocated, unplaced, movable, uncovered, stuck } = departure
     this.#allocated = Math.max(this.#allocated, allocated)
+    // A pin that has enough replicas without the peer stays allocated to it only until they have been read.
+    const reading = Math.max(unread, movable - uncovered.count)
     return {
       moved: this.#allocated - unplaced,
-      pending: Math.max(uncovered.count, movable),
+      pending: Math.max(uncovered.count, movable, unread),
+      ...(reading > 0 && { reading }),
       ...shortageOf(departure),
       ...(stuck.count > 0 && { stuck }),
     }

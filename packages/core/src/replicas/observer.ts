@@ -16,13 +16,16 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
+import { DepartureReads } from './departure-reads.ts'
 import { ReplicaGuard } from './guard.ts'
+import { LastSeen } from './last-seen.ts'
+import { type ReaderDeps, ReplicaReader } from './reader.ts'
 import { discountSharedNodes, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
 import { Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
 
-export interface ObserverDeps {
+export interface ObserverDeps extends ReaderDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
   /** Set if there is no leader. `members` are then only the peers that are online. */
@@ -33,9 +36,10 @@ export interface ObserverDeps {
     appliedIndex(): number
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
-  readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
-  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain' | 'progress'>
-  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
+  readonly tracker: ReporterDeps['tracker'] & ReaderDeps['tracker'] & Pick<PinTracker, 'status'>
+  readonly remote: ReaderDeps['remote'] &
+    Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain' | 'progress'>
+  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
   readonly role: () => ReconcilerRole
@@ -57,7 +61,10 @@ export interface SurveyOptions extends AbortOptions {
 /** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/replication.md). */
 export class ReplicaObserver {
   readonly reporter: Reporter
+  readonly reader: ReplicaReader
   readonly guard: ReplicaGuard
+  readonly departureReads: DepartureReads
+  readonly lastSeen: LastSeen
   readonly #deps: ObserverDeps
   readonly #surveyDeps: SurveyDeps
   readonly #collectDeps: CollectDeps
@@ -90,6 +97,7 @@ export class ReplicaObserver {
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
     const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
+    this.reader = new ReplicaReader(deps)
     this.guard = new ReplicaGuard({
       members,
       departing: () => adminStates.peers('drain'),
@@ -100,8 +108,12 @@ export class ReplicaObserver {
         peer === self
           ? isRootPinned(deps.ipfs, cid, to)
           : (await remote.progress(peer, [{ cid, mode: 'direct' }], to))[0]?.status === 'pinned',
+      reader: this.reader,
+      lastReportOf: (peer) => this.reports.get(peer),
       clock,
     })
+    this.departureReads = new DepartureReads(this.guard, clock)
+    this.lastSeen = new LastSeen(clock)
     this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }
     this.#collectDeps = { remote, replicaReport, adminStates, clock }
     log.onChange((changes) => this.#apply(changes))
@@ -230,6 +242,7 @@ export class ReplicaObserver {
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
     this.#latest = reports
+    this.lastSeen.record(reports)
     for (const peer of reports.keys()) {
       if (this.#deps.sync === undefined) this.#everMembers.add(peer)
       else this.#awaitedSince.delete(peer)

@@ -1,4 +1,12 @@
-import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
+import {
+  type CidText,
+  distinctReplicas,
+  isAllocatedTo,
+  type PeerId,
+  type Pin,
+  type PinInfo,
+  TrackerStatus,
+} from '@cluster/interface'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
@@ -105,12 +113,11 @@ export class Report {
  * and sets an error on the others.
  */
 export function discountSharedNodes(reports: readonly Report[]): void {
-  const owners = new Map<PeerId, PeerId>()
-  for (const report of reports) {
-    if (!report.confirms || report.ipfsId === undefined) continue
-    report.sharesWith = owners.get(report.ipfsId)
-    if (report.sharesWith === undefined) owners.set(report.ipfsId, report.peer)
-    else report.error = `it uses the same IPFS node as ${report.sharesWith}`
+  const confirming = reports.filter(({ confirms }) => confirms)
+  const owners = new Set(distinctReplicas(confirming, ({ ipfsId }) => ipfsId))
+  for (const report of confirming.filter((each) => !owners.has(each))) {
+    report.sharesWith = confirming.find(({ ipfsId }) => ipfsId === report.ipfsId)?.peer
+    report.error = `it uses the same IPFS node as ${report.sharesWith}`
   }
 }
 

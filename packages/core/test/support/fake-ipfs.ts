@@ -4,6 +4,7 @@ import {
   type CidText,
   ClusterError,
   type GcKey,
+  type GcOptions,
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
@@ -21,6 +22,9 @@ import {
 export class FakeIpfs implements IpfsConnector {
   pinsHoldUpGc = true
   keepsPins = false
+  canKeepBlocks = true
+  /** The blocks that the last garbage collection was told to keep. */
+  kept: readonly CidText[] = []
   readonly pinned = new Map<CidText, IpfsPinStatus>()
   readonly blocks = new Map<CidText, Uint8Array>()
   /** The start and end of every call that changes pins, in order. */
@@ -184,7 +188,8 @@ export class FakeIpfs implements IpfsConnector {
     return this.repo
   }
 
-  async *repoGc({ signal }: AbortOptions = {}): AsyncIterable<GcKey> {
+  async *repoGc({ signal, keep = [] }: GcOptions = {}): AsyncIterable<GcKey> {
+    this.kept = keep
     this.journal.push('gc')
     await this.#answer(signal)
     yield* this.garbage

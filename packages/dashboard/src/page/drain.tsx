@@ -149,9 +149,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
       <Blocked pins={progress?.stuck} title={t.stuck} />
-      {phase === 'idle' && !isUnreachable && !isRemoved && (
-        <Force text={t.force} isForced={isForced} onChange={setForced} />
-      )}
+      {phase === 'idle' && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}

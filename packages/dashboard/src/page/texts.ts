@@ -330,7 +330,7 @@ export const texts = {
     removeText:
       'The pins of this peer are first replicated to other peers. The peer is then removed, even if you close this dialog. Until then, you can cancel the removal on the page of the peer.',
     removeUnreachable:
-      'This peer is unreachable and will be removed immediately. The other peers restore its pins from the remaining replicas.',
+      'This peer is unreachable. The other peers restore its pins from the remaining replicas. If it may have a last replica, the removal must be forced.',
     force: 'Force: remove without waiting for new replicas, even if too few peers remain for its pins',
     moved: (n: number) => `${count(n, 'pin was', 'pins were')} reallocated to other peers.`,
     pending: (n: number) =>

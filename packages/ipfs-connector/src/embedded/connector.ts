@@ -7,6 +7,7 @@ import {
   ClusterError,
   formatGoDuration,
   type GcKey,
+  type GcOptions,
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
@@ -65,6 +66,7 @@ interface Running {
 /** An in-process IPFS node. It stores blocks and pins in a directory and exchanges blocks with the other peers. */
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
+  readonly canKeepBlocks = true
   readonly isEmbedded = true
   readonly listsAtOnce = true
   readonly keepsPins: boolean
@@ -246,11 +248,14 @@ export class EmbeddedConnector implements IpfsConnector {
     }
   }
 
-  async *repoGc(options: AbortOptions = {}): AsyncGenerator<GcKey> {
+  async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
     const { gc } = this.#running
     if (gc.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
     this.#changed()
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
+    using kept = gc.begin()
+    // No collection is running, so there is nothing to wait for, and waiting would let a second one start.
+    for (const cid of options.keep ?? []) void kept.hold(keyOf(parseCid(cid)))
     for await (const key of gc.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
   }
 

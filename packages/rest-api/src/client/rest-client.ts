@@ -184,7 +184,8 @@ export interface RestClient
   unpinPath(path: string, options?: CallOptions): Promise<Pin>
   /** Lists the directory at an IPFS path. For a file, yields just that file. Go peers respond with 404. */
   folder(path: string, options?: CallOptions): AsyncIterable<ContentEntry>
-  repoGc(options?: LocalOptions): Promise<readonly RepoGc[]>
+  /** `isForced` also deletes the blocks of pins without a confirmed replica. A peer's result says whether it did. */
+  repoGc(options?: { readonly isForced?: boolean } & LocalOptions): Promise<readonly RepoGc[]>
   graph(options?: CallOptions): Promise<ConnectGraph>
   alerts(options?: CallOptions): Promise<readonly Alert[]>
   bandwidth(options?: CallOptions): Promise<ReadonlyMap<string, Bandwidth>>
@@ -384,7 +385,14 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     unpin: (hash, o) => exchange.one('unpin', { ...o, params: { hash } }),
     unpinPath: (path, o) => exchange.one('unpinPath', { ...o, params: pathParams(path) }),
     folder: (path, o) => exchange.stream('folder', contentEntry, { ...o, params: pathParams(path) }),
-    repoGc: (o = {}) => exchange.one('repoGc', { ...signalOf(o), query: localQuery(o) }),
+    repoGc: (o = {}) =>
+      exchange.one('repoGc', {
+        ...signalOf(o),
+        query: queryText([
+          ['local', o.local || undefined],
+          ['force', o.isForced || undefined],
+        ]),
+      }),
     graph: (o) => exchange.one('graph', o),
     alerts: (o) => exchange.one('alerts', o),
     bandwidth: (o) => exchange.one('bandwidth', o),

@@ -6,8 +6,9 @@ import { blockedPins } from './replica-json.ts'
 
 export const peerDrain: Codec<PeerDrain> = {
   name: 'PeerDrain',
-  encode: ({ moved, pending, short, why, everywhere, stuck }) =>
+  encode: ({ moved, pending, short, why, everywhere, stuck, reading }) =>
     `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}` +
+    optionalField('reading', reading, String) +
     `${optionalField('stuck', stuck, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -17,6 +18,7 @@ export const peerDrain: Codec<PeerDrain> = {
       short: asNumber(o.short),
       why: asString(o.why),
       everywhere: asNumber(o.everywhere),
+      ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
     }
   },

@@ -15,6 +15,7 @@ export const FORCE = boolean(
   'force',
   'proceed even if too few peers would remain for some pins. With this option, a peer is also removed without waiting until other peers hold its pins',
 )
+export const FORCE_GC = boolean('force', 'also delete the blocks of pins that have no confirmed replica')
 export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
 export const WHOLE = boolean('whole', 'deprecated: use full')
 export const FOR = string('for', 'duration, such as 1h30m; the default is 2h')

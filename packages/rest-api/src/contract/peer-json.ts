@@ -83,6 +83,7 @@ const encodeGcKey = ({ key, error }: GcKey): string =>
 
 const encodeRepoGc = (gc: RepoGc): string =>
   `{"peer":"${gc.peer}","peername":${jsonString(gc.peername)},"keys":${jsonList(gc.keys, encodeGcKey)}` +
+  optionalField('forced', gc.isForced, String) +
   `${gc.more === 0 ? '' : `,"more":${gc.more}`}${gc.error === '' ? '' : `,"error":${jsonString(gc.error)}`}}`
 
 const decodeGcKey = (json: unknown): GcKey => {
@@ -98,6 +99,7 @@ const decodeRepoGc = (json: unknown): RepoGc => {
     keys: asList(o.keys).map(decodeGcKey),
     more: asNumber(o.more),
     error: asString(o.error),
+    ...(o.forced === true && { isForced: true }),
   }
 }
 
@@ -232,9 +234,10 @@ export const peerStatus: Codec<PeerStatus> = {
 
 export const peerRemoval: Codec<PeerRemoval> = {
   name: 'PeerRemoval',
-  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember }) =>
+  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember, reading }) =>
     `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}` +
     optionalField('stuck', stuck, blockedPins.encode) +
+    optionalField('reading', reading, String) +
     optionalField('waiting_for', waitingFor, jsonString) +
     optionalField('was_member', wasMember, String) +
     `${optionalField('last_replicas', lastReplicas, blockedPins.encode)}}`,
@@ -246,6 +249,7 @@ export const peerRemoval: Codec<PeerRemoval> = {
       pending: asNumber(o.pending),
       short: asNumber(o.short),
       why: asString(o.why),
+      ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...(o.waiting_for !== undefined && { waitingFor: asString(o.waiting_for) }),
       ...(o.was_member !== undefined && { wasMember: asBoolean(o.was_member) }),

@@ -10,7 +10,7 @@ import {
   type Verdict,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asBoolean, asList, asNumber, asObject, asString, asStrings } from './json-values.ts'
+import { asBoolean, asList, asNumber, asObject, asString, asStrings, optionalField } from './json-values.ts'
 
 export const replicaCount: Codec<ReplicaCount> = {
   name: 'ReplicaCount',
@@ -56,9 +56,15 @@ const decodeVerdict = (json: unknown): Verdict => {
 /** Whether a peer can be stopped, and whether its disk can be wiped. */
 export const peerCheck: Codec<PeerCheck> = {
   name: 'PeerCheck',
-  encode: ({ peer, stop, wipe }) => `{"peer":"${peer}","stop":${encodeVerdict(stop)},"wipe":${encodeVerdict(wipe)}}`,
+  encode: ({ peer, stop, wipe, reading }) =>
+    `{"peer":"${peer}","stop":${encodeVerdict(stop)},"wipe":${encodeVerdict(wipe)}${optionalField('reading', reading, String)}}`,
   decode: (json) => {
     const o = asObject(json)
-    return { peer: asString(o.peer), stop: decodeVerdict(o.stop), wipe: decodeVerdict(o.wipe) }
+    return {
+      peer: asString(o.peer),
+      stop: decodeVerdict(o.stop),
+      wipe: decodeVerdict(o.wipe),
+      ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
+    }
   },
 }

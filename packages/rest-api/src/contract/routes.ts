@@ -31,6 +31,7 @@ import {
   EXPIRES_BEFORE,
   FOR,
   FORCE,
+  FORCE_GC,
   FULL,
   HISTORY_CID,
   INVITE_ADDRESSES,
@@ -181,7 +182,9 @@ export const ROUTES = {
     one(storedPin),
     options,
   ),
-  repoGc: route('POST /ipfs/gc', 'admin', 'Run garbage collection on the IPFS nodes.', one(globalRepoGc), local),
+  repoGc: route('POST /ipfs/gc', 'admin', 'Run garbage collection on the IPFS nodes.', one(globalRepoGc), {
+    query: [LOCAL, FORCE_GC],
+  }),
   graph: route('GET /health/graph', 'admin', 'Get the graph of connections between peers.', one(connectGraph)),
   alerts: route(
     'GET /health/alerts',

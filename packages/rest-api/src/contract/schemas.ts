@@ -177,6 +177,7 @@ const RepoGC = z.strictObject({
   more: count
     .optional()
     .meta({ description: 'number of removed blocks omitted from `keys`, which is capped at 50,000' }),
+  forced: z.literal(true).optional().meta({ description: 'the peer has applied `force`' }),
   error: z.string().optional(),
 })
 
@@ -375,6 +376,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
       description:
         'whether the disk of the peer is safe to wipe: the peer is safe to stop, and other peers hold the minimum number of replicas of each of its pins',
     }),
+    reading: count.optional().meta({ description: 'pins whose replicas on other peers have yet to be read' }),
   }),
   Overview: z.strictObject({
     pins: count.meta({ description: 'number of pins in the pinset' }),
@@ -403,6 +405,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     }),
     why: z.string(),
     stuck,
+    reading: count.optional().meta({ description: 'pins whose replicas on other peers have yet to be read' }),
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
     was_member: z.boolean().optional().meta({ description: 'false if the peer was not a member; absent otherwise' }),
     last_replicas: BlockedPins.optional().meta({
@@ -412,6 +415,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   }),
   LogLevels: z.strictObject({ levels: z.string() }),
   PeerDrain: z.strictObject({
+    reading: count.optional().meta({ description: 'pins whose replicas on other peers have yet to be read' }),
     moved: count.meta({ description: 'pins reallocated to other peers' }),
     pending: count.meta({
       description:

@@ -18,6 +18,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   MEMBERSHIP_CHANGE_PENDING: 409,
   LAST_PEER: 500,
   PEER_NEEDED: 409,
+  LAST_REPLICA: 409,
   QUORUM_NEEDED: 409,
   CANCELLED: 409,
   STARTING: 503,

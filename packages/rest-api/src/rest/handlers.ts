@@ -19,7 +19,7 @@ import {
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
-import { FORCE, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
+import { FORCE, FORCE_GC, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Credentials } from '../http/authentication.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
@@ -232,7 +232,12 @@ export const createHandlers = (
       optionsOf(request)
       return api.unpinPath(pathOf(request), request.write)
     },
-    repoGc: (request) => api.repoGc({ ...isLocal(request), signal: request.signal }),
+    repoGc: (request) =>
+      api.repoGc({
+        ...isLocal(request),
+        ...(parseBoolean(request.query, FORCE_GC) && { isForced: true }),
+        signal: request.signal,
+      }),
     graph: ({ signal }) => api.connectGraph({ signal }),
     alerts: () => api.alerts(),
     bandwidth: () => api.bandwidth(),

@@ -4,7 +4,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
-import { stuckText } from '../../format/replicas.ts'
+import { departureLine, stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -45,8 +45,7 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerDrain> = {
-  line: ({ moved, pending }) =>
-    `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`,
+  line: departureLine,
   notices: ({ stuck }) => [stuckText(stuck)],
   isFinal: ({ pending }) => pending === 0,
 }

@@ -146,7 +146,7 @@ function obstaclesOf(
   ].filter((why) => why !== undefined)
 }
 
-function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
+export function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
   const state = observed.replicas.get(peer)
   return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(observed, peer) : mayHold(state)
 }
