@@ -1,5 +1,13 @@
-import { formatGoDuration, type MoveCount, type MoveProgress, type Moves, type Rebalance } from '@cluster/interface'
+import {
+  formatGoDuration,
+  type MoveCount,
+  type MoveProgress,
+  type Moves,
+  type PeerDrain,
+  type Rebalance,
+} from '@cluster/interface'
 import { countOf, humanBytes } from './human.ts'
+import { readingText } from './replicas.ts'
 
 const bytesText = (bytes: number): string => humanBytes(BigInt(Math.round(bytes)))
 const countText = ({ pins, bytes }: MoveCount): string => `${countOf(pins, 'pin')} (${bytesText(bytes)})`
@@ -19,18 +27,15 @@ export const progressText = (progress: MoveProgress | undefined): string =>
   progress === undefined ? '' : ` (${progressParts(progress).join(', ')})`
 
 /** The progress line of a drain or a removal. It must fit into 80 columns. */
-export const departureLine = ({
+export function departureLine({
   moved,
   pending,
+  reading,
   progress,
-}: {
-  moved: number
-  pending: number
-  progress?: MoveProgress
-}) =>
-  progress === undefined
-    ? `${countOf(moved, 'pin')} reallocated, ${pending} still waiting for replicas on other peers`
-    : `${countOf(moved, 'pin')} reallocated, ${pending} still waiting${progressText(progress)}`
+}: Pick<PeerDrain, 'moved' | 'pending' | 'reading' | 'progress'>): string {
+  const waiting = progress === undefined ? ' for replicas on other peers' : progressText(progress)
+  return `${countOf(moved, 'pin')} reallocated, ${pending} still waiting${waiting}${reading ? `; ${readingText(reading)}` : ''}`
+}
 
 export const ignoredText = ({ ignoredBy }: Moves): string =>
   ignoredBy.length === 0

@@ -29,6 +29,9 @@ function exampleLines({ count, examples }: BlockedPins): readonly string[] {
   return count > lines.length && lines.length > 0 ? [...lines, `    - and ${count - lines.length} more`] : lines
 }
 
+/** The progress of a drain or a removal. */
+export const readingText = (pins: number): string => `reading the other replicas of ${countOf(pins, 'pin')}`
+
 export const stuckText = (stuck: BlockedPins | undefined): string =>
   stuck === undefined || stuck.count === 0
     ? ''

@@ -201,6 +201,7 @@ export class Components {
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
     this.connectivity = new Connectivity(this)
+    this.history.onEntersOrLeaves((cid, pin) => this.replicas.lastSeen.changed(cid, pin))
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
     this.scrubber = new Scrubber({ ...this, store: adapters.scrub })

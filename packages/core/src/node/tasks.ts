@@ -21,7 +21,7 @@ export interface TasksDeps {
   readonly adminStates: AdminStates
   readonly peerNames: Startable
   readonly scrubber: Startable
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports' | 'onUnreachable'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports' | 'onUnreachable'>
   readonly connectivity: Pick<Connectivity, 'reportOf'>
   readonly capacity: Capacity
   readonly monitor: Pick<Monitor, 'onMetric'>
@@ -64,6 +64,7 @@ export class Tasks implements Startable {
     this.#all = [
       deps.peerNames,
       replicas.reporter,
+      replicas.reader,
       this.#push,
       monitoring.relay,
       ...(isLeaderless(deps) ? [monitoring.announcer] : []),

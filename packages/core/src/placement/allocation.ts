@@ -2,6 +2,7 @@ import { type AbortOptions, isClusterError, type PeerId, type Pin, pinOf } from 
 import { formatBytes } from '../capacity/space.ts'
 import { domainsOf, PLACEMENT_KEY } from '../replicas/domains.ts'
 import { allocate } from './allocator/allocate.ts'
+import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
 import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
 
@@ -63,7 +64,7 @@ export function allocateNow(
   excluded: Excluded = new Map(),
   holders?: readonly PeerId[],
 ): readonly PeerId[] {
-  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity } = deps
+  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
   const members = peerSet.storagePeers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
   // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
@@ -91,7 +92,7 @@ export function allocateNow(
       excluded: rejected,
       metrics,
     },
-    allocator,
+    avoidingSharedNodes(allocator, replicas.reports, [...current, ...pin.allocations]),
   )
 }
 

@@ -33,6 +33,7 @@ export interface AllocationDeps {
   readonly inFlight: InFlight
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'> & { absent(): readonly PeerId[] }
   readonly capacity: Capacity
+  readonly replicas: Pick<ReplicaObserver, 'reports'>
   readonly remote: Pick<RemotePeers, 'id'>
   readonly clock: Clock
   readonly logger: Logger

@@ -13,7 +13,6 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import type { ObservedPin } from '../replicas/observed.ts'
 import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
@@ -22,7 +21,6 @@ import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { evictLostPeers } from './recover.ts'
-import { isRejectedEverywhere } from './rejected.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 
 /** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
@@ -60,11 +58,6 @@ export class Placement {
   /** Counts a pin against these peers until their metrics reflect it. */
   reserve(peers: readonly PeerId[], size?: number): void {
     this.#deps.inFlight.add(peers, size)
-  }
-
-  /** Whether no member's IPFS node accepts the content of a pin. */
-  isRejectedEverywhere(observed: ObservedPin, options: AbortOptions): Promise<boolean> {
-    return isRejectedEverywhere(this.#deps, observed, options)
   }
 
   /** Replaces the unreachable peers of one pin, without a grace period. */

@@ -8,7 +8,6 @@ import {
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
-  isErrorCode,
   type PeerId,
   type Pin,
   type PinCallOptions,
@@ -36,7 +35,6 @@ export interface IpfsEnvironment extends Environment {
   blockOf(cid: CidText): Block
 }
 
-const READ_ONLY = (isErrorCode('IPFS_READ_ONLY') ? 'IPFS_READ_ONLY' : 'IPFS_FAILED') as 'IPFS_FAILED'
 const REQUEST_MS = 3
 const SEARCH_MS = 3_000
 const PIN_TIMEOUT_MS = 120_000
@@ -264,7 +262,7 @@ export class Connector implements IpfsConnector {
     if (!this.#node.isReadOnly) return
     this.#world.count('readOnlyErrors')
     const why = 'open /ipfs/blocks: read-only file system'
-    throw new ClusterError(READ_ONLY, { why })
+    throw new ClusterError('IPFS_READ_ONLY', { why })
   }
 
   #setPin(cid: CidText): void {

@@ -7,8 +7,9 @@ import { blockedPins } from './replica-json.ts'
 
 export const peerDrain: Codec<PeerDrain> = {
   name: 'PeerDrain',
-  encode: ({ moved, pending, short, why, everywhere, stuck, progress }) =>
+  encode: ({ moved, pending, short, why, everywhere, stuck, reading, progress }) =>
     `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}` +
+    optionalField('reading', reading, String) +
     `${optionalField('stuck', stuck, blockedPins.encode)}${progressField.encode(progress)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -18,6 +19,7 @@ export const peerDrain: Codec<PeerDrain> = {
       short: asNumber(o.short),
       why: asString(o.why),
       everywhere: asNumber(o.everywhere),
+      ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...progressField.decode(o),
     }

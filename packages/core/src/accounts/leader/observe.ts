@@ -1,7 +1,8 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type AbortOptions, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
+import { type AbortOptions, distinctReplicas, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
+import { decodePing } from '../../peers/index.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
@@ -33,6 +34,8 @@ interface Watched extends Pending {
   /** Including those that are down. */
   readonly allocated: readonly PeerId[]
   readonly answers: Map<PeerId, Progress>
+  /** The IPFS node of each member that is up. */
+  readonly nodes: ReadonlyMap<PeerId, PeerId | undefined>
 }
 
 /** Asks the allocated peers about requests, and returns the reports for those whose status or size has changed. */
@@ -46,6 +49,7 @@ export async function observe(
   const isUp = (peer: PeerId) =>
     peer === self || deps.isConnected(peer) || monitor.latest('ping').some((ping) => ping.peer === peer)
   const live = peerSet.storagePeers().filter(isUp)
+  const nodes = new Map(live.map((peer) => [peer, decodePing(monitor.latestOf('ping', peer)?.value).ipfsId]))
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
   for (const { request, confirmations } of pending) {
@@ -55,7 +59,7 @@ export async function observe(
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, confirmations, pin, checksQuota, allocated, answers: new Map() },
+      { request, confirmations, pin, checksQuota, allocated, answers: new Map(), nodes },
       live.filter((peer) => allocated.includes(peer)),
     ])
   }
@@ -157,10 +161,15 @@ const holdersOf = ({ answers }: Watched): PeerId[] =>
   [...answers].flatMap(([peer, { status }]) => (status === 'pinned' ? peer : [])).sort()
 
 /** A request for all peers needs those that are up. */
-const neededOf = ({ request: { replicationFactorMin: min }, answers }: Watched): number =>
-  min < 0 ? Math.max(1, answers.size) : min
+const neededOf = (watched: Watched): number => {
+  const min = watched.request.replicationFactorMin
+  return min < 0 ? Math.max(1, replicasOn(watched, watched.answers.keys())) : min
+}
 
-const isReplicated = (watched: Watched): boolean => holdersOf(watched).length >= neededOf(watched)
+const replicasOn = ({ nodes }: Watched, peers: Iterable<PeerId>): number =>
+  distinctReplicas(peers, (peer) => nodes.get(peer)).length
+
+const isReplicated = (watched: Watched): boolean => replicasOn(watched, holdersOf(watched)) >= neededOf(watched)
 
 /**
  * Content that the cluster cannot decode has no known size, and would block garbage collection on embedded nodes. All

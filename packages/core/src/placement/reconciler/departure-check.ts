@@ -1,10 +1,11 @@
-import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
+import { type AbortOptions, type CidText, ClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { catchUp } from '../../common/consensus.ts'
-import { isCovered } from '../../replicas/guard.ts'
+import type { RoundOptions } from '../../replicas/departure-reads.ts'
+import { type ConfirmOptions, isCovered } from '../../replicas/guard.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import type { Departure, DepartureOptions } from './departure.ts'
+import { type Departure, type DepartureOptions, isOnDisk } from './departure.ts'
 
 /**
  * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
@@ -23,8 +24,20 @@ export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Pro
 }
 
 /**
- * Rechecks the pins that had too few replicas on other peers (`uncovered`). Returns whether all of them have enough
- * replicas now, or within a few seconds.
+ * Continues to read the replicas that would remain of a departing peer's pins. Pins with too few listed replicas are
+ * skipped: `assessDeparture` counts those.
+ */
+export async function readRemaining({ replicas }: MoveDeps, survey: Survey, options: RoundOptions) {
+  async function* covered() {
+    for await (const chunk of survey.all())
+      yield chunk.filter((each) => isOnDisk(each, options.without) && isCovered(replicas.guard.observed(each, options)))
+  }
+  return replicas.departureReads.round(covered(), options)
+}
+
+/**
+ * Whether the cluster can do without the peer's replicas. The pins that had too few on other peers (`uncovered`) must
+ * have enough now, or within a few seconds, and the remaining replicas of all its pins must have been read.
  */
 export async function settles(
   deps: MoveDeps,
@@ -32,13 +45,36 @@ export async function settles(
   { uncovered, waiting, stuck }: Departure,
   options: DepartureOptions,
 ): Promise<boolean> {
-  const { state, replicas, clock } = deps
-  if (uncovered.count > waiting.length || stuck.count > 0) return false
+  const how = { ...options, without: peer }
+  if (uncovered.count > waiting.length || stuck.count > 0 || !(await becomeCovered(deps, waiting, how))) return false
+  using survey = await deps.replicas.survey(options)
+  const { left, failed } = await readRemaining(deps, survey, how)
+  return left + failed === 0
+}
+
+/** Throws LAST_REPLICA if the peer may have one. New pins get a few seconds to reach another peer. */
+export async function assertNoLastReplica(
+  deps: MoveDeps,
+  peer: PeerId,
+  { lastReplicas: { count, examples }, uncovered, waiting }: Departure,
+  options: AbortOptions,
+): Promise<void> {
+  const cids = examples.map(({ cid }) => cid)
+  const suspects = count === cids.length ? cids : uncovered.count === waiting.length ? waiting : undefined
+  if (suspects === undefined || !(await becomeCovered(deps, suspects, { ...options, without: peer, needsOne: true })))
+    throw new ClusterError('LAST_REPLICA', { peer, pins: count, cids })
+}
+
+async function becomeCovered(
+  { state, replicas, clock }: MoveDeps,
+  cids: readonly CidText[],
+  options: ConfirmOptions,
+): Promise<boolean> {
   const isOpen = async (pin: Pin | undefined) =>
-    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))
+    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, options))
   // Check one pin at a time: the first pin that still lacks replicas after the last round makes the result false.
   let rounds = SETTLE_ROUNDS
-  for (const cid of waiting) {
+  for (const cid of cids) {
     while (await isOpen(await state.get(cid))) {
       if (rounds-- === 0) return false
       await pause(clock, SETTLE_MS, options.signal)
