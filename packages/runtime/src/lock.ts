@@ -53,7 +53,8 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
       throw new Error(why)
     }
     const before = inodeOf(path)
-    database.exec('PRAGMA journal_mode = OFF; BEGIN EXCLUSIVE')
+    // A journal file could not be written on a full disk. SQLite ignores the mode OFF in Node's defensive mode.
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
     if (before !== undefined && before === inodeOf(path)) return database
     database.close()
     return undefined
