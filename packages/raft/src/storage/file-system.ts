@@ -1,5 +1,5 @@
 import * as fs from 'node:fs'
-import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, statfs, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
 export interface OpenFile {
@@ -29,6 +29,8 @@ export interface FileSystem {
   remove(path: string): Promise<void>
   /** Fsyncs the directory, making created, renamed and removed entries durable. */
   syncFolder(path: string): Promise<void>
+  /** The free bytes on the disk of a directory. */
+  freeBytes?(path: string): Promise<number>
 }
 
 /**
@@ -97,6 +99,7 @@ export const nodeFileSystem: FileSystem = {
   makeFolder: async (path) => void (await mkdir(path, { recursive: true })),
   rename,
   remove: unlink,
+  freeBytes: (path) => statfs(path).then(({ bavail, bsize }) => bavail * bsize),
   syncFolder: async (path) => {
     const folder = await open(path, 'r')
     try {

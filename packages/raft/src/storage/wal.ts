@@ -273,7 +273,17 @@ export class Wal {
   /** Preallocates the next segment in the background, so that no write has to wait for it. */
   #prepareSpare(): void {
     const { sequence, version } = this.#writable()
-    this.#spare = this.#makeSpare(sequence + 1, version, this.#options.segmentBytes).catch((err: unknown) => {
+    const { fs, folder, segmentBytes } = this.#options
+    const make = async () => {
+      // A whole segment could take the last free space, and so make the writes of other stores fail.
+      const isTight = fs.freeBytes !== undefined && (await fs.freeBytes(folder)) < 4 * segmentBytes
+      return this.#makeSpare(
+        sequence + 1,
+        version,
+        isTight ? Math.min(segmentBytes, AWAITED_SEGMENT_BYTES_MAX) : segmentBytes,
+      )
+    }
+    this.#spare = make().catch((err: unknown) => {
       this.#options.logger.warn('cannot preallocate the next log segment', { err })
       return undefined
     })

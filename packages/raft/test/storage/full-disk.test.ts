@@ -1,6 +1,10 @@
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { MemoryLogger } from '@cluster/testkit'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { FileStorage } from '../../src/storage/file-storage.ts'
+import { nodeFileSystem } from '../../src/storage/file-system.ts'
 import { command, snapshotMeta } from '../../src/testing/entries.ts'
 import { SimulatedDisk } from './simulated-disk.ts'
 
@@ -56,4 +60,16 @@ test('a segment that cannot be preallocated is removed, and the log stays writab
   expect(await disk.list('/raft/wal')).toContain('000000000002.wal')
   await storage.close()
   expect(disk.openFiles).toBe(0)
+})
+
+test('a nearly full disk gets a small segment', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'wal-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const fs = { ...nodeFileSystem, freeBytes: async () => 20_000_000 }
+  const storage = new FileStorage({ folder, nodeId: 'a', fs, logger: new MemoryLogger() })
+  await storage.open()
+  await storage.write({ truncateFrom: undefined, entries: [command(1, 1, 'x'.repeat(600_000))], hardState: undefined })
+  await storage.close()
+  const files = await Promise.all((await readdir(join(folder, 'wal'))).map((name) => stat(join(folder, 'wal', name))))
+  expect(files.map(({ size }) => size)).toEqual([1 << 20, 1 << 20])
 })
