@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path'
 import { addressTypoHint, goDuration } from '@cluster/interface'
 import * as z from 'zod'
 import { endpointOf } from './endpoint.ts'
@@ -51,6 +52,16 @@ export const ipfsHttpConfig = z.strictObject({
     .default(false)
     .describe(
       'If `true`, pins stay in IPFS after they are removed from the pinset. They are unpinned once this setting is `false` again.',
+    ),
+  blocks_disk: z
+    .string()
+    .refine((text) => text === 'none' || isAbsolute(text), {
+      error: ({ input }) => `${JSON.stringify(input)} is neither an absolute path nor "none"`,
+    })
+    .optional()
+    .describe(
+      "Any directory on the disk that holds Kubo's blocks, as this peer sees it, or `none` to go by `StorageMax` alone. " +
+        "Set it if the blocks are on another disk than Kubo's repository, and this peer cannot read that repository.",
     ),
   authorization: z
     .string()

@@ -1,3 +1,4 @@
+import { statfs } from 'node:fs/promises'
 import { type BlockDisk, configValue, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
@@ -7,6 +8,7 @@ import {
   type Clock,
   ClusterError,
   type ConnectOptions,
+  errorText,
   type GcKey,
   type IpfsConnector,
   type IpfsId,
@@ -28,6 +30,7 @@ import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
+import { type BlockLocation, locateBlocks } from './block-location.ts'
 import { blockPut, holdBlock } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
@@ -48,6 +51,8 @@ const MAX_ORIGINS = 10
 const LOCAL_TIMEOUT_MS = 2_000
 /** Maximum concurrent dials. A cluster can have dozens of peers with several addresses each. */
 const PARALLEL_DIALS = 8
+/** Kubo may be restarted with another datastore. */
+const LOCATION_TTL_MS = 60_000
 
 const identity = z.object({ ID: z.string(), Addresses: z.array(z.string()).nullish() })
 const UINT64_MAX = 2n ** 64n - 1n
@@ -57,7 +62,10 @@ const bytes = z.number().transform((count) => {
   return exact < UINT64_MAX ? exact : UINT64_MAX
 })
 const stat = z.object({ RepoSize: bytes, StorageMax: bytes })
-const system = z.object({ diskinfo: z.object({ free_space: z.number(), total_space: z.number() }) })
+const system = z.object({
+  diskinfo: z.object({ free_space: z.number(), total_space: z.number() }),
+  environment: z.object({ IPFS_PATH: z.string().optional() }).optional(),
+})
 const peerList = z.object({ Peers: z.array(z.object({ Peer: z.string() })).nullish() })
 const peeringList = z.object({ Peers: z.array(z.object({ ID: z.string() })).nullish() })
 const resolved = z.object({ Path: z.string() })
@@ -75,6 +83,20 @@ export interface KuboConnectorOptions {
   onManyChanges?: () => void
 }
 
+/** `API.Authorizations` can forbid single commands. */
+function unlessRefused(err: unknown): undefined {
+  if (!isClusterError(err, 'IPFS_FAILED')) throw err
+}
+
+async function freeBytesIn(folder: string): Promise<bigint | undefined> {
+  const { blocks, bavail, bsize } = await statfs(folder, { bigint: true }).catch((cause: unknown) => {
+    const why = `cannot measure the disk of Kubo's blocks: ${errorText(cause)}. Check ipfs_connector.ipfshttp.blocks_disk`
+    throw new ClusterError('IPFS_FAILED', { why }, { cause })
+  })
+  // Some FUSE file systems report no sizes.
+  return blocks === 0n ? undefined : bavail * bsize
+}
+
 /** Connects to a Kubo daemon through its HTTP RPC API. */
 export class KuboConnector implements IpfsConnector {
   /** In Kubo, pinning and garbage collection share a lock. */
@@ -87,6 +109,7 @@ export class KuboConnector implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #onManyChanges: () => void
   #changes = 0
+  #location: { readonly where: BlockLocation; readonly until: number } | undefined
   readonly #release: Release
   readonly #disk: BlockDisk
   /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
@@ -295,17 +318,22 @@ export class KuboConnector implements IpfsConnector {
     return { repoSize: RepoSize, storageMax: StorageMax }
   }
 
-  /** Returns the free space on the repository's disk, or undefined if Kubo does not report it. */
+  /** Returns the free space on the disk that holds the blocks, if it is known (docs/capacity.md#kubos-disk). */
   async freeBytes(options: AbortOptions = {}): Promise<bigint | undefined> {
-    try {
-      const { diskinfo } = await this.#json('diag/sys', system, options)
-      // `free_space` includes space reserved for root. In Kubo 0.43, `total_space` is the space available to other
-      // users.
-      return BigInt(Math.min(diskinfo.free_space, diskinfo.total_space))
-    } catch (err) {
-      if (isClusterError(err, 'IPFS_FAILED')) return undefined
-      throw err
+    const { blocks_disk } = this.#config
+    if (blocks_disk !== undefined) return blocks_disk === 'none' ? undefined : freeBytesIn(blocks_disk)
+    const reported = await this.#json('diag/sys', system, options).catch(unlessRefused)
+    if (reported === undefined) return undefined
+    if (this.#location === undefined || this.#clock.monotonic() >= this.#location.until) {
+      const config = await this.#json('config/show', z.unknown(), options).catch(unlessRefused)
+      const where = await locateBlocks(config, reported.environment?.IPFS_PATH ?? '')
+      this.#location = { where, until: this.#clock.monotonic() + LOCATION_TTL_MS }
     }
+    const { where } = this.#location
+    if (where === 'unknown') return undefined
+    if (where !== 'repository') return freeBytesIn(where.folder)
+    // `free_space` includes space reserved for root. In Kubo 0.43, `total_space` is the space available to other users.
+    return BigInt(Math.min(reported.diskinfo.free_space, reported.diskinfo.total_space))
   }
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<GcKey> {

@@ -479,6 +479,13 @@ it('reports the disk space available to non-root users, if Kubo provides it', as
   await expect(kubo.freeBytes()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
 })
 
+it('measures the disk that blocks_disk names, or none', async () => {
+  const freeWith = async (blocks_disk: string) => (await open({ blocks_disk })).kubo.freeBytes()
+  expect(await freeWith(tmpdir())).toBeGreaterThan(0n)
+  expect(await freeWith('none')).toBeUndefined()
+  await expect(freeWith('/no/such/disk')).rejects.toThrow('ipfs_connector.ipfshttp.blocks_disk')
+})
+
 it('connects over a unix socket', async () => {
   const { fake, kubo } = await open({}, { socketPath: join(tmpdir(), `fake-kubo-${process.pid}.sock`) })
   expect(fake.api.startsWith('/unix/')).toBe(true)

@@ -1,0 +1,59 @@
+import { readdir, readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { isAbsolute, join, posix, resolve } from 'node:path'
+import * as z from 'zod'
+
+/** The datastores that keep their data in a directory. Others, such as `s3ds`, have no disk to measure. */
+const ON_DISK: ReadonlySet<unknown> = new Set(['flatfs', 'levelds', 'badgerds', 'pebbleds'])
+const DEFAULT_SPEC = { type: 'flatfs', path: 'blocks' }
+const DEPTH_MAX = 16
+
+const datastore = z.looseObject({
+  type: z.string().optional(),
+  path: z.string().optional(),
+  child: z.unknown().optional(),
+  mounts: z.array(z.looseObject({ mountpoint: z.string() })).optional(),
+})
+const kuboConfig = z.object({
+  Identity: z.object({ PeerID: z.string() }).optional(),
+  Datastore: z.object({ Spec: z.unknown().optional() }).optional(),
+})
+
+/**
+ * Where the free space for Kubo's blocks can be measured: in a directory of this machine, on the disk that Kubo reports
+ * for its repository, or nowhere.
+ */
+export type BlockLocation = { readonly folder: string } | 'repository' | 'unknown'
+
+/** Returns the directory that a `Datastore.Spec` keeps blocks in, or undefined if it does not keep them in one. */
+export function blocksPathOf(spec: unknown, depth = 0): string | undefined {
+  const { type, path, child, mounts } = datastore.safeParse(spec).data ?? {}
+  if (ON_DISK.has(type)) return path
+  const at = (point: string) => mounts?.find(({ mountpoint }) => mountpoint === point)
+  const inner = child ?? at('/blocks') ?? at('/')
+  return inner === undefined || depth >= DEPTH_MAX ? undefined : blocksPathOf(inner, depth + 1)
+}
+
+/** `config` is the reply to `config/show`, if Kubo allows that call. `repoPath` is Kubo's `IPFS_PATH`, or empty. */
+export async function locateBlocks(config: unknown, repoPath: string): Promise<BlockLocation> {
+  const { Identity, Datastore } = kuboConfig.safeParse(config).data ?? {}
+  const path = blocksPathOf(Datastore?.Spec ?? DEFAULT_SPEC)
+  if (path === undefined) return 'unknown'
+  const repo = repoPath || join(homedir(), '.ipfs')
+  if (Identity !== undefined && isAbsolute(repo) && (await peerIdIn(repo)) === Identity.PeerID) {
+    const folder = resolve(repo, path)
+    // A datastore is never empty. If it seems so, this process lacks a mount that Kubo has.
+    return (await readdir(folder).catch(() => [])).length > 0 ? { folder } : 'unknown'
+  }
+  const inRepo = posix.isAbsolute(path) ? posix.relative(repo, path) : posix.normalize(path)
+  return inRepo.split('/')[0] === '..' ? 'unknown' : 'repository'
+}
+
+/** Kubo may run on another machine or in a container, where the same path is another repository. */
+async function peerIdIn(repo: string): Promise<string | undefined> {
+  try {
+    return kuboConfig.parse(JSON.parse(await readFile(join(repo, 'config'), 'utf8'))).Identity?.PeerID
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,51 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { expect, it, onTestFinished } from 'vitest'
+import { blocksPathOf, locateBlocks } from '../src/block-location.ts'
+
+const mounting = (blocks: object) => ({
+  type: 'mount',
+  mounts: [
+    { mountpoint: '/', type: 'levelds', path: 'datastore' },
+    { mountpoint: '/blocks', ...blocks },
+  ],
+})
+const flatfs = (path: string) => mounting({ type: 'measure', child: { type: 'flatfs', path } })
+const configOf = (Spec: unknown, PeerID = 'kubo') => ({ Identity: { PeerID }, Datastore: { Spec } })
+
+it.each([
+  ['the default datastore', flatfs('blocks'), 'repository'],
+  ['one datastore for everything', { type: 'measure', child: { type: 'badgerds', path: 'badgerds' } }, 'repository'],
+  ['an absolute path in the repository', flatfs('/no/such/repo/blocks'), 'repository'],
+  ['an absolute path elsewhere', flatfs('/mnt/blocks'), 'unknown'],
+  ['a path that leaves the repository', flatfs('a/../../blocks'), 'unknown'],
+  ['S3', mounting({ type: 'measure', child: { type: 's3ds', bucket: 'blocks' } }), 'unknown'],
+])('locates the blocks of a remote Kubo with %s', async (_, spec, expected) => {
+  expect(await locateBlocks(configOf(spec), '/no/such/repo')).toBe(expected)
+})
+
+it('uses a local directory only if it has the blocks of the same Kubo', async () => {
+  const repo = await mkdtemp(join(tmpdir(), 'kubo-repo-'))
+  onTestFinished(() => rm(repo, { recursive: true }))
+  const folder = join(repo, 'blocks')
+  await writeFile(join(repo, 'config'), JSON.stringify(configOf(undefined)))
+  await mkdir(folder)
+  expect(await locateBlocks(configOf(flatfs('blocks')), repo), 'the mount is not visible').toBe('unknown')
+  await writeFile(join(folder, 'SHARDING'), '')
+  expect(await locateBlocks(configOf(flatfs('blocks')), repo)).toEqual({ folder })
+  expect(await locateBlocks(configOf(flatfs('blocks'), 'another'), repo)).toBe('repository')
+  expect(await locateBlocks(undefined, repo)).toBe('repository')
+})
+
+it('accepts any JSON as a datastore spec', () => {
+  const { spec } = fc.letrec((tie) => ({
+    spec: fc.oneof(
+      fc.jsonValue(),
+      fc.record({ child: tie('spec') }),
+      fc.jsonValue().map((json) => mounting(Object(json))),
+    ),
+  }))
+  fc.assert(fc.property(spec, (json) => ['string', 'undefined'].includes(typeof blocksPathOf(json))))
+})
