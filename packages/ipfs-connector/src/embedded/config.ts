@@ -57,7 +57,9 @@ export const embeddedSection = z.strictObject({
       error: ({ input }) => `invalid size ${JSON.stringify(input)}: write it as 10GB or 512MiB`,
     })
     .default('10GB')
-    .describe('Maximum total size of stored blocks. New pins are allocated to the peers with the most free space.'),
+    .describe(
+      'Maximum total size of stored blocks. The node also stops at the reserve of its disk. `init` writes `1PB`, so that only the disk limits the node.',
+    ),
   connect_swarms_delay: common.connect_swarms_delay,
   ipfs_request_timeout: common.ipfs_request_timeout,
   pin_timeout: common.pin_timeout,

@@ -1,4 +1,14 @@
-import { cidOfKey, configValue, isDataOf, keyOf, plainPath, readBack, type Walk, walkDag } from '@cluster/connector-kit'
+import {
+  type BlockKey,
+  cidOfKey,
+  configValue,
+  isDataOf,
+  keyOf,
+  plainPath,
+  readBack,
+  type Walk,
+  walkDag,
+} from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -21,13 +31,14 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline, pause, silentLogger, systemClock, untilAborted } from '@cluster/runtime'
+import { Deadline, pause, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
+import { freeBytesIn } from './logs.ts'
 import { Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
 import type { StoredBlock } from './sizes.ts'
@@ -42,6 +53,8 @@ const PEERING_INTERVAL_MS = 15_000
 const QUIET_MS = 5_000
 /** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are verified. */
 const MAX_CONCURRENT_REFETCHES = 32
+/** A collection, which holds up pins and adds, waits this long for its space. The rest is freed in the background. */
+const COMPACTION_WAIT_MS = 10_000
 /** Minimum interval between verifications of all pins, even if more corruption is found. */
 const VERIFY_INTERVAL_MS = 24 * 60 * 60 * 1_000
 
@@ -246,12 +259,24 @@ export class EmbeddedConnector implements IpfsConnector {
     }
   }
 
+  async freeBytes(): Promise<bigint> {
+    return BigInt(await freeBytesIn(this.#config.folder))
+  }
+
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<GcKey> {
-    const { gc } = this.#running
+    const { gc, repo } = this.#running
     if (gc.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
     this.#changed()
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
-    for await (const key of gc.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
+    const bounds: BlockKey[] = []
+    for await (const key of gc.collect(deadline.signal, (bound) => bounds.push(bound)))
+      yield { key: cidOfKey(key).toString(), error: '' }
+    const compacted = repo.compact(bounds)
+    compacted.catch((err: unknown) => this.#logger.warn('cannot free the disk space of removed blocks', { err }))
+    using wait = new Deadline(this.#clock, COMPACTION_WAIT_MS, deadline)
+    await unlessAborted(compacted, wait.signal).catch((err: unknown) => {
+      if (!wait.hasPassed) throw err
+    })
   }
 
   async resolve(path: string, options: AbortOptions = {}): Promise<CidText> {

@@ -46,9 +46,9 @@ export class GarbageCollector {
 
   /**
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
-   * collection may run at a time.
+   * collection may run at a time. `onProgress` is called with ascending keys, a few hundred blocks apart.
    */
-  async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
+  async *collect(signal: AbortSignal, onProgress?: (key: BlockKey) => void): AsyncGenerator<BlockKey> {
     this.#collecting = true
     // Take a snapshot of the block keys, so that blocks stored after this point are never removed.
     const keys = this.#repo.keys()
@@ -56,6 +56,7 @@ export class GarbageCollector {
       const first = await keys.next()
       const pinned = await this.#pinned(signal)
       for (let chunk = first; !chunk.done; chunk = await keys.next()) {
+        onProgress?.(chunk.value[0] ?? '')
         for (let i = 0; i < chunk.value.length; i += CHUNK) {
           signal.throwIfAborted()
           const removed = chunk.value.slice(i, i + CHUNK).filter((key) => !pinned.has(key) && !this.#isHeld(key))

@@ -16,9 +16,13 @@ export const syncLogs = async (folder: string): Promise<void> => {
 export const assertFreeSpace = async (folder: string): Promise<void> => {
   const logs = await Promise.all((await logsOf(folder)).map((file) => stat(file)))
   const needed = logs.reduce((sum, { size }) => sum + size, SPARE_BYTES)
+  const free = await freeBytesIn(folder)
+  if (free < needed) throw new Error(`the disk is full: ${free} bytes are free, but ${needed} are needed`)
+}
+
+export const freeBytesIn = async (folder: string): Promise<number> => {
   const { bavail, bsize } = await statfs(folder)
-  if (bavail * bsize < needed)
-    throw new Error(`the disk is full: ${bavail * bsize} bytes are free, but ${needed} are needed`)
+  return bavail * bsize
 }
 
 const logsOf = async (folder: string): Promise<string[]> =>

@@ -4,7 +4,7 @@ import { ClusterError, errorText } from '@cluster/interface'
 import { ClassicLevel } from 'classic-level'
 import type { CID } from 'multiformats/cid'
 import { isCorruption, openAndRepair } from './damage.ts'
-import { assertFreeSpace, syncLogs } from './logs.ts'
+import { assertFreeSpace, freeBytesIn, syncLogs } from './logs.ts'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
 import type { StoredBlock } from './sizes.ts'
 import { sizesOf } from './sizes.ts'
@@ -12,6 +12,9 @@ import { sizesOf } from './sizes.ts'
 const CHUNK = 512
 const SIZE = 'size'
 const EPOCH = 'epoch'
+const REMOVED = 'removed'
+/** Compacting rewrites every table, so it waits until it would add at least this share to the free space. */
+const COMPACTION_GAIN = 0.01
 const EPOCHS = 2 ** 32
 /** Every LevelDB key sorts between `BEFORE_ALL` and `AFTER_ALL`. */
 const BEFORE_ALL = ' '
@@ -37,6 +40,9 @@ export class Repo {
   readonly #maxSize: number
   #tables: Tables
   #size = 0
+  /** The bytes of the blocks that were removed since the last `compact`. They may still be on the disk. */
+  #removed = 0
+  #compacting: Promise<void> | undefined
   /** A new epoch starts when corruption is found. Pins from earlier epochs are suspect: they may lack blocks. */
   #epoch = 0
   /** Corrupt blocks that have not been replaced yet. */
@@ -90,6 +96,7 @@ export class Repo {
   async close(): Promise<void> {
     this.#closed = true
     await this.#writing
+    await this.#compacting?.catch(() => {})
     // Wait until any recovery from a failed write has ended. A recovery error goes to the call that started it.
     await this.#restoring?.catch(() => {})
     await this.#db.close()
@@ -144,6 +151,33 @@ export class Repo {
 
   remove(keys: readonly BlockKey[]): Promise<void> {
     return this.#write([], keys)
+  }
+
+  /**
+   * Returns the space of removed blocks to the file system. LevelDB does that by itself only in the course of further
+   * writes, which a full peer does not get. `bounds` are ascending keys that divide the work, so that `close` need not
+   * wait for all of it. Throws DISK_FAILED.
+   */
+  compact(bounds: readonly BlockKey[]): Promise<void> {
+    this.#compacting ??= this.#compact(bounds).finally(() => {
+      this.#compacting = undefined
+    })
+    return this.#compacting
+  }
+
+  async #compact(bounds: readonly BlockKey[]): Promise<void> {
+    const removed = this.#removed
+    if (removed <= COMPACTION_GAIN * (await freeBytesIn(this.#db.location))) return
+    let from = BEFORE_ALL
+    for (const to of [...bounds.map((key) => this.#tables.blocks.prefixKey(key, 'utf8')), AFTER_ALL]) {
+      if (this.#closed) return
+      await this.#writable()
+      await this.#db.compactRange(from, to)
+      from = to
+    }
+    // `compactRange` does not report errors, but if it failed, this write fails too.
+    await this.#onDisk(this.#tables.meta.put(REMOVED, this.#removed - removed))
+    this.#removed -= removed
   }
 
   /** Returns the pin whose root is this CID. Does not find indirect pins, or pins of another CID version. */
@@ -249,6 +283,7 @@ export class Repo {
     const changes = new Map<BlockKey, Uint8Array | undefined>()
     const accepted: Write[] = []
     let size = this.#size
+    let removed = 0
     for (const write of writes) {
       const added = write.puts.filter(({ key }) => !known.has(key))
       const bytes = added.reduce((sum, { key, data }) => sum + (this.#corrupt.has(key) ? 0 : data.length), 0)
@@ -267,18 +302,20 @@ export class Repo {
       }
       for (const key of write.removes) {
         size -= known.get(key) ?? 0
+        removed += known.get(key) ?? 0
         known.delete(key)
         changes.set(key, undefined)
       }
       accepted.push(write)
     }
-    await this.#onDisk(this.#apply(changes, size))
+    await this.#onDisk(this.#apply(changes, size, removed))
     this.#size = size
+    this.#removed += removed
     for (const key of changes.keys()) this.#corrupt.delete(key)
     for (const { done } of accepted) done.resolve()
   }
 
-  async #apply(changes: ReadonlyMap<BlockKey, Uint8Array | undefined>, size: number): Promise<void> {
+  async #apply(changes: ReadonlyMap<BlockKey, Uint8Array | undefined>, size: number, removed: number): Promise<void> {
     if (changes.size === 0) return
     const { blocks, meta } = this.#tables
     const batch = this.#db.batch()
@@ -287,6 +324,7 @@ export class Repo {
       else batch.put(key, data, { sublevel: blocks })
     }
     batch.put(SIZE, size, { sublevel: meta })
+    if (removed > 0) batch.put(REMOVED, this.#removed + removed, { sublevel: meta })
     await batch.write()
     if (this.#sync?.hasStarted) this.#sync = undefined
   }
@@ -369,6 +407,7 @@ export class Repo {
   async #readMeta(): Promise<void> {
     const { meta } = this.#tables
     this.#size = (await meta.get(SIZE)) ?? 0
+    this.#removed = (await meta.get(REMOVED)) ?? 0
     this.#epoch = (await meta.get(EPOCH)) ?? 0
   }
 
