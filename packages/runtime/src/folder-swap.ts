@@ -9,6 +9,9 @@ import { syncPath } from './files.ts'
  */
 const ASIDE = /^(lost\+found|(raft|crdt)\.(old\.\d+|import|next|leaving|arriving))$/
 
+/** A file that only reserves space, and so is left out of backups (docs/capacity.md#the-state-disk). */
+export const BALLAST_FILE = 'ballast'
+
 const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)
 
 function namesIn(folder: string): readonly string[] {
@@ -70,6 +73,7 @@ export class FolderSwap {
 
   /** Moves the content to a backup and returns its path, or undefined if there was no content. */
   async moveToBackup(keep: number): Promise<string | undefined> {
+    await rm(join(this.#path, BALLAST_FILE), { force: true })
     if (!this.hasContent()) return undefined
     const prefix = this.aside('old')
     let count = 0

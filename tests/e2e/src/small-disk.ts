@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { createCipheriv, createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,6 +19,14 @@ export async function noiseFile({ folder }: TestCluster, name: string, bytes: nu
   const cipher = createCipheriv('aes-256-ctr', createHash('sha256').update(name).digest(), Buffer.alloc(16))
   await writeFile(join(folder, name), cipher.update(Buffer.alloc(bytes)))
   return join(folder, name)
+}
+
+/** Fills the disk of a directory to the last byte, as another program would. Returns the file that does it. */
+export function fillDisk(folder: string): string {
+  const file = join(folder, `filler-${performance.now()}`)
+  const { stderr } = spawnSync('dd', ['if=/dev/zero', `of=${file}`, 'bs=64k'], { encoding: 'utf8' })
+  expect(stderr).toContain('No space left')
+  return file
 }
 
 interface PinStatus {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -12,6 +12,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { Elections, PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin, SteadyWriter } from '../src/pins.ts'
+import { fillDisk } from '../src/small-disk.ts'
 
 /** Use `STILL_SECONDS=60 pnpm exec vitest run --project e2e bad-day` for a longer freeze. */
 const FREEZE_MS = Number(process.env.STILL_SECONDS ?? 3) * 1_000
@@ -100,7 +101,7 @@ it(
 )
 
 it(
-  'a full disk stops the leader, then a follower, without losing pins; each recovers once space is freed',
+  'the leader, then a follower, outlives a full disk without losing pins, and accepts pins again once space is freed',
   NEEDS_ROOT,
   async () => {
     await using cluster = await TestCluster.create()
@@ -124,16 +125,11 @@ it(
     const follower = peers.find((peer) => peer !== leader)
     if (follower === undefined) throw new Error('a follower')
     for (const peer of [leader, follower]) {
-      const ballast = join(diskOf(peer), 'ballast')
-      expect(() => writeFileSync(ballast, Buffer.alloc(64 << 20))).toThrow('ENOSPC')
-      expect(await peer.exited()).toBe(6)
-      expect(peer.log).toMatch(/error running cluster: cannot write .*(ENOSPC|No space left)/)
+      const filler = fillDisk(diskOf(peer))
+      await within(30_000, peers, () => expect(pin(peer, cidOf(`${performance.now()}`))).rejects.toThrow('507'))
       await moreWrites(writer, peers)
-      rmSync(ballast)
-      const beforeStart = [...writer.acknowledged]
-      peer.start()
-      await peer.ready()
-      await expectPins(peer, beforeStart)
+      rmSync(filler)
+      await within(10_000, peers, () => pin(peer, cidOf(`accepted by ${peer.name}`)))
     }
     const acknowledged = await writer.stop()
     // Use a consistent read, because a follower learns of the last commit a few milliseconds after the client does.

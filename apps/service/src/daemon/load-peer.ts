@@ -1,3 +1,4 @@
+import { releaseBallastToOpen } from '@cluster/core'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { type LoadedConfig, loadConfig } from '../config/load.ts'
@@ -33,11 +34,13 @@ export async function loadPeer(
 }
 
 /**
- * Like `loadPeer`, but also finishes any change to the peer's files that was interrupted by a crash. The caller must
- * hold the lock on the configuration directory.
+ * Like `loadPeer`, but also finishes any change to the peer's files that was interrupted by a crash, and makes room
+ * on a full disk. The caller must hold the lock on the configuration directory.
  */
 export async function loadLockedPeer(session: Session, say: (text: string) => void): Promise<PeerWithOrigins> {
   const peer = await loadPeer(session, say)
-  await during('loading state', () => modeOf(peer.config).folder.settle())
+  const { folder } = modeOf(peer.config)
+  await releaseBallastToOpen(folder.path)
+  await during('loading state', () => folder.settle())
   return peer
 }

@@ -1,4 +1,5 @@
 import { UsageError } from '@cluster/cli'
+import { diskSpaceOf } from '@cluster/core'
 import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { lockFolder } from '@cluster/runtime/lock'
@@ -32,6 +33,12 @@ export interface DaemonOptions {
   hangUp?: EventTarget
   say(text: string): void
 }
+
+/** A peer whose disk fails again this soon exits: the ballast has not helped. */
+const FULL_RESTART_PAUSE_MS = 60_000
+
+/** Returns why a peer that had been ready is started again after this error, or undefined if it is not. */
+type RestartReason = (err: unknown) => Promise<string | undefined>
 
 type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 
@@ -79,7 +86,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       logTail: () => session.logTail?.lines ?? [],
       clock: systemClock,
     }
-    await runUntilStopped(() => runPeer({ ...peer, config: live.config }), options)
+    await runUntilStopped(() => runPeer({ ...peer, config: live.config }), options, restartReasons(config))
   } finally {
     process.off('exit', release)
     release()
@@ -136,22 +143,37 @@ function withFlags({ config, origins }: Settings, { leave, stats, tracing }: Dae
   return { config: next, origins: new Map([...origins, ...flags.map(({ key, name }) => [key, name] as const)]) }
 }
 
+/** Startup repairs corrupt data or reports what was lost, and releases the ballast of a full disk. */
+function restartReasons(config: ServiceConfig): RestartReason {
+  let fullAt = Number.NEGATIVE_INFINITY
+  return async (err) => {
+    if (isClusterError(err, 'DATA_DAMAGED')) return 'corrupt data found'
+    if (!isClusterError(err, 'DISK_FAILED') || systemClock.monotonic() - fullAt < FULL_RESTART_PAUSE_MS)
+      return undefined
+    const space = await diskSpaceOf(modeOf(config).folder.path).catch(() => undefined)
+    if (!space?.isLow) return undefined
+    fullAt = systemClock.monotonic()
+    return 'the state disk is full'
+  }
+}
+
 /** Runs the peer. A start that fails only because a stop was requested is not an error. */
-async function runUntilStopped(start: () => Promise<RunningPeer>, options: DaemonOptions): Promise<void> {
+async function runUntilStopped(
+  start: () => Promise<RunningPeer>,
+  options: DaemonOptions,
+  reasonOf: RestartReason,
+): Promise<void> {
   const { stop } = options
   if (stop.aborted) return
   try {
-    while (await runOnce(await during('starting cluster', start), options));
+    while (await runOnce(await during('starting cluster', start), options, reasonOf));
   } catch (err) {
     if (!stop.aborted || !isClusterError(rootCauseOf(err), 'STOPPED')) throw err
   }
 }
 
-/**
- * Runs the peer until it stops. Returns true if the peer stopped because it found corrupt data. The caller then
- * restarts the peer, since startup repairs the data or reports what was lost.
- */
-async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions): Promise<boolean> {
+/** Runs the peer until it stops. Returns true if the caller should start it again. */
+async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions, reasonOf: RestartReason): Promise<boolean> {
   let isReady = false
   peer.ready.then(
     () => {
@@ -163,8 +185,9 @@ async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions): Pro
     await runPeerUntil(stop, peer, session)
     return false
   } catch (err) {
-    if (!isReady || stop.aborted || !isClusterError(rootCauseOf(err), 'DATA_DAMAGED')) throw err
-    session.logger.child('cluster').error('corrupt data found, restarting the peer', { err: rootCauseOf(err) })
+    const reason = isReady && !stop.aborted ? await reasonOf(rootCauseOf(err)) : undefined
+    if (reason === undefined) throw err
+    session.logger.child('cluster').error(`${reason}, restarting the peer`, { err: rootCauseOf(err) })
     return true
   }
 }

@@ -1,5 +1,5 @@
-import { statfs } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { Ballast, diskSpaceOf, releaseBallastToOpen } from '@cluster/core'
 import {
   type AbortOptions,
   type Clock,
@@ -9,6 +9,8 @@ import {
   type Logger,
 } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
+import { withMethods } from '@cluster/runtime'
+import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 
@@ -16,7 +18,7 @@ export interface Ipfs {
   connector: IpfsConnector
   /** The address of the IPFS node, for messages. */
   address: string
-  /** Returns the free space on the repository's disk, or undefined if unknown. */
+  /** Returns the free space on the disk that holds the blocks, or undefined if unknown. */
   freeBytes: (options?: AbortOptions) => Promise<bigint | undefined>
   /**
    * Resolves when other peers no longer need to fetch blocks from this IPFS node, so that this peer can exit. Resolves
@@ -69,10 +71,12 @@ export async function createIpfs(
     },
     ...adapters,
   })
+  const [own, state] = await Promise.all([diskSpaceOf(folder), diskSpaceOf(modeOf(config).folder.path)])
   return {
-    connector,
+    connector: own.device === state.device ? connector : withBallast(connector, folder, { clock, logger }),
     address: `the embedded node in ${folder}`,
-    freeBytes: () => freeBytesOf(folder),
+    freeBytes: async () =>
+      BigInt(own.device === state.device ? await connector.freeBytes() : (await diskSpaceOf(folder)).free),
     whenUnneeded: (options) => connector.whenUnneeded(options),
     ...events,
   }
@@ -86,9 +90,17 @@ class Listeners {
   }
 }
 
-async function freeBytesOf(folder: string): Promise<bigint> {
-  const { bavail, bsize } = await statfs(folder, { bigint: true })
-  return bavail * bsize
+/** An embedded node needs free space to start and to collect garbage, so a disk of its own gets a ballast too. */
+function withBallast(connector: IpfsConnector, folder: string, deps: { clock: Clock; logger: Logger }): IpfsConnector {
+  const ballast = new Ballast({ ...deps, folder })
+  return withMethods(connector, {
+    async start() {
+      await releaseBallastToOpen(folder)
+      await connector.start()
+      await ballast.start()
+    },
+    stop: () => ballast.stop().then(() => connector.stop()),
+  })
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   type Rows,
   requestersOf,
 } from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable, type WritableDeps } from '../common/consensus.ts'
 
 /** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
@@ -21,6 +22,7 @@ const NO_ROWS: Rows = { get: () => undefined, async *scan() {} }
 export interface AccountStoreDeps extends WritableDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly capacity: Pick<Capacity, 'assertStateRoom'>
 }
 
 /** Reads this peer's copy of the accounts, and commits commands. Without an account log, there are no accounts. */
@@ -68,6 +70,7 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
+    if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
     const members = this.#deps.peerSet.storagePeers()
     const update: readonly Command[] =
       members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]

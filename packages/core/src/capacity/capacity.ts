@@ -16,6 +16,10 @@ import { SizeService, type SizeServiceDeps } from './size-service.ts'
 import { MemorySizeStore, type SizeStore } from './size-store.ts'
 import type { Space, SpaceDeps } from './space.ts'
 import { SpaceGuard } from './space-guard.ts'
+import { assertStateRoom, type StateDisk } from './state-disk.ts'
+
+const OTHER_DISK_NOTE =
+  '; if Kubo keeps its blocks on another disk, name that in ipfs_connector.ipfshttp.blocks_disk, or set it to "none"'
 
 export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
   ipfs: IpfsConnector
@@ -27,6 +31,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   isLive: (peer: PeerId) => boolean
   collect: ReclaimerDeps['collect']
   random: Random
+  stateDisk?: StateDisk | undefined
 }
 
 /** Tracks the sizes of pins and the free space of each member (docs/capacity.md). */
@@ -36,16 +41,21 @@ export class Capacity implements Startable {
   readonly sizes: SizeService
   readonly members: MemberSpace
   readonly own: OwnSpace
+  /** Throws PEER_FULL while the state disk is below its reserve. */
+  readonly assertStateRoom: () => void
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
   readonly #reclaimer: Reclaimer
 
   constructor(deps: CapacityDeps) {
-    const { ipfs, config, metrics, clock } = deps
+    const { ipfs, config, metrics, clock, stateDisk } = deps
     const livePeers = () => metrics('ping').map(({ peer }) => peer)
     this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace(deps)
+    this.assertStateRoom = () => assertStateRoom(deps)
+    this.own.stateDiskHas(stateDisk?.shortage)
+    stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
     this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
     const collect = (options: AbortOptions) => deps.collect(options).then(() => this.own.changed())
     this.#reclaimer = new Reclaimer({ ...deps, collect })
@@ -54,7 +64,10 @@ export class Capacity implements Startable {
       gauge: this.#gauge,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
-      heldNote: () => this.own.heldNote,
+      note: () => {
+        if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
+        return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)
+      },
       onFilled: () => {
         this.own.changed()
         if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#reclaimer.request()

@@ -24,6 +24,8 @@ export class OwnSpace {
   #space: Space | undefined
   #noSpace: NonNullable<SpaceReport['no_space']> = []
   #held: SpaceReport['held']
+  /** Reported for as long as the state disk is below its reserve. */
+  #stateShortage: NonNullable<SpaceReport['no_space']> = []
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
@@ -40,7 +42,8 @@ export class OwnSpace {
   /** Returns the space report for this peer's ping, or undefined if there is nothing to report. */
   report(): SpaceReport | undefined {
     const space = this.#space
-    const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
+    const ofPins = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
+    const recent = [...ofPins, ...this.#stateShortage].slice(-NO_SPACE_MAX)
     if (space === undefined && recent.length === 0) return undefined
     return {
       ...(space && { reserve: Number(space.reserve) }),
@@ -67,6 +70,14 @@ export class OwnSpace {
     const before = this.#held
     this.#held = held.pins > 0 ? held : undefined
     if (before?.pins !== this.#held?.pins) this.#fullChanged()
+  }
+
+  /** Records why the state disk takes no new pins, or that it does. */
+  stateDiskHas(shortage: string | undefined): void {
+    if (shortage === undefined && this.#stateShortage.length === 0) return
+    const text = `the peer is full: ${shortage?.slice(0, 2 * WHY_MAX)}`
+    this.#stateShortage = shortage === undefined ? [] : [{ at: this.#clock.now(), text }]
+    this.changed()
   }
 
   get heldNote(): string {

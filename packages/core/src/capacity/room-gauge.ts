@@ -1,6 +1,6 @@
 import type { AbortOptions, Clock, IpfsConnector, Logger } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { measureSpace, type Space, type SpaceDeps } from './space.ts'
+import { formatBytes, measureSpace, type Space, type SpaceDeps } from './space.ts'
 
 /**
  * The assumed maximum download rate (1 GB/s). A free-space measurement stays valid for as long as it would take to fill
@@ -12,9 +12,18 @@ const MAX_AGE_MS = 30_000
 /** Maximum time that a pin waits for a free-space measurement, which can take seconds on a large repository. */
 const WAIT_MS = 1_000
 const LIMIT_MS = 60_000
+/** IPFS may still have this much of an upload in memory. Kubo stores blocks in batches of up to 100 MiB. */
+const BUFFERED_MAX = 128 * 1024 * 1024
+
+/** The account of a running upload with a `RoomGauge`. */
+export interface Upload extends Disposable {
+  readonly bytes: number
+  /** Counts a block if it fits, judging by the last measurement. Never waits. */
+  take(bytes: number): boolean
+}
 
 export interface RoomGaugeDeps extends SpaceDeps {
-  ipfs: Pick<IpfsConnector, 'repoStat' | 'ownerOf'>
+  ipfs: Pick<IpfsConnector, 'repoStat' | 'ownerOf' | 'isEmbedded'>
   reserveBytes: number | undefined
   clock: Clock
   logger: Logger
@@ -24,6 +33,12 @@ export interface RoomGaugeDeps extends SpaceDeps {
 export class RoomGauge {
   readonly #deps: RoomGaugeDeps
   #room = Number.POSITIVE_INFINITY
+  #reserve = 0
+  /** Without a known disk, nothing says how many bytes a block takes, so only measurements stop an upload. */
+  #hasDisk = false
+  readonly #uploads = new Set<Upload>()
+  /** Bytes that uploads have passed to IPFS, and that no measurement has shown yet. */
+  #unmeasured = 0
   #freshUntil = Number.NEGATIVE_INFINITY
   #measuring: Promise<void> | undefined
 
@@ -38,8 +53,39 @@ export class RoomGauge {
     // setting, and many repositories far exceed it. An external daemon is recognized by its connector's `ownerOf`
     // method.
     const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
-    this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
+    const room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
+    const written = room < this.#room && Number.isFinite(this.#room) ? this.#room - room : 0
+    // The limit matters for blocks that IPFS already had, which never show in a measurement.
+    const buffered = this.#uploads.values().reduce((sum, { bytes }) => sum + Math.min(bytes, BUFFERED_MAX), 0)
+    this.#unmeasured = Math.min(Math.max(this.#unmeasured - written, 0), buffered)
+    this.#room = room
+    this.#reserve = Number(reserve)
+    this.#hasDisk = freeOnDisk !== undefined
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)
+  }
+
+  /** Starts to count the bytes of an upload, which can use up the room faster than it can be measured. */
+  beginUpload(): Upload {
+    const upload = {
+      bytes: 0,
+      take: (bytes: number) => {
+        if (this.#deps.clock.monotonic() >= this.#freshUntil) this.#measuring ??= this.#measure()
+        if (this.#room <= 0 || (this.#hasDisk && this.#unmeasured + bytes > this.#room)) return false
+        this.#unmeasured += bytes
+        upload.bytes += bytes
+        return true
+      },
+      [Symbol.dispose]: () => void this.#uploads.delete(upload),
+    }
+    this.#uploads.add(upload)
+    return upload
+  }
+
+  /** The free space and the reserve, for messages. */
+  get text(): string {
+    if (!Number.isFinite(this.#room)) return 'IPFS has no space left'
+    const free = this.#room + this.#reserve - this.#unmeasured
+    return `IPFS has ${formatBytes(free)} left, and keeps a reserve of ${formatBytes(this.#reserve)} (informer.disk.reserve_bytes)`
   }
 
   /** The available bytes, recently measured. Zero or negative if the peer is full, infinite if unknown. */

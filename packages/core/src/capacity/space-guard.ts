@@ -1,11 +1,14 @@
 import {
   type AbortOptions,
+  type Block,
+  type BlockPutOptions,
   type CidText,
   ClusterError,
   errorText,
   type IpfsConnector,
   isClusterError,
   isOneOf,
+  type PeerId,
   type Pin,
   type PinCallOptions,
   type PinLocalOptions,
@@ -49,18 +52,16 @@ const REMEMBERED_MAX = 10_000
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
 
 export interface SpaceGuardDeps extends SamplerDeps {
+  self: PeerId
   ipfs: IpfsConnector
-  gauge: Pick<RoomGauge, 'recent' | 'now'>
+  gauge: Pick<RoomGauge, 'recent' | 'now' | 'beginUpload' | 'text'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
   onNoSpace: (pin: Pin, why: string) => void
   /** Called when a pin, an add or a download has used up the space and left unpinned blocks behind. */
   onFilled: () => void
-  /**
-   * Returns a suffix for out-of-space messages. It states how much removed content IPFS still keeps so that the removal
-   * can be undone.
-   */
-  heldNote?: () => string
+  /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
+  note: () => string
 }
 
 /** Why a pin was stopped. */
@@ -92,8 +93,8 @@ interface Fetch {
 }
 
 /**
- * Prevents downloads from filling the disk. A pin that needs too much space fails with IPFS_NO_SPACE, either before or
- * during its download.
+ * Stops everything that stores blocks at the reserve. A pin that needs too much space fails with IPFS_NO_SPACE, either
+ * before or during its download. A client's upload or download fails with PEER_FULL.
  */
 export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
@@ -107,16 +108,41 @@ export class SpaceGuard {
 
   /** Returns the connector, wrapped with this guard. */
   connector(): IpfsConnector {
-    const { ipfs, onFilled } = this.#deps
+    const { ipfs } = this.#deps
     return withMethods(ipfs, {
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
       ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
-      blockPut: (blocks, options) =>
-        ipfs.blockPut(blocks, options).catch((err: unknown) => {
-          if (isNoSpaceError(err)) onFilled()
-          throw err
-        }),
+      blockPut: (blocks, options = {}) => this.#blockPut(blocks, options),
     })
+  }
+
+  async #blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions): Promise<void> {
+    const { ipfs, gauge, onFilled } = this.#deps
+    using upload = gauge.beginUpload()
+    let isStopped = false
+    async function* fitting(): AsyncGenerator<Block> {
+      for await (const block of blocks) {
+        const { length } = block.data
+        isStopped = !upload.take(length) && !(await gauge.now(options).then(() => upload.take(length)))
+        if (isStopped) throw new Error('the upload has reached the reserve')
+        yield block
+      }
+    }
+    try {
+      await ipfs.blockPut(fitting(), options)
+    } catch (cause) {
+      if (!isStopped && !isNoSpaceError(cause)) throw cause
+      if (upload.bytes > 0) onFilled()
+      const what = `more than ${formatBytes(upload.bytes)} of this upload`
+      const fix = 'Fix: free space, raise the storage limit, or add a peer'
+      throw this.#full(what, isStopped ? gauge.text : errorText(cause), fix, cause)
+    }
+  }
+
+  #full(what: string, reason: string, fix: string, cause: unknown): ClusterError {
+    const { self, note } = this.#deps
+    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. ${fix}`
+    return new ClusterError('PEER_FULL', { why }, { cause })
   }
 
   /**
@@ -136,8 +162,7 @@ export class SpaceGuard {
       } catch (cause) {
         if (!isNoSpaceError(cause) && !(isOffline && isClusterError(cause, 'CONTENT_NOT_HERE'))) throw cause
         if (roomAtStart > 0) onFilled()
-        const why = `this peer has no space to fetch block ${cid}: download through a peer that holds the pin`
-        throw new ClusterError('IPFS_FAILED', { why }, { cause })
+        throw this.#full(`block ${cid}`, gauge.text, 'Fix: download through a peer that holds the pin', cause)
       }
     }
     return withMethods(ipfs, { blockGet })
@@ -323,7 +348,7 @@ export class SpaceGuard {
       if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isNoSpaceError(err)) throw err
     }
     await this.#remember(pin, stop)
-    throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + (this.#deps.heldNote?.() ?? '') })
+    throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + this.#deps.note() })
   }
 
   async #remember(pin: Pin, { needs, hasFilledDisk, why }: Stop): Promise<void> {

@@ -2,9 +2,11 @@ import type { AbortOptions, IpfsConnector } from '@cluster/interface'
 
 const DEFAULT_RESERVE_DIVISOR = 20n
 const DEFAULT_RESERVE_MAX = 1_000_000_000n
+/** While it compacts, the embedded node's LevelDB keeps a second copy of up to this many bytes of its newest blocks. */
+const COMPACTION_BYTES = 100_000_000n
 
 export interface SpaceDeps {
-  ipfs: Pick<IpfsConnector, 'repoStat'>
+  ipfs: Pick<IpfsConnector, 'repoStat' | 'isEmbedded'>
   /** Free bytes on the repository's disk, if known. */
   freeBytes?: ((options: AbortOptions) => Promise<bigint | undefined>) | undefined
 }
@@ -24,7 +26,7 @@ export interface Space {
 
 /**
  * Measures the used and free space of the IPFS repository. `reserveBytes` is the space that pins may not use. It
- * defaults to 5% of the capacity, but at most 1 GB.
+ * defaults to 5% of the capacity, but at most 1 GB (docs/capacity.md#the-reserve).
  */
 export async function measureSpace(
   { ipfs, freeBytes }: SpaceDeps,
@@ -35,7 +37,9 @@ export async function measureSpace(
   const freeOnDisk = await freeBytes?.(options)
   const allowed = storageMax - used
   const free = min(freeOnDisk ?? allowed, allowed)
-  const byDefault = defaultReserve(used + free)
+  const usual = defaultReserve(used + free)
+  const toCompact = ipfs.isEmbedded && free === freeOnDisk ? min((used + free) / 2n, COMPACTION_BYTES) : 0n
+  const byDefault = usual > toCompact ? usual : toCompact
   return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
 }
 

@@ -11,6 +11,7 @@ import type {
 } from '@cluster/interface'
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
+import type { StateDisk } from '../capacity/state-disk.ts'
 import type { HistoryStores } from '../history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../monitor/informer/disk.ts'
@@ -78,8 +79,10 @@ export interface PeerAdapters extends RaftAdapters {
   onCredentialsRequired?: () => Promise<void>
   /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
   requiresCredentials?: boolean
-  /** Free bytes on the disk of the IPFS repository, if known. */
+  /** Free bytes on the disk that holds the blocks, if known. `createPeer` asks the connector by default. */
   freeBytes?: DiskInformerDeps['freeBytes']
+  /** `createPeer` watches the disk of the data directory by default. */
+  stateDisk?: StateDisk | undefined
 }
 
 export interface PeerSettings extends ConsensusSettings {

@@ -1,8 +1,10 @@
 import { join } from 'node:path'
-import { type Clock, ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { CredentialPolicy } from '../accounts/index.ts'
+import { releaseBallastToOpen } from '../capacity/ballast.ts'
+import { FolderDisk } from '../capacity/state-disk.ts'
 import type { PubSub } from '../monitor/pubsub.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
@@ -119,6 +121,8 @@ async function open<Session extends ConsensusSession>(
   const { self, network, settings } = context
   const { ipfs, listeners } = options
   const provider = consensus(context)
+  const { folder } = provider
+  if (folder) await releaseBallastToOpen(folder.path)
   let serving: AssembledPeer | undefined
   const served = () => {
     if (serving === undefined) throw new ClusterError('STARTING', {})
@@ -157,6 +161,8 @@ async function open<Session extends ConsensusSession>(
     publish: (topic, data) => transport.publish(topic, data),
     subscribe: (topic, handler) => transport.subscribe(topic, handler),
   }
+  const disk = folder && new FolderDisk(folder.path, { ...context, logger: context.logger.child('diskinfo') })
+  const { stateDisk = disk, freeBytes = (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
   const ports = {
     version: 'library',
     pubsub,
@@ -164,12 +170,17 @@ async function open<Session extends ConsensusSession>(
     addresses: network.book,
     host: { addresses: () => network.addresses(), bandwidth: () => new Map() },
     isConnected,
-    ...storesIn(provider.folder, context),
+    ...storesIn(folder, context),
     ...options,
     ...context,
+    stateDisk,
+    // IPFS often shares the state disk, where it would use up the space of the released ballast.
+    freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
   const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
   stops.add(() => opened.stop())
+  if (disk) stops.add(() => disk.stop())
+  await disk?.start()
   // Without a membership, peers find each other by their metrics, so there is nobody to send the first ones to.
   if (opened.session.sync !== undefined) transport = gossipOf(options.libp2p) ?? direct
   signal.throwIfAborted()

@@ -27,7 +27,7 @@ export interface WriteDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly history: History
-  readonly capacity: Pick<Capacity, 'sizes'>
+  readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id'>
   readonly clock: Clock
   readonly logger: Logger

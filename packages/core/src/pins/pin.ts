@@ -66,6 +66,8 @@ export async function planPin(
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await catchUp(deps, options)
   const stored = await deps.state.get(request.cid)
+  // A pin may still be changed, since lowering its replication frees space.
+  if (stored === undefined) deps.capacity.assertStateRoom()
   const existing = stored && ownPinOf(stored)
   // Shards would take the place of the replicas that accounts have asked for.
   if (stored?.type === PinType.data && request.type !== PinType.data && requestersOf(stored).length > 0)

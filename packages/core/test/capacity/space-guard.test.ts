@@ -307,7 +307,9 @@ describe('the guard', () => {
     const full = new ClusterError('IPFS_FAILED', { why: 'no space left on device' })
     let tries = 0
     const { capacity, clock } = setup((ipfs) => ({
-      ipfs: withMethods<IpfsConnector>(ipfs, { blockPut: () => Promise.reject(full) }),
+      ipfs: withMethods<IpfsConnector>(ipfs, {
+        blockPut: (blocks) => Array.fromAsync(blocks).then(() => Promise.reject(full)),
+      }),
       collect: async () => {
         if (++tries === 1) throw new ClusterError('GC_MUST_WAIT', { why: 'files are being added on this peer' })
       },
@@ -315,7 +317,7 @@ describe('the guard', () => {
     async function* blocks() {
       for await (const data of pieces(noise('a', 10))) yield { cid: cidOf('a'), data }
     }
-    await expect(capacity.ipfs.blockPut(blocks())).rejects.toBe(full)
+    await expect(capacity.ipfs.blockPut(blocks())).rejects.toMatchObject({ code: 'PEER_FULL', cause: full })
     await clock.advance(600_000)
     expect(tries).toBe(2)
   })

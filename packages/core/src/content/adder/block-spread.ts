@@ -3,6 +3,7 @@ import {
   type Clock,
   ClusterError,
   errorText,
+  isClusterError,
   type PeerId,
   type PeerSet,
   type Timer,
@@ -176,7 +177,7 @@ export class BlockSpread {
     if (failures.some((failure) => failure === undefined)) return
     const reasons = new Set(failures.map((failure) => errorText(failure)))
     throw new ClusterError(
-      'IPFS_FAILED',
+      failures.some((failure) => isClusterError(failure, 'PEER_FULL')) ? 'PEER_FULL' : 'IPFS_FAILED',
       { why: `failed to put block on all destinations: ${[...reasons].join('; ')}` },
       { cause: new AggregateError(failures) },
     )

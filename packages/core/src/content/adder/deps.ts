@@ -18,7 +18,7 @@ export interface AddDeps {
   readonly state: { get(cid: CidText): Promise<Pin | undefined> }
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
-  readonly capacity: Pick<Capacity, 'sizes'>
+  readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly intake: BlockIntake
   readonly remote: Pick<RemotePeers, 'blockStream'>
   readonly failureLog: FailureLog

@@ -21,6 +21,7 @@ export interface Destinations {
  */
 export async function placementOf(deps: AddDeps, addOptions: AddOptions, options: AbortOptions): Promise<Destinations> {
   assertWritable(deps)
+  deps.capacity.assertStateRoom()
   const { self, placement } = deps
   const pin = deps.pins.withFactors(pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
@@ -39,9 +40,13 @@ export async function placementOf(deps: AddDeps, addOptions: AddOptions, options
   }
 }
 
-/** The live peers that may store an upload, which excludes those that are leaving the cluster. */
-const eligiblePeers = (deps: AddDeps): readonly PeerId[] =>
-  livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
+/** The live peers that may store an upload, which excludes those that are full or leaving the cluster. */
+function eligiblePeers(deps: AddDeps): readonly PeerId[] {
+  const staying = livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
+  const withRoom = staying.filter((peer) => !deps.capacity.isFull(peer))
+  // If all are full, each refuses the first block with its own numbers, unless it has got room since its last ping.
+  return withRoom.length > 0 ? withRoom : staying
+}
 
 /** The pin options for an add. The pin is always recursive, and never an update. */
 export const pinOptionsOf = (options: AddOptions): PinOptions => ({

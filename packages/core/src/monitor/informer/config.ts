@@ -23,8 +23,8 @@ export const diskConfig = z
       .nonnegative()
       .optional()
       .describe(
-        'Bytes to keep free. A peer with no more than this left counts as full: it gets no new pins and downloads nothing. ' +
-          'Default: 5% of the space available to IPFS, at most 1 GB.',
+        'Bytes to keep free. A peer with no more than this left counts as full: it gets no new pins, and stores no more blocks. ' +
+          'Default: 5% of the space available to IPFS, at most 1 GB; more for an embedded node on a disk below 2 GB.',
       ),
     gc_when_full: z
       .boolean()

@@ -18,6 +18,7 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
+import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
@@ -32,7 +33,7 @@ import { ShardCheck } from './shard-check.ts'
 /** The number of concurrent writes, for those that cannot be part of a batch. */
 const SINGLE_WRITES_MAX = 64
 /** Errors that end the operation: the following writes would fail too, or could be committed before this one. */
-const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 'PINSET_DIVERGED']
+const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 'PINSET_DIVERGED', 'PEER_FULL']
 
 export interface BulkRequest {
   /** Labels the operation in the history. */
@@ -56,7 +57,7 @@ export async function* applyBulkChange(
   assertWritable(deps)
   await catchUp(deps, options)
   const shards = new ShardCheck(deps, mayLackShards ? undefined : deps.consensus.stateAge().appliedIndex)
-  await using plan = await Plan.create(deps.history.stores)
+  await using plan = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
   await fill(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
   using operation = new BulkOperation(deps, command, options, { shards, accounts })

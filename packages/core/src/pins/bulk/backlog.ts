@@ -11,6 +11,12 @@ async function get<T>({ level }: TemporaryStore, position: number): Promise<read
   return deserialize(value)
 }
 
+interface BacklogOptions extends AbortOptions {
+  readonly batchMax: number
+  /** Throws to end the input instead of writing a batch to disk. */
+  readonly beforeWrite?: (bytes: number) => void
+}
+
 /**
  * Reads a stream one batch ahead of its consumer, and so passes backpressure on to the source. On request it reads
  * further ahead, and keeps those batches on disk.
@@ -18,6 +24,7 @@ async function get<T>({ level }: TemporaryStore, position: number): Promise<read
 export class Backlog<T> implements AsyncDisposable {
   readonly #stores: Pick<HistoryStores, 'temporary'>
   readonly #batchMax: number
+  readonly #beforeWrite: ((bytes: number) => void) | undefined
   readonly #signal: AbortSignal | undefined
   /** The newest items. The batches from `#head` to `#tail` are older, and on disk. */
   #items: T[] = []
@@ -33,10 +40,11 @@ export class Backlog<T> implements AsyncDisposable {
   constructor(
     stores: Pick<HistoryStores, 'temporary'>,
     source: AsyncIterable<T>,
-    { batchMax, signal }: { readonly batchMax: number } & AbortOptions,
+    { batchMax, beforeWrite, signal }: BacklogOptions,
   ) {
     this.#stores = stores
     this.#batchMax = batchMax
+    this.#beforeWrite = beforeWrite
     this.#signal = signal
     signal?.addEventListener('abort', this.#notify)
     void this.#read(source)
@@ -111,8 +119,10 @@ export class Backlog<T> implements AsyncDisposable {
   async #makeRoom(): Promise<void> {
     await this.#until(() => this.#isClosed || this.#isSpooling || this.#items.length === 0)
     if (this.#isClosed || this.#items.length === 0) return
-    const batch = this.#items.splice(0)
-    this.#writing = this.#onDisk(({ level }) => level.put(keyOf(this.#tail), serialize(batch)))
+    const batch = serialize(this.#items)
+    this.#beforeWrite?.(batch.length)
+    this.#items = []
+    this.#writing = this.#onDisk(({ level }) => level.put(keyOf(this.#tail), batch))
     try {
       await this.#writing
       this.#tail++

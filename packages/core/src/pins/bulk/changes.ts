@@ -9,6 +9,7 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { isCommand, SINGLE_COMMANDS } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
@@ -50,7 +51,8 @@ export async function* applyChanges(
       yield line
     }
   }
-  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, batchMax: BATCH_MAX })
+  const beforeWrite = spoolGuard(deps.capacity.assertStateRoom)
+  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, batchMax: BATCH_MAX, beforeWrite })
   using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
     accounts,
   })

@@ -64,24 +64,30 @@ const keyOf = (phase: Phase, cid: CidText): Uint8Array => Buffer.from(`${prefixO
  */
 export class Plan implements AsyncDisposable {
   readonly #store: TemporaryStore
+  readonly #beforeWrite: (bytes: number) => void
 
-  private constructor(store: TemporaryStore) {
+  private constructor(store: TemporaryStore, beforeWrite: (bytes: number) => void) {
     this.#store = store
+    this.#beforeWrite = beforeWrite
   }
 
-  static async create(stores: Pick<HistoryStores, 'temporary'>): Promise<Plan> {
-    return new Plan(await stores.temporary())
+  static async create(stores: Pick<HistoryStores, 'temporary'>, beforeWrite: (bytes: number) => void): Promise<Plan> {
+    return new Plan(await stores.temporary(), beforeWrite)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#store[Symbol.asyncDispose]()
   }
 
-  /** Throws DISK_FAILED. */
+  /** Throws DISK_FAILED, and what `beforeWrite` throws. */
   async add(steps: readonly Step[]): Promise<void> {
+    const rows = steps.map(
+      (step) => [keyOf(phaseOf(step), step.account?.key ?? step.pin.cid), serialize(step)] as const,
+    )
+    this.#beforeWrite(rows.reduce((sum, [, value]) => sum + value.length, 0))
     try {
       const batch = this.#store.level.batch()
-      for (const step of steps) batch.put(keyOf(phaseOf(step), step.account?.key ?? step.pin.cid), serialize(step))
+      for (const [key, value] of rows) batch.put(key, value)
       await batch.write()
     } catch (err) {
       throw new ClusterError('DISK_FAILED', { file: 'the plan of a bulk change', why: errorText(err) }, { cause: err })

@@ -1,0 +1,73 @@
+import { type Clock, ClusterError, type Logger, type PeerId, type Startable } from '@cluster/interface'
+import { Ballast, type DiskSpace, diskSpaceOf } from './ballast.ts'
+import { formatBytes } from './space.ts'
+
+/** What a bulk request may spool even below the reserve, so that thousands of unpins still get through. */
+const SPOOL_ALLOWANCE = 1_000_000
+
+/** The disk with the log and the pinset. Below its reserve, only what frees space may be written. */
+export interface StateDisk {
+  /** Describes the shortage and its remedy. Undefined while the disk has room. */
+  readonly shortage: string | undefined
+  /** Calls the listener when a shortage begins or ends. */
+  onChange(listener: () => void): void
+}
+
+/** Throws PEER_FULL while the state disk is below its reserve. */
+export function assertStateRoom({ self, stateDisk }: { self: PeerId; stateDisk?: StateDisk | undefined }): void {
+  const shortage = stateDisk?.shortage
+  if (shortage !== undefined) throw new ClusterError('PEER_FULL', { why: `peer ${self} is full: ${shortage}` })
+}
+
+/** Returns a function for one bulk request to call before each write to its temporary store. */
+export function spoolGuard(assertRoom: () => void): (bytes: number) => void {
+  let spooled = 0
+  return (bytes) => {
+    spooled += bytes
+    if (spooled > SPOOL_ALLOWANCE) assertRoom()
+  }
+}
+
+/** Watches the disk of a data directory, and keeps its ballast. */
+export class FolderDisk implements StateDisk, Startable {
+  shortage: string | undefined
+  readonly #folder: string
+  readonly #logger: Logger
+  readonly #ballast: Ballast
+  readonly #listeners = new Set<() => void>()
+
+  constructor(folder: string, { clock, logger }: { clock: Clock; logger: Logger }) {
+    this.#folder = folder
+    this.#logger = logger
+    this.#ballast = new Ballast({ folder, clock, logger, onMeasured: (space) => this.#measured(space) })
+  }
+
+  async start(): Promise<void> {
+    // The first request must already see a shortage. The ballast logs a measurement that fails.
+    await diskSpaceOf(this.#folder).then(
+      (space) => this.#measured(space),
+      () => undefined,
+    )
+    await this.#ballast.start()
+  }
+
+  stop(): Promise<void> {
+    return this.#ballast.stop()
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener)
+  }
+
+  #measured({ free, reserve, isLow }: DiskSpace): void {
+    const wasLow = this.shortage !== undefined
+    this.shortage = isLow
+      ? `its state disk (${this.#folder}) has ${formatBytes(free)} free, less than the reserve of ${formatBytes(reserve)}. ` +
+        'It accepts unpins, but no new pins or content until space is freed on that disk'
+      : undefined
+    if (isLow === wasLow) return
+    if (isLow) this.#logger.warn(`this peer is full: ${this.shortage}`)
+    else this.#logger.info('the state disk has room again')
+    for (const listener of this.#listeners) listener()
+  }
+}
