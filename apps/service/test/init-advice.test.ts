@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { defaultFolder } from '../src/commands/base-command.ts'
+import { initFile, serviceSchema } from '../src/config/schema.ts'
 import type { JsonObject } from '../src/config/walk.ts'
 import { daemonCommand, joinAdvice, type MachineInfo, storageAdvice } from '../src/init/advice.ts'
 import { nodeOfJoiner } from '../src/init/node-kind.ts'
@@ -50,6 +51,7 @@ it('only an embedded node has a storage limit to report', () => {
   const advice = (embedded: JsonObject) =>
     storageAdvice(read(changed({ ipfs_connector: { embedded } })), '/conf').join()
   expect(advice({})).toMatch(/at most 10 GB.* ipfs_connector.embedded.storage_max in \/conf\/service.json/)
+  expect(storageAdvice(serviceSchema.parse(initFile('embedded')), '/conf').join()).toContain('may fill its disk')
   expect(advice({ storage_max: '500MB' })).toContain('at most 0.5 GB')
   expect(storageAdvice(read(changed({})), '/conf')).toEqual([])
 })

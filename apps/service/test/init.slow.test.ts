@@ -199,7 +199,7 @@ it('init --ipfs embedded writes that section instead of ipfshttp', async () => {
       peering: [],
       listen_multiaddress: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
       announce_multiaddress: [],
-      storage_max: '10GB',
+      storage_max: '1PB',
       connect_swarms_delay: '30s',
       ipfs_request_timeout: '5m0s',
       pin_timeout: '2m0s',

@@ -22,7 +22,7 @@ it('a peer joins with the line that `peers invite` prints, stores pins, and the 
   // The variable for the node's port would select the kind of node by itself.
   const { CLUSTER_EMBEDDED_LISTENMULTIADDRESS: swarm, ...env } = second.initEnv
   const { stderr } = await second.service(['init', '--join', token], env)
-  expect(stderr).toMatch(/uses an embedded IPFS node, like the inviting peer.*\n.* at most 10 GB/)
+  expect(stderr).toMatch(/uses an embedded IPFS node, like the inviting peer.*\n.* may fill its disk/)
   await second.configure({ 'ipfs_connector.embedded.listen_multiaddress': swarm })
   const { cid } = (await Array.fromAsync(createClient({ host: first.restUrl }).add('older than the peer')))[0] ?? {}
   second.start()

@@ -4,6 +4,7 @@ import { DEFAULT_HOST } from '@cluster/rest-api/client'
 import { defaultFolder } from '../commands/base-command.ts'
 import { CONFIG_FILE } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import { WHOLE_DISK } from '../config/sections/ipfs.ts'
 import { reachableAddresses } from '../reachable.ts'
 import { ownHostOf } from '../status/own-client.ts'
 
@@ -19,12 +20,14 @@ const shellWord = (text: string): string => (/^[\w@+=:,./-]+$/.test(text) ? text
 export const daemonCommand = (folder: string): string =>
   `ipfs-cluster-service ${folder === defaultFolder() ? '' : `--config ${shellWord(folder)} `}daemon`
 
-/** Says how much an embedded node may store: its limit does not depend on the size of the disk. */
+/** Says how much an embedded node may store. */
 export function storageAdvice({ ipfs_connector: { embedded } }: ServiceConfig, folder: string): readonly string[] {
   if (embedded === undefined) return []
   const gigabytes = Number((embedded.storage_max / 1e9).toPrecision(4))
+  const limit =
+    embedded.storage_max < WHOLE_DISK ? `stores at most ${gigabytes} GB` : 'may fill its disk, except for a reserve'
   return [
-    `the embedded IPFS node stores at most ${gigabytes} GB. To change that, set ipfs_connector.embedded.storage_max in ${join(folder, CONFIG_FILE)}`,
+    `the embedded IPFS node ${limit}. To change that, set ipfs_connector.embedded.storage_max in ${join(folder, CONFIG_FILE)}`,
   ]
 }
 
