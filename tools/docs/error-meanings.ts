@@ -82,6 +82,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   PORT_IN_USE: 'a listen address is already in use',
   DATA_DAMAGED: "one of this peer's data files is corrupt",
   BACKUP_DAMAGED: 'the backup is truncated or has been modified',
+  PEER_FULL: 'a disk of the peer is down to its reserve',
   DISK_FAILED: 'a file could not be read or written',
   WRONG_CLUSTER: 'the data directory belongs to another cluster or peer',
   TWO_HISTORIES: 'split brain: this peer and its leader have committed different log entries',

@@ -105,6 +105,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   PORT_IN_USE: EXIT.network,
   DATA_DAMAGED: EXIT.data,
   BACKUP_DAMAGED: EXIT.config,
+  PEER_FULL: EXIT.io,
   DISK_FAILED: EXIT.io,
   WRONG_CLUSTER: EXIT.data,
   TWO_HISTORIES: EXIT.data,

@@ -144,6 +144,13 @@ groups:
         annotations:
           summary: "The IPFS node of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left."
           runbook_url: docs/operations/runbook.md#clusterdiskspacelow
+      - alert: ClusterStateDiskFull
+        expr: ipfscluster_state_free_bytes < ipfscluster_state_reserve_bytes
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The state disk of {{ $labels.instance }} is below its reserve, so the peer refuses new pins."
+          runbook_url: docs/operations/runbook.md#clusterstatediskfull
       - alert: ClusterBackupFailing
         expr: ipfscluster_backup_failing == 1
         for: 30m

@@ -101,6 +101,7 @@ export const ERROR_DATA = {
   PORT_IN_USE: z.object({ address: z.string(), what: z.string() }),
   DATA_DAMAGED: z.object({ file: z.string(), offset: z.number(), why: z.string() }),
   BACKUP_DAMAGED: z.object({ file: z.string(), why: z.string() }),
+  PEER_FULL: z.object({ why: z.string() }),
   DISK_FAILED: z.object({ file: z.string(), why: z.string() }),
   WRONG_CLUSTER: z.object({ folder: z.string(), why: z.string(), writtenBy: z.string().optional() }),
   TWO_HISTORIES: z.object({ index: z.number(), leader: z.string() }),

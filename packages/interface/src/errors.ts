@@ -370,6 +370,10 @@ export const ERRORS: ErrorTable = {
     text: ({ file, why }) => `${file} is not an intact backup: ${why}`,
     fix: 'use another backup, or salvage the readable pins with `ipfs-cluster-ctl pin import`',
   },
+  PEER_FULL: {
+    text: ({ why }) => why,
+    fix: 'unpin content and run `ipfs-cluster-ctl ipfs gc`, enlarge the disk, or use or add another peer',
+  },
   DISK_FAILED: {
     text: ({ file, why }) => `cannot write ${file}: ${why}`,
     fix: 'free up disk space or correct the file permissions, then restart the peer; no acknowledged write is lost',

@@ -269,6 +269,8 @@ export interface IpfsConnector extends Startable {
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** Stores a stream of blocks, with backpressure. An empty stream is an error. */
   blockPut(blocks: AsyncIterable<Block>, options?: BlockPutOptions): Promise<void>
+  /** The free bytes on the disk that holds the blocks, if known. */
+  freeBytes?(options?: AbortOptions): Promise<bigint | undefined>
   /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
   blockGet(cid: CidText, options?: { readonly isOffline?: boolean } & AbortOptions): Promise<Uint8Array>
   /**

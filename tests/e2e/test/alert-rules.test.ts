@@ -90,6 +90,7 @@ const CASES: readonly Case[] = [
   ['an empty disk gets an import', disk('1000-1x30'), []],
   ['the informer reports the repository size', { ...disk(400), 'informer_disk@a': -600 }, []],
   ['the disk is nearly full', disk(50), ['DiskSpaceLow']],
+  ['the state disk is full', { 'state_free_bytes@a': 1, 'state_reserve_bytes@a': 2 }, ['StateDiskFull']],
   ['backups fail', { 'backup_failing@a': 1 }, ['BackupFailing']],
   ['a backup succeeds at its retry', { 'backup_failing@a': '0x20 1 1 0x3' }, []],
   ['backups have stopped', backup(600), ['BackupTooOld']],

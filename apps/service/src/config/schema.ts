@@ -18,7 +18,7 @@ import { tracingInit, tracingSection } from '../tracing/section.ts'
 import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
 import { cluster } from './sections/cluster.ts'
 import { crdt } from './sections/crdt.ts'
-import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
+import { embedded, embeddedInit, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 
 const oneIpfs = { error: 'has both ipfshttp and embedded: a peer uses only one IPFS node, so remove one of them' }
 
@@ -59,7 +59,7 @@ export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo', consensus: Consensu
   cluster: hostInit,
   consensus: consensus === 'raft' ? { raft: raftInit } : { crdt: crdtInit },
   api: { ipfsproxy: {}, pinsvcapi: { ...httpApiInit }, restapi: { ...httpApiInit } },
-  ipfs_connector: ipfs === 'kubo' ? { ipfshttp: ipfshttpInit } : { embedded: {} },
+  ipfs_connector: ipfs === 'kubo' ? { ipfshttp: ipfshttpInit } : { embedded: { ...embeddedInit } },
   pin_tracker: { stateless: {} },
   monitor: { pubsubmon: monitorInit },
   allocator: { balanced: {} },

@@ -4,6 +4,7 @@ import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
+import { WHOLE_DISK } from '../config/sections/ipfs.ts'
 import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
@@ -63,9 +64,11 @@ async function checkEmbedded({
   try {
     const { bavail, bsize } = await statfs(existing)
     const free = bavail * bsize
-    const text = `embedded in ${folder}: ${gigabytes(free)} free on its disk, storage_max is ${gigabytes(storage_max)}`
-    if (free >= storage_max) return [pass('IPFS', text)]
-    return [warn('IPFS', text, 'lower ipfs_connector.embedded.storage_max, or use a larger disk')]
+    const text = `embedded in ${folder}: ${gigabytes(free)} free on its disk`
+    if (storage_max === WHOLE_DISK) return [pass('IPFS', text)]
+    const limited = `${text}, storage_max is ${gigabytes(storage_max)}`
+    if (free >= storage_max) return [pass('IPFS', limited)]
+    return [warn('IPFS', limited, 'lower ipfs_connector.embedded.storage_max, or use a larger disk')]
   } catch (err) {
     return [fail('IPFS', `${existing}: ${errorText(err)}`, 'correct ipfs_connector.embedded.folder')]
   }

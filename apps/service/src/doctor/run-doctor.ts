@@ -22,6 +22,7 @@ import {
 import { type Finding, findingLine, warn } from './finding.ts'
 import { checkRunningPeer, runningStatusOf } from './history.ts'
 import { addressFindings, checkPorts, checkQuorum, dialPeers } from './network.ts'
+import { checkStateDisk } from './state-disk.ts'
 
 /**
  * A logger that discards all output. `doctor` prints each problem as a check result, so log lines would only repeat it.
@@ -64,6 +65,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* checkApiAccess(config)
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
+  yield await checkStateDisk(config)
   if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
   const newPeer = state.value === false ? identity.value : undefined
   yield* checkPeerset(loaded.value, newPeer)

@@ -2,7 +2,7 @@ import type { Registry } from 'prom-client'
 import type { DaemonFacts } from './facts.ts'
 import { derived, gaugesIn, perScrape, type ScrapeDeps } from './gauges.ts'
 
-/** Registers the gauges of IPFS, scheduled backups and certificates. */
+/** Registers the gauges of IPFS, the state disk, scheduled backups and certificates. */
 export function registerFactGauges(registry: Registry, facts: DaemonFacts, deps: ScrapeDeps): void {
   const gauge = gaugesIn(registry)
   const ipfs = perScrape(deps, () => facts.ipfs())
@@ -20,6 +20,18 @@ export function registerFactGauges(registry: Registry, facts: DaemonFacts, deps:
     'ipfs_capacity_bytes',
     'Used and free space of IPFS together',
     derived(ipfs, ({ storage }) => storage?.totalBytes),
+  )
+
+  const disk = perScrape(deps, () => facts.stateDisk())
+  gauge(
+    'state_free_bytes',
+    'Free space on the disk of the log and the pinset, without the ballast',
+    derived(disk, ({ free }) => free),
+  )
+  gauge(
+    'state_reserve_bytes',
+    'Free space of the state disk below which the peer refuses new pins',
+    derived(disk, ({ reserve }) => reserve),
   )
 
   const backup = perScrape(deps, () => facts.backup())

@@ -1,8 +1,9 @@
-import { measureSpace } from '@cluster/core'
+import { type DiskSpace, diskSpaceOf, measureSpace } from '@cluster/core'
 import { type Clock, errorText } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { type BackupStatus, backupStatus } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
+import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { Ipfs } from '../peer/ipfs.ts'
 
@@ -30,7 +31,7 @@ export interface FactsDeps {
   readonly ipfs: Pick<Ipfs, 'freeBytes'> & { readonly connector: Pick<Ipfs['connector'], 'id' | 'repoStat'> }
   readonly apis: { readonly certificates: readonly CertificateFacts[] }
   /** Returns the current configuration. */
-  readonly config: () => Pick<ServiceConfig, 'cluster'>
+  readonly config: () => Pick<ServiceConfig, 'cluster' | 'consensus'>
   readonly configFolder: string
   readonly clock: Clock
 }
@@ -67,6 +68,12 @@ export class DaemonFacts {
       await within(clock, WAIT_MS, {}, async () => this.#measuring).catch(() => undefined)
     }
     return { error: undefined, storage: this.#storage }
+  }
+
+  /** Undefined if the disk cannot be measured. */
+  stateDisk(): Promise<Pick<DiskSpace, 'free' | 'reserve' | 'isLow'> | undefined> {
+    const { config, clock } = this.#deps
+    return within(clock, WAIT_MS, {}, async () => diskSpaceOf(modeOf(config()).folder.path)).catch(() => undefined)
   }
 
   /** Undefined if this peer makes no scheduled backups. */

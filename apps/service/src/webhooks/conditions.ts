@@ -1,6 +1,6 @@
 import type { Peer } from '@cluster/core'
 import { type Clock, millisOf, type PeerId } from '@cluster/interface'
-import type { DaemonFacts } from '../metrics/facts.ts'
+import type { DaemonFacts, IpfsFacts } from '../metrics/facts.ts'
 import type { Condition, Conditions } from './alerts.ts'
 
 const MINUTE = 60_000
@@ -26,6 +26,7 @@ export const RULES = {
   ClusterPinsFail: { severity: 'warning', forMs: HOUR },
   ClusterPinsWait: { severity: 'warning', forMs: HOUR },
   ClusterDiskSpaceLow: { severity: 'warning' },
+  ClusterStateDiskFull: { severity: 'critical' },
   ClusterBackupFailing: { severity: 'warning' },
   ClusterBackupTooOld: { severity: 'warning', forMs: 30 * MINUTE },
   ClusterCertificateExpiring: { severity: 'warning' },
@@ -36,7 +37,7 @@ export interface ConditionsDeps {
   readonly self: PeerId
   readonly peername: string
   readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work'>
-  readonly facts: Pick<DaemonFacts, 'ipfs' | 'backup' | 'certificates'>
+  readonly facts: Pick<DaemonFacts, 'ipfs' | 'stateDisk' | 'backup' | 'certificates'>
   memberCount(): number
   /** Whether a peer still belongs to the cluster, and has no valid ping. */
   isSilent(peer: PeerId): boolean
@@ -101,8 +102,9 @@ function ofCluster(
 
 async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: boolean): Promise<void> {
   const { self, peername, cluster, facts, clock } = deps
-  const [{ error, storage }, backup, work] = await Promise.all([
+  const [{ error, storage }, disk, backup, work] = await Promise.all([
     facts.ipfs(),
+    facts.stateDisk(),
     facts.backup(),
     // This reads the disk, whose failure must not silence the other alerts.
     cluster.work().catch(() => undefined),
@@ -115,9 +117,7 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
   if (diverged ?? differsFrom) add('ClusterPinsetDiverged', 'the pinset differs from that of other peers.')
   if (sync !== undefined && sync.state !== 'synced') add('ClusterPeerNotSynced', 'writes of other peers are missing.')
   if (error !== undefined && !isInMaintenance) add('ClusterIpfsDown', `IPFS is unreachable: ${error}`)
-  if (storage === undefined) found.markUnknown('ClusterDiskSpaceLow')
-  else if (storage.freeBytes < storage.totalBytes / 10)
-    add('ClusterDiskSpaceLow', 'IPFS has less than 10% of its space left.')
+  ofDisks({ storage, disk }, found, add)
   if (!ready || work === undefined) found.markUnknown('ClusterPinsFail', 'ClusterPinsWait')
   // Failures are counted in memory, so a pin from before the start may be about to fail again.
   if (work?.oldest !== undefined && millisOf(work.oldest) < deps.startedAt) found.markUnknown('ClusterPinsFail')
@@ -134,4 +134,16 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
         `the certificate of ${api} is valid until ${new Date(expiresMs).toISOString()}.`,
         api,
       )
+}
+
+function ofDisks(
+  { storage, disk }: Pick<IpfsFacts, 'storage'> & { disk: { readonly isLow: boolean } | undefined },
+  found: Findings,
+  add: (name: Name, what: string) => void,
+): void {
+  if (storage === undefined) found.markUnknown('ClusterDiskSpaceLow')
+  else if (storage.freeBytes < storage.totalBytes / 10)
+    add('ClusterDiskSpaceLow', 'IPFS has less than 10% of its space left.')
+  if (disk === undefined) found.markUnknown('ClusterStateDiskFull')
+  else if (disk.isLow) add('ClusterStateDiskFull', 'the state disk is below its reserve, so new pins are refused.')
 }

@@ -18,6 +18,7 @@ const HEALTHY = {
   members: 3,
   error: undefined as string | undefined,
   freeBytes: 10,
+  isStateDiskLow: false,
   failed: 0,
   oldestMs: clock.now(),
   backup: { intervalMs: DAY, lastSuccessMs: clock.now() - DAY, error: undefined as string | undefined },
@@ -38,6 +39,7 @@ test.each<[Partial<typeof HEALTHY>, string]>([
   [{ error: 'refused' }, 'IpfsDown'],
   [{ error: 'refused', maintenance: ['a'] }, ''],
   [{ freeBytes: 9 }, 'DiskSpaceLow'],
+  [{ isStateDiskLow: true }, 'StateDiskFull'],
   [{ failed: 1, oldestMs: clock.now() - DAY }, 'PinsFail PinsWait'],
   [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],
   [{ expiresMs: clock.now() + 13 * DAY }, 'CertificateExpiring'],
@@ -74,6 +76,7 @@ function conditionsWith(changes: Partial<typeof HEALTHY>) {
     },
     facts: {
       ipfs: async () => ({ error, storage: { freeBytes, totalBytes: 100 } }),
+      stateDisk: async () => ({ free: 0, reserve: 0, isLow: changes.isStateDiskLow ?? false }),
       backup: async () => backup,
       certificates: () => [{ api: 'restapi', file: 'cert.pem', expiresMs }],
     },

@@ -64,17 +64,19 @@ export class ContentService {
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Imported lazily, so that only peers that serve content load the UnixFS library.
-    return (await import('./files.ts')).fileAt(this.#deps, path, options)
+    return (await import('./files.ts')).fileAt(await this.#forDownload(options), path, options)
   }
 
   async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    const { capacity, clock } = this.#deps
-    const ipfs = await capacity.forDownload(options ?? {})
-    return (await import('./files.ts')).dagAt({ ipfs, clock }, path, options)
+    return (await import('./files.ts')).dagAt(await this.#forDownload(options), path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('./files.ts')).entriesAt(this.#deps, path, options)
+    yield* (await import('./files.ts')).entriesAt(await this.#forDownload(options), path, options)
+  }
+
+  async #forDownload(options: AbortOptions = {}) {
+    return { ipfs: await this.#deps.capacity.forDownload(options), clock: this.#deps.clock }
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {

@@ -1,12 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import {
-  type AddedOutput,
-  type AddOptions,
-  type Clock,
-  type ClusterApi,
-  errorText,
-  isClusterError,
-} from '@cluster/interface'
+import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorText, isOneOf } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { addedOutput } from '../contract/metric-json.ts'
 import { type ListFormat, listFormatOf } from '../http/list-format.ts'
@@ -36,6 +29,8 @@ const HEADER_DELAY_MS = 10_000
  */
 const DRAIN_BYTES = 16 * 1024 * 1024
 const DRAIN_MS = 2_000
+/** How long a client that is still uploading has to read an error, before its connection is closed. */
+const LINGER_MS = 1_000
 
 /** The methods of `ClusterApi` that add content. */
 export type Adds = Pick<ClusterApi, 'add' | 'addCar'>
@@ -114,6 +109,20 @@ export const respondToAdd = async (deps: RespondDeps, upload: Upload): Promise<v
   else await collect(run(), upload, deps)
 }
 
+/**
+ * Gives up the rest of a failed upload. Node would close the socket right after the response. With unread input, that
+ * resets the connection, and the client would see EPIPE instead of the error.
+ */
+const abandon = async (request: RestRequest, res: ServerResponse, clock: Clock): Promise<void> => {
+  await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
+  const { socket } = res
+  if (res.req.complete || socket?.destroySoon === undefined) return
+  socket.destroySoon = () => {
+    socket.end()
+    clock.schedule(LINGER_MS, () => socket.destroy())
+  }
+}
+
 const stream = async (
   added: AsyncIterable<AddedOutput>,
   { request, res }: Upload,
@@ -135,7 +144,7 @@ const stream = async (
   } catch (err) {
     headerTimer.cancel()
     writer.end()
-    await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
+    await abandon(request, res, clock)
     return res.headersSent ? form.end(res, [err]) : responder.reject(res, err, RESPONSE_HEADERS)
   }
   headerTimer.cancel()
@@ -154,9 +163,9 @@ const collect = async (
   try {
     for await (const output of added) lines.push(responder.encode(output))
   } catch (err) {
-    await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
+    await abandon(request, res, clock)
     // If the response is not streamed, Go's errors all get status 500 (docs/go/rest.md#responses-to-an-add).
-    if (isClusterError(err, 'QUOTA_EXCEEDED')) return responder.reject(res, err, RESPONSE_HEADERS)
+    if (isOneOf(err, ['QUOTA_EXCEEDED', 'PEER_FULL'])) return responder.reject(res, err, RESPONSE_HEADERS)
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
   responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)

@@ -81,6 +81,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   PORT_IN_USE: 500,
   DATA_DAMAGED: 500,
   BACKUP_DAMAGED: 400,
+  PEER_FULL: 507,
   DISK_FAILED: 500,
   WRONG_CLUSTER: 500,
   TWO_HISTORIES: 500,

@@ -4,6 +4,7 @@ import {
   type ChangeOptions,
   ClusterError,
   errorText,
+  isClusterError,
   jsonString,
 } from '@cluster/interface'
 import { type AddResponseFormat, type Adds, respondToAdd } from '../add/add.ts'
@@ -44,7 +45,8 @@ const encoderOf = (parameters: Parameters): ((output: AddedOutput) => string) =>
 const formatOf = (exchange: Exchange): AddResponseFormat => ({
   form: () => trailerFormat(exchange.headers(), false),
   encode: encoderOf(exchange.parameters),
-  reject: (_res, err, headers) => exchange.json(`${ipfsError(errorText(err))}\n`, 500, headers),
+  reject: (_res, err, headers) =>
+    exchange.json(`${ipfsError(errorText(err))}\n`, isClusterError(err, 'PEER_FULL') ? 507 : 500, headers),
   failure: ipfsError,
   json: (_res, status, text, headers) => exchange.json(`${text}\n`, status, headers),
 })

@@ -55,15 +55,15 @@ export class Exchange {
   }
 
   /**
-   * Sends an error. The status is 500, as in Kubo, except for invalid parameters, and unsupported or forbidden
-   * requests.
+   * Sends an error. The status is 500, as in Kubo, except for invalid parameters, unsupported or forbidden
+   * requests, and a full peer.
    */
   fail(err: unknown, status = this.parameters.hasRejected(err) ? 400 : ownStatus(err)): void {
     this.json(ipfsError(errorText(err)), status)
   }
 }
 
-const WITH_OWN_STATUS: readonly ErrorCode[] = ['NO_IPFS_DAEMON', 'FOREIGN_PAGE', 'SCOPE_MISSING']
+const WITH_OWN_STATUS: readonly ErrorCode[] = ['NO_IPFS_DAEMON', 'FOREIGN_PAGE', 'SCOPE_MISSING', 'PEER_FULL']
 
 const ownStatus = (err: unknown): number =>
   isClusterError(err) && WITH_OWN_STATUS.includes(err.code) ? errorStatus(err) : 500

@@ -26,8 +26,12 @@ const bytes = z.codec(z.string(), z.number(), {
     ctx.issues.push({ code: 'custom', input: text, message: 'invalid size: use a value such as 500MB, 10GB or 1TiB' })
     return z.NEVER
   },
-  encode: (count) => (count % 1e9 === 0 ? `${count / 1e9}GB` : `${count}B`),
+  encode: (count) => (count % 1e15 === 0 ? `${count / 1e15}PB` : count % 1e9 === 0 ? `${count / 1e9}GB` : `${count}B`),
 })
+
+/** More than any disk holds. Earlier releases would reject a word such as `unlimited`. */
+export const WHOLE_DISK = 1e15
+export const embeddedInit = { storage_max: bytes.encode(WHOLE_DISK) }
 
 const node = embeddedSection.shape
 
