@@ -90,6 +90,7 @@ const CASES: readonly Case[] = [
   ['an empty disk gets an import', disk('1000-1x30'), []],
   ['the informer reports the repository size', { ...disk(400), 'informer_disk@a': -600 }, []],
   ['the disk is nearly full', disk(50), ['DiskSpaceLow']],
+  ['the state disk is full', { 'state_free_bytes@a': 1, 'state_reserve_bytes@a': 2 }, ['StateDiskFull']],
   ['a block is corrupt', { 'blocks_corrupt_total@a': '0x10 1x20' }, ['BlocksCorrupt']],
   ['a block was corrupt two days ago', { 'blocks_corrupt_total@a': '0x10 1x600' }, [], '2d'],
   ['the scrub is too slow', { 'scrub_behind@a': 1 }, ['ScrubBehind']],

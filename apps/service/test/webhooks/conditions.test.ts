@@ -19,6 +19,7 @@ const HEALTHY = {
   members: 3,
   error: undefined as string | undefined,
   freeBytes: 10,
+  isStateDiskLow: false,
   failed: 0,
   alerts: [] as string[],
   oldestMs: clock.now(),
@@ -43,6 +44,7 @@ test.each<[Partial<typeof HEALTHY>, string]>([
   [{ alerts: ['partial_partition', 'repairs_held'] }, 'PartialPartition RepairsHeld'],
   [{ alerts: ['moves_paused', 'ipfs_read_only'] }, 'MovesPaused IpfsReadOnly'],
   [{ freeBytes: 9 }, 'DiskSpaceLow'],
+  [{ isStateDiskLow: true }, 'StateDiskFull'],
   [{ failed: 1, oldestMs: clock.now() - DAY }, 'PinsFail PinsWait'],
   [{ backup: { intervalMs: DAY, lastSuccessMs: clock.now() - 2 * DAY, error: 'full' } }, 'BackupFailing BackupTooOld'],
   [{ expiresMs: clock.now() + 13 * DAY }, 'CertificateExpiring'],
@@ -80,6 +82,7 @@ function conditionsWith(changes: Partial<typeof HEALTHY>) {
     },
     facts: {
       ipfs: async () => ({ error, storage: { freeBytes, totalBytes: 100 } }),
+      stateDisk: async () => ({ free: 0, reserve: 0, isLow: changes.isStateDiskLow ?? false }),
       backup: async () => backup,
       certificates: () => [{ api: 'restapi', file: 'cert.pem', expiresMs }],
     },

@@ -12,7 +12,8 @@ export class MemberSpace {
   readonly #isLive: (peer: PeerId) => boolean
   readonly #clock: Clock
   readonly #reports = new Map<PeerId, SpaceReport>()
-  readonly #readOnly = new Map<PeerId, Alert>()
+  /** The alerts that end with their cause, by name and peer. */
+  readonly #conditions = new Map<string, Alert>()
   readonly #alerts = new AlertLog()
 
   constructor(latest: Monitor['latest'], isLive: (peer: PeerId) => boolean, clock: Clock) {
@@ -33,14 +34,10 @@ export class MemberSpace {
     if (before === undefined && this.#reports.size >= REPORTS_MAX)
       for (const other of this.#reports.keys()) if (!this.#isLive(other)) this.#reports.delete(other)
     this.#reports.set(peer, report)
-    if (report.read_only === undefined) this.#readOnly.delete(peer)
-    else if (!this.#readOnly.has(peer)) {
-      const { message, fix } = new ClusterError('IPFS_READ_ONLY', { why: report.read_only })
-      this.#readOnly.set(
-        peer,
-        alertOf({ name: 'ipfs_read_only', peer, value: `${message}. To fix: ${fix}` }, this.#clock),
-      )
-    }
+    const readOnly =
+      report.read_only === undefined ? undefined : new ClusterError('IPFS_READ_ONLY', { why: report.read_only })
+    this.#setCondition('ipfs_read_only', peer, readOnly && `${readOnly.message}. To fix: ${readOnly.fix}`)
+    this.#setCondition('state_disk_low', peer, report.state_shortage)
     if (report.is_full && report.read_only === undefined && report.held && !(before?.is_full && before.held))
       this.#alerts.add(
         alertOf({ name: 'no_space', peer, value: `the peer is full${heldNote(report.held)}` }, this.#clock),
@@ -52,8 +49,14 @@ export class MemberSpace {
   }
 
   get alerts(): readonly Alert[] {
-    for (const peer of this.#readOnly.keys()) if (!this.#isLive(peer)) this.#readOnly.delete(peer)
-    return [...this.#readOnly.values(), ...this.#alerts.latest]
+    for (const [key, { peer }] of this.#conditions) if (!this.#isLive(peer)) this.#conditions.delete(key)
+    return [...this.#conditions.values(), ...this.#alerts.latest]
+  }
+
+  #setCondition(name: string, peer: PeerId, value: string | undefined): void {
+    const key = `${name} ${peer}`
+    if (value === undefined) this.#conditions.delete(key)
+    else if (!this.#conditions.has(key)) this.#conditions.set(key, alertOf({ name, peer, value }, this.#clock))
   }
 
   isFull(peer: PeerId): boolean {

@@ -25,6 +25,7 @@ export class OwnSpace {
   #noSpace: NonNullable<SpaceReport['no_space']> = []
   #held: SpaceReport['held']
   #whyReadOnly: string | undefined
+  #stateShortage: string | undefined
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
@@ -42,12 +43,14 @@ export class OwnSpace {
   report(): SpaceReport | undefined {
     const space = this.#space
     const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
-    if (space === undefined && recent.length === 0 && !this.isReadOnly) return undefined
+    if (space === undefined && recent.length === 0 && !this.isReadOnly && this.#stateShortage === undefined)
+      return undefined
     return {
       ...(space && { reserve: Number(space.reserve) }),
       ...(space && isFull(space) && { is_full: true }),
       // Claim to be full too, so that every peer stops allocating to this one, whichever release it runs.
       ...(this.isReadOnly && { is_full: true, read_only: this.#whyReadOnly }),
+      ...(this.#stateShortage !== undefined && { state_shortage: this.#stateShortage }),
       ...(this.#held && { held: this.#held }),
       ...(recent.length > 0 && { no_space: recent }),
     }
@@ -80,6 +83,13 @@ export class OwnSpace {
 
   get isReadOnly(): boolean {
     return this.#whyReadOnly !== undefined
+  }
+
+  /** Records why the state disk takes no new pins, or that it does. */
+  stateDiskHas(shortage: string | undefined): void {
+    if (shortage === undefined && this.#stateShortage === undefined) return
+    this.#stateShortage = shortage?.slice(0, 2 * WHY_MAX)
+    this.changed()
   }
 
   get heldNote(): string {

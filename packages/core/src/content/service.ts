@@ -57,16 +57,15 @@ export class ContentService {
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Imported lazily, so that only peers that serve content load the UnixFS library.
-    return (await import('./files.ts')).fileAt(this.#reading(path, this.#deps.ipfs), path, options)
+    return (await import('./files.ts')).fileAt(await this.#reading(path, options), path, options)
   }
 
   async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    const ipfs = await this.#deps.capacity.forDownload(options ?? {})
-    return (await import('./files.ts')).dagAt(this.#reading(path, ipfs), path, options)
+    return (await import('./files.ts')).dagAt(await this.#reading(path, options), path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('./files.ts')).entriesAt(this.#reading(path, this.#deps.ipfs), path, options)
+    yield* (await import('./files.ts')).entriesAt(await this.#reading(path, options), path, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
@@ -102,8 +101,9 @@ export class ContentService {
   }
 
   /** The dependencies of a download. A corrupt block starts the repair of the path's root, and a check of all pins. */
-  #reading(path: string, ipfs: IpfsConnector) {
-    const { tracker, scrubber, clock } = this.#deps
+  async #reading(path: string, options: AbortOptions = {}) {
+    const { capacity, tracker, scrubber, clock } = this.#deps
+    const ipfs = await capacity.forDownload(options)
     const onCorrupt = async (): Promise<void> => {
       const [, namespace, root = ''] = path.split('/')
       scrubber.lost()

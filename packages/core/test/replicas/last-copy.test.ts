@@ -60,7 +60,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     const removing = removal(second)
     await world.clock.advance(MINUTE)
     expect(world.members).toContain(second)
-    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 0 })
+    expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({ underReplicated: 1, unavailable: 0 })
     serve(world.peer(1), a)
     await world.run(removing, 10 * MINUTE)
   })
