@@ -8,7 +8,6 @@ import type {
   ContentEntry,
   ContentFile,
   GcProgress,
-  IpfsConnector,
   PinsetCheck,
   RepoGc,
   RepoStat,
