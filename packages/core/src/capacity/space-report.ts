@@ -15,7 +15,7 @@ const reportSchema = z.object({
   state_shortage: z.string().max(1_000).optional(),
   /** The content that was unpinned in bulk, and that IPFS still stores so that the unpins can be undone. */
   held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
-  /** Pins that recently failed for lack of space, and a full state disk. `at` is in Unix milliseconds. */
+  /** Pins that recently failed for lack of space. `at` is in Unix milliseconds. */
   no_space: z
     .array(z.object({ at: z.number(), text: z.string().max(1_000) }))
     .max(NO_SPACE_MAX)

@@ -317,7 +317,7 @@ describe('the guard', () => {
     async function* blocks() {
       for await (const data of pieces(noise('a', 10))) yield { cid: cidOf('a'), data }
     }
-    await expect(capacity.ipfs.blockPut(blocks())).rejects.toMatchObject({ code: 'PEER_FULL', cause: full })
+    await expect(capacity.ipfs.blockPut(blocks())).rejects.toMatchObject({ code: 'PEER_FULL', cause: { cause: full } })
     await clock.advance(600_000)
     expect(tries).toBe(2)
   })

@@ -118,12 +118,12 @@ it('damage found while the pin is being confirmed is not overwritten', async () 
 })
 
 describe('content that may be stored locally without a pin', () => {
-  it('is unchecked, even if pinning it fails', async () => {
+  it('may still be a replica, even if pinning it keeps failing', async () => {
     const added = site.local('added')
     site.ipfs.failingPins.set(added, new ClusterError('IPFS_FAILED', { why: 'too busy' }))
     site.pin(added)
     await site.pass(60_000)
-    expect([await statusOf(added), await site.deviationOf(added)]).toEqual([TrackerStatus.pinError, 'unchecked'])
+    expect([await statusOf(added), await site.deviationOf(added)]).toEqual([TrackerStatus.pinError, 'failing'])
   })
 
   it('is unchecked again when it is added after it was missing', async () => {
