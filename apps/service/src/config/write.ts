@@ -36,7 +36,8 @@ export function formatConfig(config: ServiceConfig, first: JsonObject = {}, last
   for (const { path, schema, meta } of FIELDS) {
     const parent = valueAt(file, path.slice(0, -1))
     const key = path.at(-1)
-    if (!meta.hidden || key === undefined || !isObject(parent)) continue
+    // Go has no embedded node, so nothing of that section needs to be left out.
+    if (!meta.hidden || path.includes('embedded') || key === undefined || !isObject(parent)) continue
     const absent = z.safeParse(schema, undefined)
     if (absent.success && isDeepStrictEqual(parent[key], z.encode(schema, absent.data))) delete parent[key]
   }
