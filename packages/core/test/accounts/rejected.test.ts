@@ -4,7 +4,7 @@ import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 import { account } from './support.ts'
 
-it('content that Kubo rejects is not collected while an allocated peer may have an embedded node', async () => {
+it('content that Kubo rejects is kept while it is requested, and does not hold up the collection', async () => {
   const peers = await Peers.start(3)
   const cid = cidOf('malformed')
   for (const { ipfs } of peers.disks) {
@@ -13,17 +13,9 @@ it('content that Kubo rejects is not collected while an allocated peer may have 
   }
   const bob = await peers.run(account(peers.at(0).cluster, 'bob'))
   await peers.run(bob.pin(pinOf(cid)))
-  const refusal = async () => {
-    await peers.pass(65_000)
-    const [result] = await peers.run(peers.at(0).cluster.repoGc({ local: true }))
-    return result?.error
-  }
-  expect(await refusal()).toBe('')
-  // After a restart, a peer does not know which kind of node an absent peer has.
-  await peers.stop(2)
-  await peers.stop(0)
-  await peers.resume(0)
-  expect(await refusal()).toContain('may have the only copy')
+  await peers.pass(65_000)
+  const [result] = await peers.run(peers.at(0).cluster.repoGc({ local: true }))
+  expect([result?.error, peers.ipfs(0).kept]).toEqual(['', [cid]])
 })
 
 it('a request does not fail while its pin moves away from a Kubo that rejects it', async () => {

@@ -34,7 +34,7 @@ it.each([true, false])('a request that Kubo rejects fails unless an embedded nod
   Object.assign(other, { isEmbedded: can })
   await peers.resume(1)
   kubo.repo = { repoSize: 0n, storageMax: 10n ** 12n }
-  kubo.failingPins.set(cid, new ClusterError('IPFS_FAILED', { why: 'invalid JSON' }))
+  kubo.failingPins.set(cid, new ClusterError('IPFS_REJECTED', { why: 'invalid JSON' }))
   other.stuck.add(cid)
   await peers.pass(60_000)
   expect((await statusAfterAMinute(peers, 1)) === 'failed').toBe(!can)

@@ -110,25 +110,14 @@ describe('content that IPFS rejects', () => {
     expect([allocations(cid), await refusal()]).toEqual([[C], ''])
   })
 
-  it('stops moving and can be collected if every peer rejects it', async () => {
+  it('stops moving, and its blocks are kept, if every peer rejects it', async () => {
     await embed(2)
     rejectOn(0, 1, 2)
     await pinOn(cid, A)
     await world.clock.advance(120_000)
     const writes = world.log.length
     await world.clock.advance(1_200_000)
-    expect([world.log.length, await refusal()]).toEqual([writes, ''])
-  })
-
-  it('is not collected while another kind of node may still pin it', async () => {
-    await embed(2)
-    rejectOn(0, 1)
-    world.peer(2).ipfs.stuck.add(cid)
-    await pinOn(cid, A)
-    await world.clock.advance(0)
-    expect(await refusal()).toContain('may have the only copy')
-    await world.clock.advance(60_000)
-    expect(await refusal()).toContain('may have the only copy')
+    expect([world.log.length, await refusal(), world.first.ipfs.kept]).toEqual([writes, '', [cid]])
   })
 })
 
