@@ -10,6 +10,7 @@ import {
   type GcOptions,
   type GcProgress,
   type IpfsConnector,
+  isClusterError,
   type Logger,
   type PeerId,
   type PeerSet,
@@ -158,7 +159,13 @@ async function* collected(
         nodes.map(({ cid }) => ({ cid, links: [] })),
         ended,
       )
-    yield* ipfs.repoGc({ ...options, keep, onHold })
+    try {
+      yield* ipfs.repoGc({ ...options, keep, onHold })
+    } catch (cause) {
+      if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
+      const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those; \`ipfs gc --force\` deletes their blocks`
+      throw new ClusterError('GC_MUST_WAIT', { why }, { cause })
+    }
   } finally {
     reopen()
   }

@@ -1,7 +1,8 @@
-import { linksOf, walkDag } from '@cluster/connector-kit'
+import { isIntact, linksOf, walkDag } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type CidText,
+  ClusterError,
   type IpfsConnector,
   isClusterError,
   type PeerId,
@@ -9,6 +10,7 @@ import {
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -61,17 +63,21 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
   })
 }
 
-/** The blocks below a missing one cannot be found. */
+/** The blocks below a missing one cannot be found. Throws GC_MUST_WAIT if a corrupt block may hide intact ones. */
 async function storedBlocks(
   ipfs: UnconfirmedDeps['ipfs'],
   { cid: root, maxDepth }: Pin,
   { signal = new AbortController().signal }: AbortOptions,
 ): Promise<readonly CidText[]> {
   const stored: CidText[] = []
-  const visit = async (cid: CID) => {
+  const visit = async (cid: CID, _key: unknown, isLeaf: boolean) => {
     if (isIdentity(cid)) return cid.multihash.digest
     try {
       const data = await ipfs.blockGet(cid.toString(), { isOffline: true, signal })
+      if (!isLeaf && cid.code !== raw.code && !isIntact(cid, data)) {
+        const why = `block ${cid} of ${root} is corrupt and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair or unpin it; \`ipfs gc --force\` deletes them`
+        throw new ClusterError('GC_MUST_WAIT', { why })
+      }
       stored.push(cid.toString())
       return data
     } catch (err) {

@@ -55,6 +55,28 @@ describe('garbage collection', () => {
     expect(await keptByHand()).toEqual([])
   })
 
+  it.each([0, 10])(
+    'waits while a root that is cut to %i bytes hides its leaves, even on a full peer',
+    async (bytes) => {
+      await pinOn(A)
+      const { ipfs } = world.first
+      ipfs.blocks.set(dag.cid, ipfs.blocks.get(dag.cid)?.subarray(0, bytes) ?? new Uint8Array())
+      const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
+      expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
+      await world.run(world.first.services.content.collectUnattended({}).catch(() => undefined))
+      expect(ipfs.journal).not.toContain('gc')
+    },
+  )
+
+  it('says what to do if IPFS has no space left to protect the blocks', async () => {
+    await pinOn(A)
+    vi.spyOn(world.first.ipfs, 'repoGc').mockImplementation(() => {
+      throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
+    })
+    const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
+    expect(result?.error).toContain('IPFS needs a few kB')
+  })
+
   it('is skipped if IPFS cannot keep blocks, but only on the peers that store some', async () => {
     for (const { ipfs } of world.peers.values()) ipfs.canKeepBlocks = false
     await pinOn(A)
