@@ -13,7 +13,7 @@ const reference = z.object({ Err: z.string().nullish() })
 const READ_FAILURES: readonly (readonly [RegExp, ReadFailure])[] = [
   // Kubo reports this error for a corrupt block if `Datastore.HashOnRead` is enabled.
   [/different hash than requested/, 'corrupt'],
-  [/input\/output error/, 'unreadable'],
+  [/input\/output error|permission denied|structure needs cleaning|bad message|is a directory/, 'unreadable'],
   [/not found|could not find/, 'missing'],
 ]
 

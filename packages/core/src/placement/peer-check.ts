@@ -1,11 +1,15 @@
 import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Pin, Verdict } from '@cluster/interface'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { assertMember } from '../peers/index.ts'
+import { isCovered } from '../replicas/guard.ts'
 import type { PlacementDeps } from './deps.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { readRemaining } from './reconciler/departure-check.ts'
 import { quorumObstacle } from './reconciler/obstacles.ts'
+
+const UNREADABLE = 'another peer lists a replica, but cannot read it'
+const RECHECKED_MAX = 1_000
 
 /**
  * Checks whether it is safe to stop a peer and to wipe its disk. The latter needs the remaining replicas to be read,
@@ -17,10 +21,19 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   const lacking = new PinTally(uncovered)
-  const onFailed = (pin: Pin) => lacking.add(pin, 'another peer lists a replica, but cannot read it')
+  const unreadable: Pin[] = []
+  const onFailed = (pin: Pin) => {
+    lacking.add(pin, UNREADABLE)
+    if (unreadable.length < RECHECKED_MAX) unreadable.push(pin)
+  }
   // Reading cannot make a wipe safe if too few replicas are even listed.
   const { left: reading } =
     uncovered.count > 0 ? { left: 0 } : await readRemaining(deps, survey, { ...options, without: peer, onFailed })
+  const last = new PinTally(lastReplicas)
+  for (const pin of unreadable) {
+    const cover = await deps.replicas.guard.confirm(pin, { ...options, without: peer, needsOne: true })
+    if (!isCovered(cover) && !cover.isReading) last.add(pin, UNREADABLE)
+  }
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertMember(deps, peer)
   const hasQuorum = !isLeaderless(deps)
@@ -34,7 +47,7 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   }
   return {
     peer,
-    stop: verdict(lastReplicas, 'would be unavailable: no other peer has a confirmed replica'),
+    stop: verdict(last.result, 'would be unavailable: no other peer has a confirmed replica'),
     wipe: verdict(
       lacking.result,
       'would be left with fewer confirmed replicas than the minimum: drain the peer first',

@@ -132,25 +132,34 @@ export class ReplicaGuard {
     const { reader, lastReportOf } = this.#deps
     const { signal, isRootOnly } = options
     const needed = this.#needed(pin, options)
-    const holders = await this.#listing(pin, needed, options)
-    const [first] = holders
-    // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.
-    if (first === undefined || holders.length < needed) return { held: holders.length, needed }
     const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
-    const read = async (peer: PeerId): Promise<ReadResult> =>
-      lastReportOf(peer)?.kind === 'go'
-        ? 'intact'
-        : reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
-    const results = await Promise.all(holders.map(read))
-    const held = results.filter((result) => result === 'intact').length
-    return { held, needed, reader: first, isReading: held < needed && results.every(mayBeIntact) }
+    for (let witnesses = this.#witnesses(pin, options); ; ) {
+      const holders = await this.#listing(pin, witnesses, needed, options)
+      const [first] = holders
+      // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.
+      if (first === undefined || holders.length < needed) return { held: holders.length, needed }
+      const read = async (peer: PeerId): Promise<ReadResult> =>
+        lastReportOf(peer)?.kind === 'go'
+          ? 'intact'
+          : reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
+      const results = await Promise.all(holders.map(read))
+      const held = results.filter((result) => result === 'intact').length
+      if (results.every(mayBeIntact)) return { held, needed, reader: first, isReading: held < needed }
+      // Other peers may stand in for those that cannot read their replicas.
+      witnesses = witnesses.filter((peer) => mayBeIntact(results[holders.indexOf(peer)] ?? 'intact'))
+    }
   }
 
   /**
    * Returns up to `needed` peers that list the pin. The first is the same in every call while nothing changes, so that a
    * long read is not started on another peer too.
    */
-  async #listing(pin: Pin, needed: number, options: ConfirmOptions): Promise<readonly PeerId[]> {
+  async #listing(
+    pin: Pin,
+    candidates: readonly PeerId[],
+    needed: number,
+    options: ConfirmOptions,
+  ): Promise<readonly PeerId[]> {
     const { status, pinsRoot, clock, ipfsIdOf, lastReportOf } = this.#deps
     const { signal } = options
     const rank = (peer: PeerId) => {
@@ -159,7 +168,7 @@ export class ReplicaGuard {
       // A Go peer cannot be made to read.
       return report.kind === 'go' ? 1 : 0
     }
-    const witnesses = this.#witnesses(pin, options).toSorted((a, b) => rank(a) - rank(b))
+    const witnesses = candidates.toSorted((a, b) => rank(a) - rank(b))
     const call = (peer: PeerId, to: AbortOptions): Promise<Pick<PinInfo, 'status' | 'ipfsPeerId'>> =>
       options.isRootOnly ? pinsRoot(peer, pin, to).then(rootStatus) : status(peer, pin.cid, to)
     const nodes = new Map<PeerId, PeerId | undefined>()

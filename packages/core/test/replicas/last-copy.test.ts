@@ -53,6 +53,21 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     expect(world.first.ipfs.lost).toEqual(new Set())
   })
 
+  it('does not make it safe to stop the peer with the other one', async () => {
+    world = await World.start(3)
+    await pin(a, 1, first, second)
+    world.first.ipfs.lost.add(a)
+    const { stop } = await world.run(world.first.cluster.peerCheck(second))
+    expect(stop).toMatchObject({ isSafe: false, pins: { count: 1 } })
+  })
+
+  it('does not hold up a drain if a third peer can read its own', async () => {
+    world = await World.start(3)
+    await pin(a)
+    vi.spyOn(world.first.ipfs, 'readBack').mockRejectedValue(new Error('too many open files'))
+    expect((await world.run(drain(third))).flat().at(-1)).toMatchObject({ pending: 0 })
+  })
+
   it('holds up a removal, and shows in the health, while it cannot be refetched', async () => {
     world = await World.start(2)
     await pin(a)
