@@ -73,6 +73,7 @@ export class PinStore implements Pinset {
   readonly #journal: StateJournal | undefined
   readonly #listeners: Listeners<readonly StateChange[]>
   readonly #rowListeners: Listeners<readonly RowWrite[] | undefined>
+  #onFailure: (err: ClusterError) => void = () => {}
   readonly #watch: DamageWatch
   /** Stores that were replaced, and still have readers or are being deleted. */
   readonly #replaced = new Set<StoreUse>()
@@ -108,7 +109,7 @@ export class PinStore implements Pinset {
     this.#rowListeners = new Listeners(options.logger)
     this.#watch = new DamageWatch(options.stores, options.clock)
     this.#current = new StoreUse(level)
-    this.#writer = new StoreWriter(level, meta)
+    this.#writer = new StoreWriter(level, meta, (err) => this.#onFailure(err))
     this.#applied = meta.applied
     this.#stored = meta.applied
     this.#count = meta.count
@@ -176,10 +177,11 @@ export class PinStore implements Pinset {
 
   /**
    * Sets the listener for disk corruption. Once corruption is found, all reads throw, and the next `open` starts with
-   * an empty store.
+   * an empty store. The listener also gets a failed write, after which the store is of no use until it is reopened.
    */
   onDamage(listener: (err: ClusterError) => void): void {
     this.#watch.onDamage(listener)
+    this.#onFailure = listener
   }
 
   async get(cid: CidText): Promise<Pin | undefined> {
@@ -280,7 +282,7 @@ export class PinStore implements Pinset {
     }
     const old = this.#current
     this.#current = new StoreUse(level)
-    this.#writer = new StoreWriter(level, meta)
+    this.#writer = new StoreWriter(level, meta, (err) => this.#onFailure(err))
     this.#recent.clear()
     this.#everHeld = meta.count === 0 ? new CidSet() : undefined
     this.#applied = applied

@@ -20,6 +20,7 @@ export interface Stored {
 /** Writes batches to one store, one at a time, and keeps its secondary index consistent with its pins. */
 export class StoreWriter {
   readonly #level: Level
+  readonly #onFailure: (err: ClusterError) => void
   #indexed: StoreMeta['indexed']
   /** The next batch. It receives index entries as changes are applied, so that writing it does not stall the event loop. */
   #next: Batch | undefined
@@ -28,7 +29,8 @@ export class StoreWriter {
   /** The write error after which all further writes are rejected. */
   #failure: ClusterError | undefined
 
-  constructor(level: Level, { indexed, count }: StoreMeta) {
+  constructor(level: Level, { indexed, count }: StoreMeta, onFailure: (err: ClusterError) => void = () => {}) {
+    this.#onFailure = onFailure
     this.#level = level
     this.#indexed = count === 0 ? true : indexed
   }
@@ -98,6 +100,7 @@ export class StoreWriter {
         // that follow such a torn write at the next start, and a newer applied index would hide that loss. After a
         // restart, raft replays the unwritten entries.
         this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
+        this.#onFailure(this.#failure)
         throw this.#failure
       }
     })
