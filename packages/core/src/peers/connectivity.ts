@@ -1,4 +1,4 @@
-import type { Clock, ConsensusSession, Metric, PeerId, PeerSet } from '@cluster/interface'
+import { type Clock, type ConsensusSession, type Metric, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
 import { pingLifetimeMs } from './liveness.ts'
@@ -12,9 +12,15 @@ export interface ConnectivityDeps {
     isValid(name: string, peer: PeerId): boolean
     latestOf(name: string, peer: PeerId): Metric | undefined
   }
-  readonly replicas: { readonly unreachable: readonly PeerId[] | undefined }
+  readonly replicas: {
+    readonly unreachable: readonly PeerId[] | undefined
+    unreachableSince(peer: PeerId): number | undefined
+  }
   readonly clock: Clock
 }
+
+/** The last ping of a peer that has just stopped may still be on its way. */
+const RELAY_MS = 2_000
 
 /** Two live peers, at least one of which cannot reach the other. */
 export type Link = readonly [PeerId, PeerId]
@@ -57,6 +63,19 @@ export class Connectivity {
   /** Whether a live peer hears from no leader, and so learns of no new pins. */
   isCutOff(peer: PeerId): boolean {
     return peer !== this.#deps.self && this.reportOf(peer)?.cutOffAt !== undefined
+  }
+
+  /** Whether a peer that this one cannot reach has sent a ping since, which proves that only the link is broken. */
+  isUpBehindBrokenLink(peer: PeerId): boolean {
+    const { monitor, replicas } = this.#deps
+    const ping = monitor.isValid('ping', peer) ? monitor.latestOf('ping', peer) : undefined
+    const since = replicas.unreachableSince(peer)
+    return ping !== undefined && since !== undefined && millisOf(ping.receivedAt) > since + RELAY_MS
+  }
+
+  /** Whether a live peer runs Go or an earlier release. */
+  reportsNoLinks(peer: PeerId): boolean {
+    return this.#deps.monitor.isValid('ping', peer) && this.reportOf(peer) === undefined
   }
 
   /**

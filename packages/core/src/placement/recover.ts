@@ -1,7 +1,8 @@
-import type { AbortOptions, PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { MoveDeps } from './deps.ts'
+import { throttleOf } from './reconciler/backlog.ts'
 import { Planner } from './reconciler/planner.ts'
 import { polls } from './watch.ts'
 
@@ -37,6 +38,11 @@ export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Pro
     // silently.
     await catchUp(deps, options)
     for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
+    if (throttleOf(deps).isPaused) {
+      const why =
+        'moves are paused, so the pins of the peers that are down stay there until `ipfs-cluster-ctl moves resume`'
+      throw new ClusterError('BAD_REQUEST', { why })
+    }
     if (deps.clock.monotonic() >= until) return
   }
 }

@@ -70,6 +70,10 @@ export async function* removalOf(
   const isWatching = !isForced && adminStates.has('leave', peer)
   let first = await assess(deps, peer, { ...how, readsAll: true })
   if (!isWatching && first.refusal !== undefined) throw first.refusal
+  if (!isForced && deps.connectivity.isUpBehindBrokenLink(peer)) {
+    const why = `peer ${peer} is up, but this peer cannot reach it. Repair that link, or send the command to a peer that reaches it`
+    throw new ClusterError('BAD_REQUEST', { why })
+  }
   if (!isForced && !first.isReachable) await assertNoLastReplica(deps, peer, first.departure, options)
   if (!isForced && !isWatching && !first.isReachable) first = yield* untilOthersAreRead(deps, peer, first, how)
   const isAbrupt = isForced || (!isWatching && !first.isReachable)
@@ -195,11 +199,15 @@ async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptio
   const report = survey.reports.get(peer)
   const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
   const refusal = removalRefusal(deps.peerSet, survey, peer)
+  const unreached = deps.connectivity
+    .reportOf(peer)
+    ?.unreachable?.find((other) => survey.reports.get(other)?.isReachable)
+  const brokenLink = unreached && `${peer} cannot reach ${unreached}, whose replicas it may have to confirm`
   return {
     departure,
     isReachable: report?.isReachable === true,
     refusal,
-    waitingFor: refusal?.message ?? notConfirming,
+    waitingFor: refusal?.message ?? notConfirming ?? brokenLink,
   }
 }
 

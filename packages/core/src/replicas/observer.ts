@@ -72,6 +72,8 @@ export class ReplicaObserver {
   readonly #collectDeps: CollectDeps
   readonly #written = new Set<CidSet>()
   readonly #listeners = new Set<() => void>()
+  /** In Unix milliseconds. */
+  #unreachableSince = new Map<PeerId, number>()
   #onUnreachable = () => {}
   #revision = 0
   /** The revision at which a pin was last written that is allocated to a peer, or to all of them. */
@@ -131,6 +133,11 @@ export class ReplicaObserver {
   get unreachable(): readonly PeerId[] | undefined {
     const reports = [...this.#latest.values()]
     return reports.length < 2 ? undefined : reports.flatMap(({ peer, isReachable }) => (isReachable ? [] : [peer]))
+  }
+
+  /** When the first of the surveys ended that a member has not replied to, in Unix milliseconds. */
+  unreachableSince(peer: PeerId): number | undefined {
+    return this.#unreachableSince.get(peer)
   }
 
   /** Calls the listener when a member has become unreachable, or reachable again. */
@@ -256,10 +263,12 @@ export class ReplicaObserver {
   }
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
-    const before = `${this.unreachable ?? []}`
     this.#latest = reports
     this.lastSeen.record(reports)
-    if (`${this.unreachable ?? []}` !== before) this.#onUnreachable()
+    const before = this.#unreachableSince
+    const { unreachable = [] } = this
+    this.#unreachableSince = new Map(unreachable.map((peer) => [peer, before.get(peer) ?? this.#deps.clock.now()]))
+    if (`${unreachable}` !== `${[...before.keys()]}`) this.#onUnreachable()
     for (const peer of reports.keys()) {
       if (this.#deps.sync === undefined) this.#everMembers.add(peer)
       else this.#awaitedSince.delete(peer)

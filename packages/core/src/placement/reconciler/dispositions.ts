@@ -15,6 +15,7 @@ export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
 
 /** Decides, for one survey, which peers have failed (docs/replication.md#failure-detection). */
 export class Dispositions {
+  readonly isMassFailure: boolean
   readonly #deps: MoveDeps
   readonly #reports: ReadonlyMap<PeerId, Report>
   readonly #evictsAll: boolean
@@ -22,14 +23,13 @@ export class Dispositions {
   readonly #awaited = new Set<PeerId>()
   /** For each overdue peer that is only cut off from the leader, since when it has learned of no pins. */
   readonly #cutOffAt = new Map<PeerId, number>()
-  readonly #isMassFailure: boolean
 
   /** With `evictsAll`, every lost peer has failed, regardless of `repin_grace_period` and `disable_repinning`. */
   constructor(deps: MoveDeps, reports: ReadonlyMap<PeerId, Report>, evictsAll: boolean) {
     this.#deps = deps
     this.#reports = reports
     this.#evictsAll = evictsAll
-    this.#isMassFailure = massFailureOf(deps, reports) !== undefined
+    this.isMassFailure = massFailureOf(deps, reports) !== undefined
     for (const { peer, isReachable } of reports.values()) {
       const cutOffAt = isReachable ? undefined : deps.connectivity.reportOf(peer)?.cutOffAt
       if (cutOffAt !== undefined && this.#isOverdue(deps.replicas.downtimeOf(peer))) this.#cutOffAt.set(peer, cutOffAt)
@@ -54,10 +54,15 @@ export class Dispositions {
     return hasMissed && isActive(disposition) ? 'failed' : disposition
   }
 
-  /** Whether `recover` replaces the peer. While repairs are held, that includes a peer whose IPFS is down. */
+  /**
+   * Whether `recover` replaces the peer. While repairs are held, that includes a peer whose IPFS is down. A broken link
+   * counts only if it leads to the leader.
+   */
   isLost(peer: PeerId): boolean {
+    const { connectivity } = this.#deps
     const report = this.#reports.get(peer)
-    return !report?.isReachable || (this.#isMassFailure && isDown(this.#deps, report))
+    if (report?.isReachable) return this.isMassFailure && isDown(this.#deps, report)
+    return !connectivity.isUpBehindBrokenLink(peer) || connectivity.isCutOff(peer)
   }
 
   #of(peer: PeerId): Disposition {
@@ -105,7 +110,7 @@ export class Dispositions {
 
   #isOverdue(downtimeMs = 0): boolean {
     const { disableRepinning, repinGraceMs } = this.#deps.settings
-    return !disableRepinning && !this.#isMassFailure && downtimeMs >= repinGraceMs
+    return !disableRepinning && !this.isMassFailure && downtimeMs >= repinGraceMs
   }
 }
 

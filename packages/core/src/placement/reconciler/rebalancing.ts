@@ -191,7 +191,7 @@ async function factsOf(deps: MoveDeps, survey: Survey, sizer: Sizer, options: Ab
   const peers = replicas.guard
     .staying()
     .filter((peer) => survey.reports.get(peer)?.confirms && !adminStates.has('maintenance', peer))
-    .filter((peer) => takesPart(deps, peer))
+    .filter((peer) => takesPart(deps, peer) && !deps.connectivity.isCutOff(peer))
     .filter((peer) => capacity.isFull(peer) || levels.every((level) => level.has(peer)))
   const full = new Set(peers.filter((peer) => capacity.isFull(peer)))
   const loads = await loadsOf(deps, survey, peers, sizer, options)

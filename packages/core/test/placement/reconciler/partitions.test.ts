@@ -1,5 +1,6 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../../src/peers/index.ts'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
@@ -59,6 +60,41 @@ describe.each([{ isLeaderless: false }, { isLeaderless: true }])('a broken link,
   })
 })
 
+describe('a command that is sent to one end of a broken link', () => {
+  async function cut(): Promise<void> {
+    world = await World.start(4)
+    world.leader = d
+    await pinOn('x', [b, c])
+    world.cut(a, b)
+    await world.clock.advance(45_000)
+  }
+
+  it('does not remove the other end as if it were dead', async () => {
+    await cut()
+    await expect(world.run(peerOf(a).cluster.peerRemove(b))).rejects.toThrow('is up, but this peer cannot reach it')
+    expect([world.members, peerOf(a).cluster.adminStates()]).toEqual([PEERS, []])
+  })
+
+  it('does not recover the pins of the other end', async () => {
+    await cut()
+    await world.run(peerOf(a).cluster.recover(cidOf('x')))
+    await world.run(Array.fromAsync(peerOf(a).cluster.recoverAll({})), 5_000)
+    expect(allocationsOf('x')).toEqual([b, c])
+  })
+})
+
+it('`recover` fails while moves are paused, and its moves follow once they are resumed', async () => {
+  world = await World.start(3)
+  await pinOn('x', [a, b])
+  const { adminStates } = world.first.deps
+  await adminStates.set('pause', WHOLE_CLUSTER, NEVER_EXPIRES)
+  world.crash(1)
+  await expect(world.run(Array.fromAsync(world.first.cluster.recoverAll({})))).rejects.toThrow('moves are paused')
+  await adminStates.set('pause', WHOLE_CLUSTER, 0)
+  await world.clock.advance(30_000)
+  expect(allocationsOf('x')).toEqual([a, d])
+})
+
 describe('a peer that is cut off from the leader', () => {
   async function cutOff(): Promise<void> {
     world = await World.start(4)
@@ -77,6 +113,13 @@ describe('a peer that is cut off from the leader', () => {
       [b, d],
       [a, b],
     ])
+  })
+
+  it('is left out of a rebalance, whose coordinator could not use it', async () => {
+    await cutOff()
+    await world.clock.advance(45_000)
+    const [[planned] = []] = await world.run(Array.fromAsync(peerOf(b).cluster.rebalance({ isDryRun: true })))
+    expect(planned?.peers.map(({ peer }) => peer).sort()).toEqual([b, c, d])
   })
 
   it('is replaced for the pins that it never learned of, and is chosen last for new ones', async () => {
