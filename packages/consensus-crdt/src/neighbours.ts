@@ -51,9 +51,18 @@ export class Neighbours {
 
   /** Whether more than half of the trusted peers that this one has met, counting itself, are absent. */
   get isInMinority(): boolean {
+    return this.offline.length > this.#online.size
+  }
+
+  /** The trusted peers that this one has met, and that are absent. */
+  get offline(): readonly PeerId[] {
+    const online = this.#online
+    return [...this.#met.keys()].filter((peer) => this.#deps.isTrusted(peer) && !online.has(peer))
+  }
+
+  get #online(): ReadonlySet<PeerId> {
     const { self, present, isTrusted } = this.#deps
-    const online = new Set([self, ...present().filter(isTrusted)])
-    return [...this.#met.keys()].filter((peer) => isTrusted(peer) && !online.has(peer)).length > online.size
+    return new Set([self, ...present().filter(isTrusted)])
   }
 
   async #run(signal: AbortSignal): Promise<undefined> {

@@ -127,7 +127,15 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
         marking = folder.markSynced().catch((err: unknown) => logger.error(errorText(err)))
     }
     const isInMinority = () => running?.neighbours.isInMinority ?? true
-    const sync = new SyncState({ store, replica: () => running?.replica, isInMinority, onSynced, clock, logger })
+    const sync = new SyncState({
+      store,
+      replica: () => running?.replica,
+      isInMinority,
+      offlinePeers: () => running?.neighbours.offline ?? [],
+      onSynced,
+      clock,
+      logger,
+    })
     const write = async (writes: readonly BatchedWrite[], { operation, signal }: WriteOptions = {}) => {
       signal?.throwIfAborted()
       if (running === undefined) throw new ClusterError('STARTING', {})

@@ -5,6 +5,7 @@ import {
   type Clock,
   ClusterError,
   type Logger,
+  type PeerId,
   type PinsetSync,
   type Readiness,
   type SyncStatus,
@@ -23,6 +24,7 @@ export interface SyncStateDeps {
   readonly store: Pick<CrdtStore, 'dag' | 'batchedKeys' | 'sequence'>
   readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard' | 'seal'> | undefined
   readonly isInMinority: () => boolean
+  readonly offlinePeers: () => readonly PeerId[]
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
   readonly clock: Clock
@@ -93,6 +95,10 @@ export class SyncState implements PinsetSync, Readiness {
 
   get isInMinority(): boolean {
     return this.#deps.isInMinority()
+  }
+
+  offlinePeers(): readonly PeerId[] {
+    return this.#deps.offlinePeers()
   }
 
   get hasBeenSynced(): boolean {

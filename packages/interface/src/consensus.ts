@@ -104,6 +104,8 @@ export interface PinsetSync {
    * off, and its writes could win over those that users make meanwhile.
    */
   readonly isInMinority: boolean
+  /** The trusted peers that this one knows, also from before a restart, and that are offline. */
+  offlinePeers?(): readonly PeerId[]
   /** Resolves as soon as `isSynced` is true. Throws STOPPED. */
   whenSynced(options?: AbortOptions): Promise<void>
   /** Identifies the published writes in the local pinset, for `includes` on another peer. At most 16 kB of ASCII. */

@@ -31,7 +31,7 @@ export interface MassFailure {
 export function massFailureOf(deps: OutageDeps, reports: ReadonlyMap<PeerId, Report>): MassFailure | undefined {
   const { adminStates, consensus, monitor } = deps
   const trusted = [...reports.values()].filter(({ isUntrusted }) => !isUntrusted)
-  const absent = monitor.absent().filter((peer) => !reports.has(peer))
+  const absent = (consensus.sync?.offlinePeers?.() ?? monitor.absent()).filter((peer) => !reports.has(peer))
   const down = trusted
     .flatMap((report) => (report.sharesWith === undefined && isDown(deps, report) ? [report.peer] : []))
     .concat(absent)

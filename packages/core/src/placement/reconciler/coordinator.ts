@@ -25,14 +25,19 @@ export function appointeeOf(deps: Deps): PeerId | undefined {
   return candidates.includes(deps.self) ? undefined : candidates[0]
 }
 
+/** Whether a member has the reconciler of an earlier release, which knows neither the leader's role nor domains. */
+export const hasEarlierReconciler = ({ replicas, connectivity }: Deps): boolean =>
+  replicas.reports.values().some(({ peer, role }) => role !== 'none' && connectivity.reportsNoLinks(peer))
+
 /**
  * Returns the coordinator, the one peer that reallocates pins: the leader, or the peer that it appoints. Without a
- * leader, or with one that runs Go or an earlier release, it is the first candidate. Peers may then disagree about it,
- * but not about who has failed, and a move is written only if the pin's allocations are still those that it planned for.
+ * leader, with a Go leader, or to agree with an earlier release, it is the first candidate. Peers may then disagree about
+ * it, but not about who has failed, and a move is written only if the pin's allocations are still those that it planned for.
  */
 export function coordinatorOf(deps: Deps): PeerId | undefined {
   const { leader } = deps.consensus.status()
   const candidates = candidatesOf(deps)
+  if (hasEarlierReconciler(deps)) return candidates[0]
   if (leader === deps.self && candidates.includes(leader)) return leader
   const ofLeader = leader === undefined || leader === deps.self ? undefined : deps.connectivity.reportOf(leader)
   return ofLeader === undefined ? candidates[0] : (ofLeader.coordinator ?? leader)

@@ -6,8 +6,18 @@ import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
-import { Dispositions } from './dispositions.ts'
+import { hasEarlierReconciler } from './coordinator.ts'
+import { Dispositions, hasHeardAll } from './dispositions.ts'
 import { type Desired, type Plan, plan } from './plan.ts'
+
+/** Whether to restore pins that have their minimum. That can wait for a better time, unless an operator asks for it. */
+function mayRestore(deps: MoveDeps): boolean {
+  const { settings, adminStates, monitor } = deps
+  if (adminStates.has('rebalance', WHOLE_CLUSTER)) return true
+  // Without a leader, a peer that is offline may be taking writes, which a move could undo.
+  const mayBeSplit = monitor.absent().some((peer) => !adminStates.has('evict', peer) && !adminStates.isExcused(peer))
+  return !settings.disableRepinning && hasHeardAll(deps) && !mayBeSplit && !hasEarlierReconciler(deps)
+}
 
 /**
  * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
@@ -27,8 +37,8 @@ export class Planner {
   constructor(deps: MoveDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
-    this.#restores = evictsAll || !deps.settings.disableRepinning || deps.adminStates.has('rebalance', WHOLE_CLUSTER)
     this.dispositions = new Dispositions(deps, survey.reports, evictsAll)
+    this.#restores = evictsAll || (!this.dispositions.isMassFailure && mayRestore(deps))
   }
 
   /**

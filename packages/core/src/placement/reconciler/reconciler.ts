@@ -134,7 +134,8 @@ export class Reconciler implements Startable {
     await gate.refresh(survey, movers.length, options)
     const { written, hasBacklog, isEager } = await this.#execute(moves, planner, options)
     if (written > 0) deps.logger.info('reallocated pins', { pins: written })
-    if (isCoordinator) await this.#rebalancer.step(survey, { ...options, hasBacklog })
+    if (isCoordinator && !planner.dispositions.isMassFailure)
+      await this.#rebalancer.step(survey, { ...options, hasBacklog })
     this.#hasWork ||= written > 0 || gate.isBusy || adminStates.has('rebalance', WHOLE_CLUSTER)
     const pauseMs = isEager ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
     this.#idleUntil = clock.monotonic() + idleMs

@@ -1,5 +1,6 @@
 import { type PeerId, type PinListOptions, PinType, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
+import { coordinatorOf } from '../../../src/placement/reconciler/coordinator.ts'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
@@ -109,4 +110,42 @@ it('a pin whose maximum exceeds the cluster is not degraded, and grows with it',
   await world.join()
   await world.clock.advance(GRACE_MS)
   expect(CIDS.map((cid) => holdersOf(cid).length)).toEqual(CIDS.map(() => 3))
+})
+
+describe('pins are not topped up', () => {
+  const degrade = () => {
+    for (const cid of CIDS)
+      for (const { state } of world.peers.values())
+        state.pin({ ...pinOf(cid, { replicationFactorMin: 1, replicationFactorMax: 2 }), allocations: [PEERS[0]] })
+  }
+  const copiesAfterGrace = async () => {
+    await world.clock.advance(2 * GRACE_MS)
+    return new Set(CIDS.map((cid) => holdersOf(cid).length))
+  }
+
+  it('without a leader while a peer is offline, since users may be changing them there', async () => {
+    world = await World.start(3, {}, [], { isLeaderless: true })
+    world.crash(2)
+    await world.clock.advance(60_000)
+    degrade()
+    expect(await copiesAfterGrace()).toEqual(new Set([1]))
+    world.revive(2)
+    expect(await copiesAfterGrace()).toEqual(new Set([2]))
+  })
+
+  it('until the last peer is upgraded, and until then the lowest ID coordinates', async () => {
+    world = await World.start(3)
+    world.leader = PEERS[2]
+    const { monitor } = world.first
+    const publish = monitor.publish.bind(monitor)
+    monitor.publish = (metric) => publish({ ...metric, value: metric.value.replace('"links"', '"unknown"') })
+    await world.clock.advance(60_000)
+    degrade()
+    expect(coordinatorOf(world.peer(2).deps)).toBe(PEERS[0])
+    // The first peer only pretends to be of an earlier release, so its own reconciler must stay out of this.
+    await world.first.services.placement.reconciler.stop()
+    expect(await copiesAfterGrace()).toEqual(new Set([1]))
+    monitor.publish = publish
+    expect(await copiesAfterGrace()).toEqual(new Set([2]))
+  })
 })
