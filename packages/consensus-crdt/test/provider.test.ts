@@ -113,7 +113,7 @@ test.each([
 ])('with %j online of the known peers %j, a peer is in the minority: %s', async (present, known, isInMinority) => {
   const { session } = await start(await newHost(), { trustedPeers: ['b', 'c'] }, present, known)
   expect(session.sync.isInMinority).toBe(isInMinority)
-  expect(session.sync.offlinePeers?.()).toEqual(known.filter((peer) => !present.includes(peer)))
+  expect(session.sync.offlinePeers?.()).toEqual(known.filter((peer) => peer !== 'stranger' && !present.includes(peer)))
 })
 
 test('a raft peer with the same secret is reported, and gets no pins', async () => {

@@ -54,10 +54,10 @@ export async function unconfirmedBlocks(
   return kept
 }
 
-/** Whether no member may hold the pin, and this peer's download has not ended for lack of a source. */
+/** Whether no member may hold the pin, and this peer has neither had it, nor stopped its download for lack of a source. */
 function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Survey, observed: ObservedPin): boolean {
   return [...replicas.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
-    if (peer === self) return state !== 'stalled' && state !== 'failed'
+    if (peer === self) return !['stalled', 'failed', 'repairing', 'damaged'].includes(state)
     // An earlier release says nothing about the pins of other peers.
     return !mayHold(state) || (state === 'unknown' && reports.get(peer)?.confirms === true)
   })

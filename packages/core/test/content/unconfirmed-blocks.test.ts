@@ -58,8 +58,10 @@ describe('garbage collection', () => {
   it.each([0, 10])(
     'waits while a root that is cut to %i bytes hides its leaves, even on a full peer',
     async (bytes) => {
+      world.first.ipfs.stuck.clear()
       await pinOn(A)
       const { ipfs } = world.first
+      await world.first.tracker.repair(dag.cid)
       ipfs.blocks.set(dag.cid, ipfs.blocks.get(dag.cid)?.subarray(0, bytes) ?? new Uint8Array())
       const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
       expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
