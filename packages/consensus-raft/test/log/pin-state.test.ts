@@ -138,6 +138,15 @@ describe('the files of the pin state', () => {
     await again.close()
   })
 
+  test('a failed background write is reported without waiting for the next entry', async () => {
+    const { state, level } = await openSeen(join(root, 'state'))
+    const reported = new Promise((resolve) => state.onDamage(resolve))
+    await state.apply([pinEntry(1, pinOf(cidOf(1)))])
+    await level.close()
+    expect(await reported).toSatisfy(isDiskFailed)
+    await expect(state.close()).rejects.toSatisfy(isDiskFailed)
+  })
+
   test('a restore that fails to flush earlier changes keeps the old state', async () => {
     const { state, level } = await openSeen(join(root, 'state'))
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])

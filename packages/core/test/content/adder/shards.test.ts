@@ -125,7 +125,7 @@ describe('shards shared by an old and a new version', () => {
     const old = rootOf(await sharded(6))
     await sharded(2)
     const next = await halfway(9, 4)
-    const { ipfs } = world.first.deps
+    const { ipfs } = world.first
     const read = ipfs.blockGet.bind(ipfs)
     let reads = 0
     let lines: Promise<AddedOutput[]> | undefined
