@@ -63,7 +63,9 @@ export async function releaseBallastToOpen(folder: string): Promise<void> {
   try {
     const { available, ballast } = await diskSpaceOf(folder)
     if (available < ballast.size) await rm(ballast.path)
-  } catch {}
+  } catch {
+    // A disk that cannot be measured or changed makes the stores fail too, with an error that names the file.
+  }
 }
 
 export interface BallastDeps {

@@ -80,7 +80,7 @@ export class Connectivity {
 
   /**
    * Whether a third peer reaches `peer`. If there is none, or one that does not say what it reaches, a ping of `peer`
-   * is the evidence: somebody has passed it on.
+   * is the evidence, since some peer has relayed it.
    */
   isReachedByOthers(peer: PeerId): boolean {
     const views = this.#live()
