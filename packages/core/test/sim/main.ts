@@ -62,7 +62,7 @@ async function main(): Promise<void> {
   const totals: Counts = new Map()
   let [runs, failed, virtualMs] = [0, 0, 0]
   for (const seed of seeds()) {
-    const outcome = await simulate(seed, trace ? console.log : undefined)
+    const outcome = await simulate(seed, trace ? console.log : undefined, planted?.violates)
     runs++
     virtualMs += outcome.virtualMs
     for (const [counter, count] of outcome.counts) totals.set(counter, (totals.get(counter) ?? 0) + count)

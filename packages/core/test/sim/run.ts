@@ -21,13 +21,18 @@ export interface Outcome {
 
 /**
  * Runs the simulation for one seed. It consists of several rounds of commands and faults, with an audit after each
- * round. At the end, the cluster is left to recover.
+ * round. At the end, the cluster is left to recover. Violating an invariant in `fatal` ends the run early.
  */
-export async function simulate(seed: number, onLine?: (line: string) => void): Promise<Outcome> {
+export async function simulate(
+  seed: number,
+  onLine?: (line: string) => void,
+  fatal: readonly Invariant[] = [],
+): Promise<Outcome> {
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail)
-  await world.scheduler.run(() => play(world, hasAccounts(seed), hasLastingFaults(seed))).catch(fail)
+  const run = () => Promise.race([play(world, hasAccounts(seed), hasLastingFaults(seed)), watch(world, fatal)])
+  await world.scheduler.run(run).catch(fail)
   process.off('unhandledRejection', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }
 }
@@ -50,7 +55,6 @@ async function play(world: World, withAccounts: boolean, withLastingFaults: bool
   const requests = weighted(tenants?.actions ?? [])
 
   world.bootstrap(random.pick(withLastingFaults ? [2, 3, 3, 4, 4, 4, 5, 5] : [1, 2, 3, 3, 3, 4, 4, 5]))
-  void watch(world)
   await world.sleep(20 * SECOND)
   for (let adds = random.int(2, 8); adds > 0; adds--) await operator.add()
   await tenants?.begin()
@@ -136,8 +140,8 @@ async function startLastingFaults(
 const weighted = (actions: readonly Action[]) =>
   actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
 
-async function watch(world: World): Promise<never> {
-  for (;;) {
+async function watch(world: World, fatal: readonly Invariant[]): Promise<void> {
+  while (!fatal.some((invariant) => world.violations.has(invariant))) {
     await world.sleep(2 * SECOND)
     world.refreshMembers()
     world.moves.sample()
