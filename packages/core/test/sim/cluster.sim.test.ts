@@ -25,11 +25,11 @@ async function simulate(args: readonly (string | number)[], signal: AbortSignal)
   return output
 }
 
-// The first test takes over two minutes of CPU, and shares the machine with the others. The timeout only catches hangs.
+// The first test takes two minutes of CPU, and shares the machine with the others. The timeout only catches hangs.
 describe.concurrent('a simulated cluster', { timeout: 600_000 }, () => {
   it('upholds every invariant under every kind of command and fault', async ({ expect, signal }) => {
-    const ofMutants = new Set(Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : [])))
-    const output = await simulate([...recorded, ...ofMutants, '--seeds', SEEDS], signal)
+    const ofMutants = Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : []))
+    const output = await simulate([...new Set([...recorded.map(Number), ...ofMutants]), '--seeds', SEEDS], signal)
     const lines = output.trimEnd().split('\n')
     const counts = new URLSearchParams(lines.pop()?.replaceAll(' ', '&'))
     expect(lines).toEqual([])

@@ -23,7 +23,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'repeated-drain': {
     bug: 'a repeated drain waits only for the pins that it has moved itself',
     violates: ['drain'],
-    seed: 14,
+    seed: 99,
     edits: [
       {
         file: 'placement/drain.ts',
@@ -33,45 +33,22 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       },
     ],
   },
-  'pins-to-leaving-peer': {
-    bug: 'a leaving peer gets new pins, and its removal does not wait for them',
+  'leaves-too-early': {
+    bug: 'a peer leaves once its pins have new peers, without waiting for their replicas',
     violates: ['removal', 'durability'],
-    seed: 50,
+    seed: 665,
     edits: [
       {
-        file: 'placement/allocation.ts',
-        right: "...adminStates.peers('drain').map(",
-        wrong: "...adminStates.peers('drain').filter((peer) => !adminStates.has('leave', peer)).map(",
-      },
-      {
-        file: 'monitor/metrics-push.ts',
-        right: "adminStates.peers('drain').includes(self)",
-        wrong: "adminStates.has('drain', self) && !adminStates.has('leave', self)",
-      },
-      { file: 'node/components.ts', right: "adminStates.has('leave', self) || ", wrong: '' },
-      {
-        file: 'placement/reconciler/departure.ts',
-        right: 'export async function assessDeparture(',
-        wrong: 'const firstSeen = new WeakMap()\nexport async function assessDeparture(',
-      },
-      {
-        file: 'placement/reconciler/departure.ts',
-        right: 'const { guard } = replicas',
-        wrong: `const { guard } = replicas
-          const note = adminStates.get('leave', peer)
-          if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(deps.state.list())).flat())`,
-      },
-      {
-        file: 'placement/reconciler/departure.ts',
-        right: 'if (!isListed && !holds) return',
-        wrong: 'if ((!isListed && !holds) || (note && !firstSeen.get(note).some(({ cid }) => cid === pin.cid))) return',
+        file: 'placement/reconciler/leave.ts',
+        right: 'if (departure.movable > 0 && ',
+        wrong: 'if (departure.unplaced === 0) return true\nif (departure.movable > 0 && ',
       },
     ],
   },
   'everywhere-not-awaited': {
-    bug: 'a removal does not wait for pins with factor -1',
-    violates: ['removal', 'durability'],
-    seed: 38,
+    bug: 'a drain or removal does not wait for pins with factor -1',
+    violates: ['drain', 'removal', 'durability'],
+    seed: 665,
     edits: [
       {
         file: 'placement/reconciler/departure.ts',
@@ -83,7 +60,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'counts-allocations': {
     bug: 'allocations to live peers count as replicas',
     violates: ['health'],
-    seed: 2,
+    seed: 1,
     edits: [
       {
         file: 'replicas/observed.ts',
@@ -95,8 +72,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'stays-on-full-peer': {
     bug: 'a pin that does not fit stays on the full peer',
-    violates: ['convergence'],
-    seed: 16,
+    violates: ['repair', 'convergence'],
+    seed: 5362,
     edits: [
       { file: 'placement/reconciler/plan.ts', right: "if (cannotStore(state)) return 'cannot-store'", wrong: '' },
     ],
@@ -104,7 +81,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'trusts-cut-list': {
     bug: 'a mirror does not confirm its removals with the source',
     violates: ['bulk'],
-    seed: 5,
+    seed: 5046,
     edits: [
       {
         file: '../../../apps/ctl/src/import/mirror-plan.ts',
@@ -116,19 +93,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'no-grace-period': {
     bug: 'the content of a bulk removal is freed at once',
     violates: ['undo'],
-    seed: 4,
+    seed: 5056,
     edits: [{ file: 'pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
   },
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
     violates: ['bulk'],
-    seed: 4,
+    seed: 6,
     edits: [{ file: '../../runtime/src/backup.ts', right: 'trailer.sha256 === sum.beforeLastLine()', wrong: 'true' }],
   },
   'unpins-requested': {
     bug: "an administrator's unpin removes a CID that accounts request",
     violates: ['hold'],
-    seed: 47,
+    seed: 247,
     edits: [
       {
         file: '../../accounts/src/combine.ts',
@@ -140,12 +117,77 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'pinned-too-early': {
     bug: 'a request is reported as pinned after its first replica',
     violates: ['status'],
-    seed: 47,
+    seed: 97,
     edits: [
       {
         file: 'accounts/leader/observe.ts',
-        right: 'holdersOf(watched).length >= neededOf(watched)',
+        right: 'replicasOn(watched, holdersOf(watched)) >= neededOf(watched)',
         wrong: 'holdersOf(watched).length >= 1',
+      },
+    ],
+  },
+  'one-view': {
+    bug: 'each end of a broken link coordinates, and declares the other end failed',
+    violates: ['moves'],
+    seed: 21,
+    edits: [
+      {
+        file: 'placement/reconciler/coordinator.ts',
+        right: 'const candidates = candidatesOf(deps)\n  if (leader === deps.self',
+        wrong: 'const candidates = candidatesOf(deps)\nreturn candidates[0]\nif (leader === deps.self',
+      },
+      {
+        file: 'peers/connectivity.ts',
+        right: 'isReachedByOthers(peer: PeerId): boolean {',
+        wrong: 'isReachedByOthers(peer: PeerId): boolean { return false',
+      },
+    ],
+  },
+  'stays-on-read-only-peer': {
+    bug: 'a peer with a read-only disk is never replaced',
+    violates: ['repair'],
+    seed: 244,
+    edits: [
+      {
+        file: 'placement/reconciler/plan.ts',
+        right: 'if (cannotStore(state))',
+        wrong: "if (cannotStore(state) && state !== 'read-only')",
+      },
+    ],
+  },
+  'no-top-up': {
+    bug: 'a pin never returns to its maximum',
+    violates: ['repair'],
+    seed: 94,
+    edits: [{ file: 'placement/reconciler/plan.ts', right: 'wantsMore = restores || ', wrong: 'wantsMore = ' }],
+  },
+  'drops-before-copy': {
+    bug: 'a rebalance drops a replica before the new one exists',
+    violates: ['voluntary'],
+    seed: 24,
+    edits: [
+      {
+        file: 'placement/reconciler/plan.ts',
+        right: '!wanted.includes(peer) && hasArrived',
+        wrong: '!wanted.includes(peer) && isCovered',
+      },
+    ],
+  },
+  'collects-unconfirmed': {
+    bug: 'garbage collection deletes the blocks of a pin without a confirmed replica',
+    violates: ['gc'],
+    seed: 240,
+    edits: [{ file: 'content/gc.ts', right: 'await blocksToKeep(deps, isFull, options)', wrong: '[]' }],
+  },
+  'trusts-pin-list': {
+    bug: 'a listed replica counts without being read',
+    violates: ['durability'],
+    seed: 1162,
+    edits: [
+      {
+        file: 'replicas/reader.ts',
+        right: 'const stored = await this.#deps.state.get(cid)',
+        wrong: "return 'intact'\nconst stored = undefined",
       },
     ],
   },
