@@ -133,8 +133,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'placement/reconciler/coordinator.ts',
-        right: 'const candidates = candidatesOf(deps)\n  if (leader === deps.self',
-        wrong: 'const candidates = candidatesOf(deps)\nreturn candidates[0]\nif (leader === deps.self',
+        right: 'if (hasEarlierReconciler(deps)) return',
+        wrong: 'return',
       },
       {
         file: 'peers/connectivity.ts',
