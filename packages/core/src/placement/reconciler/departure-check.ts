@@ -30,7 +30,9 @@ export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Pro
 export async function readRemaining({ replicas }: MoveDeps, survey: Survey, options: RoundOptions) {
   async function* covered() {
     for await (const chunk of survey.all())
-      yield chunk.filter((each) => isOnDisk(each, options.without) && isCovered(replicas.guard.observed(each, options)))
+      yield chunk.filter(
+        (each) => isOnDisk(replicas.guard, each, options.without) && isCovered(replicas.guard.observed(each, options)),
+      )
   }
   return replicas.departureReads.round(covered(), options)
 }

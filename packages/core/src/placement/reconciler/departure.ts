@@ -6,7 +6,7 @@ import {
   isEverywhere,
   type PeerId,
 } from '@cluster/interface'
-import { isCovered } from '../../replicas/guard.ts'
+import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -90,7 +90,7 @@ export async function assessDeparture(
   const assess = async (observed: ObservedPin) => {
     const { pin } = observed
     const isListed = pin.allocations.includes(peer)
-    const holds = isOnDisk(observed, peer)
+    const holds = isOnDisk(guard, observed, peer)
     if (isEverywhere(pin)) counts.everywhere++
     if (!isListed && !holds) return
     const cover = guard.observed(observed, { without: peer, isLenient })
@@ -160,9 +160,9 @@ function obstaclesOf(
   ].filter((why) => why !== undefined)
 }
 
-export function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
+export function isOnDisk(guard: ReplicaGuard, observed: ObservedPin, peer: PeerId): boolean {
   const state = observed.replicas.get(peer)
-  return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(observed, peer) : mayHold(state)
+  return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(guard, observed, peer) : mayHold(state)
 }
 
 const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>

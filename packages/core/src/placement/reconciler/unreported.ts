@@ -1,6 +1,6 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { isCovered } from '../../replicas/guard.ts'
+import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
 import { hasContentToHandOver, hasRoot } from '../../tracker/root-checks.ts'
@@ -14,13 +14,13 @@ const CONCURRENCY = 8
 const TIMEOUT_MS = 10_000
 
 /**
- * Whether `peer` may still have a replica of this under-replicated pin from an earlier allocation: the pin is not
- * allocated to it, and its report does not say whether it has one.
+ * Whether `peer` may still have a replica of this pin from an earlier allocation: the pin is not allocated to it, its
+ * report does not say whether it has one, and the peers that stay have not confirmed the minimum that lets it unpin.
  */
-export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
+export const mayRetain = (guard: ReplicaGuard, observed: ObservedPin, peer: PeerId): boolean =>
   observed.replicas.get(peer) === 'unknown' &&
   !isAllocatedTo(observed.pin, peer) &&
-  confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
+  !isCovered(guard.observed(observed))
 
 /**
  * Asks a departing peer about content that is missing from its replica report. The peer may have the only copy of
@@ -65,7 +65,7 @@ export class UnreportedContent {
 
   #inDoubt({ peer, kind, confirms }: Report, pins: readonly ObservedPin[]): readonly ObservedPin[] {
     if (!confirms || kind === 'go') return []
-    if (kind === 'earlier') return pins.filter((each) => mayRetain(each, peer))
+    if (kind === 'earlier') return pins.filter((each) => mayRetain(this.#deps.replicas.guard, each, peer))
     const unavailable = pins.filter((each) => !mayHold(each.replicas.get(peer)) && confirmedOf(each) === 0)
     const queried = unavailable.slice(0, this.#budget)
     this.#budget -= queried.length
