@@ -5,6 +5,7 @@ import { CarBlockIterator } from '@ipld/car'
 import type { CID } from 'multiformats/cid'
 import type { FakeRepo } from './fake-kubo-repo.ts'
 import { FAKES, linksOf, parse, textOf } from './fake-kubo-repo.ts'
+import { knownBlock } from './known-blocks.ts'
 import { partsOf } from './multipart.ts'
 
 export interface FakeCall {
@@ -252,9 +253,9 @@ export class FakeKuboCommands {
 
   *#blockGetOffline(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
-    const data = repo.local(parse(arg))
-    if (data === undefined && repo.everythingExists && !contents.has(arg))
-      throw new Error('this fake only pretends to have blocks')
+    const isPretended = repo.everythingExists && !contents.has(arg)
+    const data = repo.local(parse(arg)) ?? (isPretended ? knownBlock(arg) : undefined)
+    if (data === undefined && isPretended) throw new Error('this fake only pretends to have blocks')
     if (data === undefined) throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
     yield data
   }

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { Agent, request } from 'node:http'
+import { makeBlockKnown } from '@cluster/testkit'
 import { expect } from 'vitest'
 import { within } from './checks.ts'
 import type { Peer } from './peer.ts'
@@ -14,7 +15,9 @@ export function cidOf(text: string | Buffer): string {
   const out = Buffer.allocUnsafe(CID_LENGTH).fill('b')
   for (let at = 1, bit = 0; at < CID_LENGTH; at++, bit += 5)
     out[at] = ALPHABET.charCodeAt((bytes.readUInt16BE(bit >> 3) >> (11 - (bit & 7))) & 31)
-  return out.toString('latin1')
+  const cid = out.toString('latin1')
+  makeBlockKnown(cid, text)
+  return cid
 }
 
 const agent = new Agent({ keepAlive: true })

@@ -7,10 +7,9 @@ import { TestCluster } from '../src/cluster.ts'
 const BASIC = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
 
 it.each([
-  { by: 'an administrator', hasEmbedded: true, isKept: true },
-  { by: 'an account', hasEmbedded: true, isKept: true },
-  { by: 'an account', hasEmbedded: false, isKept: false },
-])('garbage collection of what Kubo rejects: %j', async ({ by, hasEmbedded, isKept }) => {
+  { by: 'an administrator', hasEmbedded: true },
+  { by: 'an account', hasEmbedded: false },
+])('garbage collection keeps the only copy of what Kubo rejects: %j', async ({ by, hasEmbedded }) => {
   // The filter keeps the embedded node from fetching the content.
   await using kubo = await Kubo.start({ config: { Swarm: { AddrFilters: ['/ip4/127.0.0.0/ipcidr/8'] } } })
   await using cluster = await TestCluster.create()
@@ -35,9 +34,8 @@ it.each([
     expect((await call(BASIC, 'GET', `/pins/${root}?local=true`)).peer_map[peer.id].status).toBe('pin_error')
     expect(await call(BASIC, 'GET', '/monitor/metrics/ping')).toHaveLength(cluster.peers.length)
   })
+  const garbage: string = (await store('block/put?cid-codec=raw', 'garbage')).Key
   const { error = '' } = (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[peer.id]
-  expect([error.includes('may have the only copy'), (await kubo.ipfs('refs', 'local')).includes(file)]).toEqual([
-    isKept,
-    isKept,
-  ])
+  const left = await kubo.ipfs('refs', 'local')
+  expect([error, left.includes(file), left.includes(garbage)]).toEqual(['', true, false])
 })
