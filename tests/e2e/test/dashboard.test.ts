@@ -443,6 +443,10 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await press('Remove')
     await see(/may lose (its|their) last replica/)
     await page.getByRole('dialog').getByRole('link', { name: 'only' }).waitFor()
+    await page
+      .getByRole('dialog')
+      .getByRole('checkbox', { name: /^Force/ })
+      .check()
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     await see('peer0 was removed.')
     await page.getByRole('dialog').locator('footer button').click()

@@ -197,6 +197,7 @@ export class Components {
       tracker,
       adminStates,
       ipfsId: () => this.identity.current.ipfsId,
+      hasPinged: (peer) => this.monitor.latestOf('ping', peer) !== undefined,
       domains: () => domainsOf(this),
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })

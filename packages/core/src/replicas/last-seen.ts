@@ -14,6 +14,8 @@ interface Outage {
   readonly created: CidSet
   /** The member may still have a pin that was removed and created again. */
   readonly removed: CidSet
+  /** Whether the member has been down ever since this peer saw it join. */
+  readonly isSinceJoining: boolean
 }
 
 /**
@@ -22,23 +24,27 @@ interface Outage {
  */
 export class LastSeen {
   readonly #clock: Clock
+  readonly #hasPinged: (peer: PeerId) => boolean
   readonly #sightings = new Map<PeerId, Sighting>()
   readonly #outages = new Map<PeerId, Outage>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, hasPinged: (peer: PeerId) => boolean) {
+    this.#hasPinged = hasPinged
     this.#clock = clock
   }
 
   /** Call this with the reports of each survey. */
   record(reports: ReadonlyMap<PeerId, Report>): void {
     const at = this.#clock.now()
+    const isFirst = this.#sightings.size === 0
     for (const peer of this.#sightings.keys()) if (!reports.has(peer)) this.#sightings.delete(peer)
     for (const peer of this.#outages.keys()) if (reports.get(peer)?.isReachable !== false) this.#outages.delete(peer)
     for (const [peer, report] of reports) {
+      const isSinceJoining = !isFirst && !this.#sightings.has(peer)
       if (report.isReachable || !this.#sightings.has(peer))
         this.#sightings.set(peer, { at, report: report.confirms && !report.isBehind ? report : undefined })
       if (!report.isReachable && !this.#outages.has(peer))
-        this.#outages.set(peer, { created: new CidSet(), removed: new CidSet() })
+        this.#outages.set(peer, { created: new CidSet(), removed: new CidSet(), isSinceJoining })
     }
   }
 
@@ -64,8 +70,11 @@ export class LastSeen {
   }
 
   #lacks(peer: PeerId, pin: Pin): boolean {
+    const outage = this.#outages.get(peer)
+    // A peer pins nothing before its first ping.
+    const isNewToPeer = outage?.created.has(pin.cid) || (outage?.isSinceJoining && !this.#hasPinged(peer))
     // A peer that was chosen for a new pin has published metrics, so only this peer may be cut off from it.
-    if (this.#outages.get(peer)?.created.has(pin.cid)) return !pin.allocations.includes(peer)
+    if (isNewToPeer) return !pin.allocations.includes(peer)
     const { at = 0, report } = this.#sightings.get(peer) ?? {}
     const deviation = report?.deviationOf(pin.cid)
     // A download that was making progress may have finished since.

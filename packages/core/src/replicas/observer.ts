@@ -43,6 +43,7 @@ export interface ObserverDeps extends ReaderDeps {
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
+  readonly hasPinged: (peer: PeerId) => boolean
   readonly domains: () => FailureDomains
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
@@ -118,7 +119,7 @@ export class ReplicaObserver {
       clock,
     })
     this.departureReads = new DepartureReads(this.guard, clock)
-    this.lastSeen = new LastSeen(clock)
+    this.lastSeen = new LastSeen(clock, deps.hasPinged)
     this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }
     this.#collectDeps = { remote, replicaReport, adminStates, clock }
     log.onChange((changes) => this.#apply(changes))

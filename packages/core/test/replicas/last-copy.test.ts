@@ -229,6 +229,16 @@ describe('removing an unreachable peer', () => {
     expect(world.members).not.toContain(third)
   })
 
+  it('needs no force if it never started after it was added', async () => {
+    world = await World.start(1)
+    world.first.ipfs.stuck.add(a)
+    await pin(a)
+    world.members.push(second)
+    world.nonVoters.add(second)
+    await world.run(world.first.cluster.peerRemove(second))
+    expect(world.members).toEqual([first])
+  })
+
   it.each([1, 2])('does not cut a graceful removal short (%i replicas)', async (count) => {
     world = await World.start(3)
     await pin(a, count, ...[third, first].slice(0, count))
