@@ -96,7 +96,10 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
     if (isEverywhere(pin)) continue
     const pinning = running.filter(({ ipfs }) => ipfs.pins.has(pin.cid))
     const isSurplus = (host: Host) => !active.includes(host) || !isAllocatedTo(pin, host.id)
-    if (pinning.length > pin.replicationFactorMax || pinning.some(isSurplus))
+    // A damaged replica with no room for its repair stays while no other peer of its domain can replace it.
+    const isKeptForDomain = (host: Host) =>
+      !holds(host) && !hasRoom(host) && !holders.some(({ domain }) => domain === host.domain)
+    if (pinning.filter((host) => !isKeptForDomain(host)).length > pin.replicationFactorMax || pinning.some(isSurplus))
       yield `${state} stays on ${namesOf(pinning)}`
   }
   for (const host of running) {
