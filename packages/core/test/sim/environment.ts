@@ -44,6 +44,8 @@ export interface Environment {
   readonly isCrdt: boolean
   readonly hosts: readonly Machine[]
   readonly members: readonly Machine[]
+  /** The members that have no vote in the committed peerset. */
+  readonly nonVoters: readonly Machine[]
   isMember(host: Machine): boolean
   count(counter: Counter, line?: string): void
   note(counter: Counter | undefined, line?: string): void

@@ -223,7 +223,8 @@ export class Oracle {
     const world = this.#world
     const others = this.#others(host)
     const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
-    const voters = Math.min(DEFAULT_MAX_VOTERS, world.members.filter(({ hasJoined }) => hasJoined).length)
+    const voting = world.members.filter((other) => other.hasJoined && !world.nonVoters.includes(other))
+    const voters = Math.min(DEFAULT_MAX_VOTERS, voting.length)
     const obstacles = [
       ...(stop.isSafe && !world.isCrdt && mayRun.length <= voters / 2 ? ['the other voters are not a quorum'] : []),
       ...(stop.isSafe ? this.#lacking(host, () => 1, mayRun) : []),

@@ -46,6 +46,7 @@ export class World {
   readonly hosts: Host[] = []
   /** The committed peerset. In crdt mode, which has none, every machine that has ever started. */
   members: readonly Host[] = []
+  nonVoters: readonly Host[] = []
   readonly counts: Counts = new Map()
   /** The first violation of each invariant. */
   readonly violations = new Map<Invariant, string>()
@@ -147,6 +148,9 @@ export class World {
     this.#membersIndex = configurationIndex
     const before = this.members
     this.members = this.hosts.filter((host) => configuration.servers.some(({ id }) => id === host.id))
+    const isVoter = (host: Host) =>
+      configuration.servers.some(({ id, suffrage }) => id === host.id && suffrage === 'voter')
+    this.nonVoters = this.members.filter((host) => !isVoter(host))
     this.disturb(`the members are ${this.members.map(({ name }) => name).join(', ')}`)
     for (const host of before) if (!this.isMember(host)) void this.#decommission(host, proposedAt)
   }
