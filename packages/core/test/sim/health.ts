@@ -81,8 +81,11 @@ function realCount({ members, ready, isCrdt }: World, pin: Pin, inMaintenance: r
   const answers = ({ isServing }: Host) => isServing
   const holds = (host: Host) =>
     host.ipfs.pins.has(pin.cid) && !host.ipfs.detectedAt.has(pin.cid) && !isOnlyForUndo(host, pin)
-  const excused = inMaintenance.filter((host) => !answers(host) && isAllocatedTo(pin, host.id))
-  const wanted = isEverywhere(pin) ? (isCrdt ? ready : members).length : pin.replicationFactorMin
+  const expected = isCrdt && isEverywhere(pin) ? ready : members
+  const excused = inMaintenance.filter(
+    (host) => expected.includes(host) && !answers(host) && isAllocatedTo(pin, host.id),
+  )
+  const wanted = isEverywhere(pin) ? expected.length : pin.replicationFactorMin
   return { confirmed: members.filter(answers).filter(holds).length, required: Math.max(1, wanted - excused.length) }
 }
 
