@@ -197,7 +197,7 @@ export class Components {
       tracker,
       adminStates,
       ipfsId: () => this.identity.current.ipfsId,
-      hasPinged: (peer) => this.monitor.latestOf('ping', peer) !== undefined,
+      lastPingAt: (peer) => this.connectivity.lastPingAt(peer),
       domains: () => domainsOf(this),
       role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })

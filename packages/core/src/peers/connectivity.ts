@@ -20,7 +20,7 @@ export interface ConnectivityDeps {
 }
 
 /** The last ping of a peer that has just stopped may still be on its way. */
-const RELAY_MS = 2_000
+export const RELAY_MS = 2_000
 
 /** Two live peers, at least one of which cannot reach the other. */
 export type Link = readonly [PeerId, PeerId]
@@ -65,12 +65,17 @@ export class Connectivity {
     return peer !== this.#deps.self && this.reportOf(peer)?.cutOffAt !== undefined
   }
 
+  /** When a peer's latest ping arrived, in Unix milliseconds. It may have expired. */
+  lastPingAt(peer: PeerId): number | undefined {
+    const ping = this.#deps.monitor.latestOf('ping', peer)
+    return ping && millisOf(ping.receivedAt)
+  }
+
   /** Whether a peer that this one cannot reach has sent a ping since, which proves that only the link is broken. */
   isUpBehindBrokenLink(peer: PeerId): boolean {
     const { monitor, replicas } = this.#deps
-    const ping = monitor.isValid('ping', peer) ? monitor.latestOf('ping', peer) : undefined
-    const since = replicas.unreachableSince(peer)
-    return ping !== undefined && since !== undefined && millisOf(ping.receivedAt) > since + RELAY_MS
+    const since = replicas.unreachableSince(peer) ?? Number.POSITIVE_INFINITY
+    return monitor.isValid('ping', peer) && (this.lastPingAt(peer) ?? 0) > since + RELAY_MS
   }
 
   /** Whether a live peer runs Go or an earlier release. */

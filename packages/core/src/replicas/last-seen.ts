@@ -1,5 +1,6 @@
 import { type CidText, type Clock, isAllocatedTo, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { RELAY_MS } from '../peers/index.ts'
 import { mayHold, type ObservedPin } from './observed.ts'
 import type { Report } from './report.ts'
 
@@ -11,6 +12,8 @@ interface Sighting {
 }
 
 interface Outage {
+  /** In Unix milliseconds. */
+  readonly since: number
   readonly created: CidSet
   /** The member may still have a pin that was removed and created again. */
   readonly removed: CidSet
@@ -24,12 +27,12 @@ interface Outage {
  */
 export class LastSeen {
   readonly #clock: Clock
-  readonly #hasPinged: (peer: PeerId) => boolean
+  readonly #lastPingAt: (peer: PeerId) => number | undefined
   readonly #sightings = new Map<PeerId, Sighting>()
   readonly #outages = new Map<PeerId, Outage>()
 
-  constructor(clock: Clock, hasPinged: (peer: PeerId) => boolean) {
-    this.#hasPinged = hasPinged
+  constructor(clock: Clock, lastPingAt: (peer: PeerId) => number | undefined) {
+    this.#lastPingAt = lastPingAt
     this.#clock = clock
   }
 
@@ -44,7 +47,7 @@ export class LastSeen {
       if (report.isReachable || !this.#sightings.has(peer))
         this.#sightings.set(peer, { at, report: report.confirms && !report.isBehind ? report : undefined })
       if (!report.isReachable && !this.#outages.has(peer))
-        this.#outages.set(peer, { created: new CidSet(), removed: new CidSet(), isSinceJoining })
+        this.#outages.set(peer, { since: at, created: new CidSet(), removed: new CidSet(), isSinceJoining })
     }
   }
 
@@ -71,8 +74,11 @@ export class LastSeen {
 
   #lacks(peer: PeerId, pin: Pin): boolean {
     const outage = this.#outages.get(peer)
+    const pingAt = this.#lastPingAt(peer)
+    // Behind a broken link, the peer has gone on pinning.
+    if (outage === undefined || (pingAt ?? 0) > outage.since + RELAY_MS) return false
     // A peer pins nothing before its first ping.
-    const isNewToPeer = outage?.created.has(pin.cid) || (outage?.isSinceJoining && !this.#hasPinged(peer))
+    const isNewToPeer = outage.created.has(pin.cid) || (outage.isSinceJoining && pingAt === undefined)
     // A peer that was chosen for a new pin has published metrics, so only this peer may be cut off from it.
     if (isNewToPeer) return !pin.allocations.includes(peer)
     const { at = 0, report } = this.#sightings.get(peer) ?? {}

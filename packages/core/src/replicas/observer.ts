@@ -43,7 +43,8 @@ export interface ObserverDeps extends ReaderDeps {
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
   readonly ipfsId: () => PeerId | undefined
   readonly adminStates: AdminStates
-  readonly hasPinged: (peer: PeerId) => boolean
+  /** When a peer's latest ping arrived, in Unix milliseconds. */
+  readonly lastPingAt: (peer: PeerId) => number | undefined
   readonly domains: () => FailureDomains
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
@@ -119,7 +120,7 @@ export class ReplicaObserver {
       clock,
     })
     this.departureReads = new DepartureReads(this.guard, clock)
-    this.lastSeen = new LastSeen(clock, deps.hasPinged)
+    this.lastSeen = new LastSeen(clock, deps.lastPingAt)
     this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }
     this.#collectDeps = { remote, replicaReport, adminStates, clock }
     log.onChange((changes) => this.#apply(changes))

@@ -229,6 +229,17 @@ describe('removing an unreachable peer', () => {
     expect(world.members).not.toContain(third)
   })
 
+  it('needs force for a pin that it got behind a broken link before it went down', async () => {
+    world = await World.start(3)
+    world.cut(first, third)
+    await world.clock.advance(30_000)
+    for (const { ipfs } of [world.first, world.peer(1)]) ipfs.stuck.add(a)
+    await pin(a)
+    await crash()
+    await world.clock.advance(60_000)
+    await expect(world.run(world.first.cluster.peerRemove(third))).rejects.toMatchObject({ code: 'LAST_REPLICA' })
+  })
+
   it('needs no force if it never started after it was added', async () => {
     world = await World.start(1)
     world.first.ipfs.stuck.add(a)
