@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto'
+import { randomFillSync } from 'node:crypto'
 import { appendFile, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Clock, Logger, Startable } from '@cluster/interface'
@@ -80,6 +80,8 @@ export class Ballast implements Startable {
   readonly #deps: BallastDeps
   readonly #loop: Loop
   #startedAt = 0
+  /** Reused while the file is written, since the process would keep the memory of one buffer per chunk. */
+  #chunk: Buffer | undefined
 
   constructor(deps: BallastDeps) {
     this.#deps = deps
@@ -108,10 +110,12 @@ export class Ballast implements Startable {
       logger.warn(`the disk is full: released the ballast of ${formatBytes(ballast.size)}`, { file: ballast.path })
     } else if (ballast.size < ballast.fullSize && !isLow && isDue) {
       // Zeros would take no space on a file system that compresses.
-      const chunk = randomBytes(Math.min(ballast.fullSize - ballast.size, CHUNK_BYTES))
+      this.#chunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES)
+      const chunk = randomFillSync(this.#chunk.subarray(0, ballast.fullSize - ballast.size))
       await appendFile(ballast.path, chunk, { mode: 0o600 })
       return 0
     }
+    this.#chunk = undefined
     return Math.min(Math.max(available / BYTES_PER_MS, MIN_INTERVAL_MS), MAX_INTERVAL_MS)
   }
 }
