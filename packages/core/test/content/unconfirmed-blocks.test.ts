@@ -65,7 +65,7 @@ describe('garbage collection', () => {
       ipfs.blocks.set(dag.cid, ipfs.blocks.get(dag.cid)?.subarray(0, bytes) ?? new Uint8Array())
       const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
       expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
-      await world.run(world.first.services.content.collectUnattended({}).catch(() => undefined))
+      await expect(world.run(world.first.services.content.collectUnattended({}))).rejects.toThrow('is corrupt')
       expect(ipfs.journal).not.toContain('gc')
     },
   )
