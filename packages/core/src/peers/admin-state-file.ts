@@ -16,14 +16,14 @@ const isThrottle = ({ what }: AdminRecord): boolean => what === 'pause' || what 
  * stored there.
  */
 export const adminStateFile = (folder: string): AdminStateStore => {
-  const [upkeep, moves] = [join(folder, 'upkeep.json'), join(folder, 'moves.json')]
+  const [ofPeers, moves] = [join(folder, 'upkeep.json'), join(folder, 'moves.json')]
   return {
-    read: async () => [...(await read(upkeep)), ...(await read(moves))],
+    read: async () => [...(await read(ofPeers)), ...(await read(moves))],
     async write(records) {
       const { throttles, others = [] } = Object.groupBy(records, (record) =>
         isThrottle(record) ? 'throttles' : 'others',
       )
-      await write(upkeep, others)
+      await write(ofPeers, others)
       await (throttles === undefined ? rm(moves, { force: true }) : write(moves, throttles))
     },
   }
