@@ -41,7 +41,8 @@ export interface PeersDeps {
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly identity: OwnIdentity
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync'>
+  readonly replicas: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync' | 'readiness'>
   readonly adminStates: AdminStates
   readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>

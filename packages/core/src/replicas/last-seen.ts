@@ -30,20 +30,27 @@ export class LastSeen {
   readonly #lastPingAt: (peer: PeerId) => number | undefined
   readonly #sightings = new Map<PeerId, Sighting>()
   readonly #outages = new Map<PeerId, Outage>()
+  /** The members at the first call of `begin`. Any other member has joined while this peer was running. */
+  #earlier: ReadonlySet<PeerId> | undefined
 
   constructor(clock: Clock, lastPingAt: (peer: PeerId) => number | undefined) {
     this.#lastPingAt = lastPingAt
     this.#clock = clock
   }
 
+  /** Call this before a member is added, which may be before the first survey. */
+  begin(members: Iterable<PeerId>): void {
+    this.#earlier ??= new Set(members)
+  }
+
   /** Call this with the reports of each survey. */
   record(reports: ReadonlyMap<PeerId, Report>): void {
     const at = this.#clock.now()
-    const isFirst = this.#sightings.size === 0
+    this.begin(reports.keys())
     for (const peer of this.#sightings.keys()) if (!reports.has(peer)) this.#sightings.delete(peer)
     for (const peer of this.#outages.keys()) if (reports.get(peer)?.isReachable !== false) this.#outages.delete(peer)
     for (const [peer, report] of reports) {
-      const isSinceJoining = !isFirst && !this.#sightings.has(peer)
+      const isSinceJoining = this.#earlier?.has(peer) === false && !this.#sightings.has(peer)
       if (report.isReachable || !this.#sightings.has(peer))
         this.#sightings.set(peer, { at, report: report.confirms && !report.isBehind ? report : undefined })
       if (!report.isReachable && !this.#outages.has(peer))
