@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { COMMANDS, type Command, listStages, QUICK_FILES, ROOT } from './commands.ts'
+import { CI_COMMANDS, COMMANDS, type Command, LONG_FILES, listStages, QUICK_FILES, ROOT } from './commands.ts'
 
 const stages = await listStages()
 const filesOf = (command: Command): string[] => stages[command].flatMap(({ files }) => files)
@@ -16,12 +16,13 @@ it('every test file belongs to exactly one command', () => {
   expect(COMMANDS.flatMap(filesOf).sort()).toEqual(tests.sort())
 })
 
-it('QUICK_FILES lists only files that exist', () => {
+it('QUICK_FILES and LONG_FILES list only files that exist', () => {
   expect(QUICK_FILES.filter((file) => !filesOf('test').includes(file))).toEqual([])
+  expect(filesOf('test:long').sort()).toEqual(LONG_FILES.toSorted())
 })
 
-it('CI runs each command once', () => {
-  expect(read('.ci/run').match(/(?<=^npx pnpm )test\S*/gm)).toEqual(COMMANDS)
+it('CI runs each of its commands once', () => {
+  expect(read('.ci/run').match(/(?<=^npx pnpm )test\S*/gm)).toEqual(CI_COMMANDS)
 })
 
 it('`pnpm test` measures no wall-clock time (wait for a condition, or move the test to a *.timed.test.ts)', () => {

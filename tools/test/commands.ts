@@ -2,11 +2,12 @@ import { execFile } from 'node:child_process'
 import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 
-/** Divides the test files between `pnpm test` and `pnpm test:full`: docs/testing.md#the-two-commands. */
+/** Divides the test files between the test commands: docs/testing.md#the-three-commands. */
 
 export const ROOT = join(import.meta.dirname, '../..')
 
-export const COMMANDS = ['test', 'test:full'] as const
+export const CI_COMMANDS = ['test', 'test:full'] as const
+export const COMMANDS = [...CI_COMMANDS, 'test:long'] as const
 export type Command = (typeof COMMANDS)[number]
 
 /** The files that `pnpm test` runs in addition to the unit tests. They need neither root, Go, Chromium nor a network. */
@@ -33,6 +34,24 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
+/** The files of `pnpm test:long`. They repeat what other tests check, over many rounds, injected bugs, peers or networks. */
+export const LONG_FILES: readonly string[] = [
+  'packages/consensus-raft/test/session/chaos.sim.test.ts',
+  'packages/core/test/sim/mutants.sim.test.ts',
+  'packages/raft/test/node/chaos.sim.test.ts',
+  'packages/raft/test/sim/planted-bugs.sim.test.ts',
+  'tests/e2e/test/chaos.timed.test.ts',
+  'tests/e2e/test/dashboard-large.test.ts',
+  'tests/e2e/test/hosts.test.ts',
+  'tests/e2e/test/hosts.timed.test.ts',
+  'tests/e2e/test/networks.kubo.test.ts',
+  'tests/e2e/test/networks.test.ts',
+  'tests/e2e/test/rounds.test.ts',
+  'tests/e2e/test/soak.test.ts',
+  'tests/interop/test/networks.test.ts',
+  'tests/interop/test/soak.test.ts',
+]
+
 /** The titles of Vitest's projects, in the order in which they run. */
 const TITLES = {
   unit: 'unit tests',
@@ -49,7 +68,7 @@ export interface Stage {
   readonly files: readonly string[]
 }
 
-/** Returns the stages of both commands. */
+/** Returns the stages of each command. */
 export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
   const vitest = join(ROOT, 'node_modules/.bin/vitest')
   const { stdout } = await promisify(execFile)(vitest, ['list', '--filesOnly', '--json'], { cwd: ROOT })
@@ -65,8 +84,10 @@ export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
           .filter((file) => commandOf(project, file) === command),
       }))
       .filter(({ files }) => files.length > 0)
-  return { test: stagesOf('test'), 'test:full': stagesOf('test:full') }
+  return { test: stagesOf('test'), 'test:full': stagesOf('test:full'), 'test:long': stagesOf('test:long') }
 }
 
-const commandOf = (project: string, file: string): Command =>
-  project === 'unit' || QUICK_FILES.includes(file) ? 'test' : 'test:full'
+function commandOf(project: string, file: string): Command {
+  if (project === 'unit' || QUICK_FILES.includes(file)) return 'test'
+  return LONG_FILES.includes(file) ? 'test:long' : 'test:full'
+}

@@ -5,12 +5,12 @@ import { COMMANDS, listStages, ROOT } from './commands.ts'
 import { runTests } from './run-tests.ts'
 import { Summary } from './summary.ts'
 
-/** `pnpm test` and `pnpm test:full`: docs/testing.md#the-two-commands. A stage runs even if an earlier one failed. */
+/** The test commands: docs/testing.md#the-three-commands. A stage runs even if an earlier one failed. */
 
 const [, , name, ...extra] = process.argv
 const command = COMMANDS.find((known) => known === name)
 if (command === undefined || extra.length > 0) {
-  console.error('`pnpm test` and `pnpm test:full` take no arguments. To run some tests: pnpm exec vitest run FILE')
+  console.error('The test commands take no arguments. To run some tests: pnpm exec vitest run FILE')
   process.exit(2)
 }
 
@@ -49,7 +49,9 @@ for (const { project, title, files } of stages[command]) {
   await stage(title, () => runTests(files, { root: ROOT, project }, summary, skipReason))
 }
 
-const other = command === 'test' ? 'test:full' : 'test'
-console.log(`\n\`pnpm ${other}\` runs the other ${stages[other].flatMap(({ files }) => files).length} test files.\n`)
+console.log()
+for (const other of COMMANDS.filter((each) => each !== command))
+  console.log(`\`pnpm ${other}\` runs ${stages[other].flatMap(({ files }) => files).length} other test files.`)
+console.log()
 console.log(summary.toString())
 process.exitCode = summary.isOk ? 0 : 1
