@@ -173,6 +173,23 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       },
     ],
   },
+  'rebalances-across-domains': {
+    bug: "a rebalance moves a failure domain's last replica to a domain that has one",
+    violates: ['voluntary'],
+    seed: 22,
+    edits: [
+      {
+        file: 'placement/allocator/balance.ts',
+        right: 'if (domains.spreadOf(withPeerReplaced(allocations, from, to)) >= domains.spreadOf(allocations))',
+        wrong: '',
+      },
+      {
+        file: 'placement/reconciler/plan.ts',
+        right: 'const wanted = domains.trim(staying, max)',
+        wrong: 'const wanted = staying.slice(0, max)',
+      },
+    ],
+  },
   'collects-unconfirmed': {
     bug: 'garbage collection deletes the blocks of a pin without a confirmed replica',
     violates: ['gc'],
