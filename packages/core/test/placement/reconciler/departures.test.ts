@@ -110,6 +110,28 @@ describe.each([
   })
 })
 
+it('a drain waits for a peer whose IPFS is down, if the only other replica is on a leaving peer', async () => {
+  world = await World.start(3)
+  world.first.ipfs.stuck.add(a)
+  await world.first.cluster.pin(pinOf(a, on(second, third)))
+  await world.clock.advance(1_000)
+  // Both holders lose their allocation, and retain their replicas until the first peer has fetched the pin.
+  await world.first.cluster.pin({ ...pinOf(a, on(first)), allocations: [first] })
+  const removal = remove(second)
+  await world.clock.advance(1_000)
+  world.peer(2).ipfs.away = true
+  await world.clock.advance(30_000)
+  expect([world.first.state.pins.get(a)?.allocations, holders(a)]).toEqual([[first], [second, third]])
+
+  const draining = drain(third)
+  await world.clock.advance(60_000)
+  expect([draining.outcome, draining.seen.at(-1)?.pending, removal.outcome]).toEqual(['running', 1, 'running'])
+  release()
+  await world.clock.advance(30_000)
+  expect([draining.outcome, removal.outcome]).toEqual(['done', 'done'])
+  expect(holders(a)).toContain(first)
+})
+
 describe('a removal', () => {
   it('completes after an interruption, even if the peer that got the request is gone', async () => {
     world = await World.start(4)
