@@ -7,8 +7,15 @@ import { PEERS, World, type WorldOptions } from '../support/world.ts'
 const MB = 1_000_000
 const [first, second, third, fourth] = PEERS
 const sizes = new Map<string, number>()
+/** The errors of the commands in the background. A test that expects one takes it out. */
+const failures: unknown[] = []
 let world: World
-afterEach(() => world.stop())
+afterEach(async () => {
+  const unexpected = [...failures]
+  await world.stop()
+  failures.length = 0
+  expect(unexpected).toEqual([])
+})
 
 async function start(count: number, options: WorldOptions = {}): Promise<void> {
   sizes.clear()
@@ -55,7 +62,7 @@ function follow<T>(stream: AsyncIterable<readonly T[]>) {
     for await (const items of stream) run.seen.push(...items)
     run.isDone = true
   }
-  read().catch(() => undefined)
+  read().catch((err: unknown) => failures.push(err))
   return run
 }
 const rebalance = async (options = {}) =>
@@ -118,6 +125,7 @@ describe('a rebalance', () => {
     world.peer(1).ipfs.heal()
     await world.clock.advance(60_000)
     expect(allocatedTo(second)).toHaveLength(3)
+    expect(failures.splice(0)).toMatchObject([{ code: 'CANCELLED', data: { what: 'the rebalance' } }])
   })
 
   it('keeps its rate when the command is run again to watch', async () => {
