@@ -1,4 +1,4 @@
-import { isIntact, linksOf, walkDag } from '@cluster/connector-kit'
+import { linksOf, walkDag } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type CidText,
@@ -74,16 +74,16 @@ async function storedBlocks(
     if (isIdentity(cid)) return cid.multihash.digest
     try {
       const data = await ipfs.blockGet(cid.toString(), { isOffline: true, signal })
-      if (!isLeaf && cid.code !== raw.code && !isIntact(cid, data)) {
-        const why = `block ${cid} of ${root} is corrupt and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair or unpin it; \`ipfs gc --force\` deletes them`
-        throw new ClusterError('GC_MUST_WAIT', { why })
-      }
       stored.push(cid.toString())
       return data
     } catch (err) {
-      if (isClusterError(err, 'CONTENT_NOT_HERE')) return undefined
-      throw err
+      if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
     }
+    if (isLeaf || cid.code === raw.code) return undefined
+    // `blockGet` does not tell a corrupt block from a missing one.
+    if (!(await ipfs.readBack?.({ cid: cid.toString(), maxDepth: 0 }, { signal }))?.hasCorruptBlock) return undefined
+    const why = `block ${cid} of ${root} is corrupt and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair or unpin it; \`ipfs gc --force\` deletes them`
+    throw new ClusterError('GC_MUST_WAIT', { why })
   }
   await walkDag({ root: parseCid(root), depth: maxDepth, signal, visit, links: decodableLinks })
   return stored

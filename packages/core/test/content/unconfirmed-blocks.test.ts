@@ -55,20 +55,18 @@ describe('garbage collection', () => {
     expect(await keptByHand()).toEqual([])
   })
 
-  it.each([0, 10])(
-    'waits while a root that is cut to %i bytes hides its leaves, even on a full peer',
-    async (bytes) => {
-      world.first.ipfs.stuck.clear()
-      await pinOn(A)
-      const { ipfs } = world.first
-      await world.first.tracker.repair(dag.cid)
-      ipfs.blocks.set(dag.cid, ipfs.blocks.get(dag.cid)?.subarray(0, bytes) ?? new Uint8Array())
-      const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
-      expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
-      await expect(world.run(world.first.services.content.collectUnattended({}))).rejects.toThrow('is corrupt')
-      expect(ipfs.journal).not.toContain('gc')
-    },
-  )
+  it('waits while a corrupt root hides its leaves, even on a full peer', async () => {
+    world.first.ipfs.stuck.clear()
+    await pinOn(A)
+    const { ipfs } = world.first
+    vi.mocked(ipfs.readBack).mockRestore()
+    ipfs.corrupt.add(dag.cid)
+    await world.first.tracker.repair(dag.cid)
+    const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
+    expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
+    await expect(world.run(world.first.services.content.collectUnattended({}))).rejects.toThrow('is corrupt')
+    expect(ipfs.journal).not.toContain('gc')
+  })
 
   it('says what to do if IPFS has no space left to protect the blocks', async () => {
     await pinOn(A)

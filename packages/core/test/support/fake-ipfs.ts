@@ -217,7 +217,7 @@ export class FakeIpfs implements IpfsConnector {
     { signal, isOffline }: { isOffline?: boolean } & AbortOptions = {},
   ): Promise<Uint8Array> {
     await this.#answer(signal)
-    const block = this.lost.has(cid) ? undefined : this.blocks.get(cid)
+    const block = this.lost.has(cid) || this.corrupt.has(cid) ? undefined : this.blocks.get(cid)
     if (block === undefined && isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
     if (block === undefined) throw new ClusterError('IPFS_FAILED', { why: `block ${cid} not found` })
     return block
@@ -225,6 +225,8 @@ export class FakeIpfs implements IpfsConnector {
 
   /** Pinned content whose blocks the disk has lost. */
   readonly lost = new Set<CidText>()
+  /** Blocks that are stored, but do not match their hash. */
+  readonly corrupt = new Set<CidText>()
 
   async readBack(
     { cid }: Pick<Pin, 'cid' | 'maxDepth'>,
@@ -232,6 +234,7 @@ export class FakeIpfs implements IpfsConnector {
   ): Promise<ReadBack> {
     await this.#answer(signal)
     const read = { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '' }
+    if (this.corrupt.has(cid)) return { ...read, bad: 1, why: `block ${cid} is corrupt`, hasCorruptBlock: true }
     if (!this.lost.has(cid)) return read
     for await (const copy of copiesOf?.(cid, { signal: signal ?? new AbortController().signal }) ?? []) {
       if (copy.length === 0) continue
