@@ -22,13 +22,14 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   const lacking = new PinTally(uncovered)
   const unreadable: Pin[] = []
+  // If too few replicas are even listed, reading cannot make a wipe safe. A stop needs only one readable replica.
+  const needsOne = uncovered.count > 0
   const onFailed = (pin: Pin) => {
-    lacking.add(pin, UNREADABLE)
+    if (!needsOne) lacking.add(pin, UNREADABLE)
     if (unreadable.length < RECHECKED_MAX) unreadable.push(pin)
   }
-  // Reading cannot make a wipe safe if too few replicas are even listed.
-  const { left: reading } =
-    uncovered.count > 0 ? { left: 0 } : await readRemaining(deps, survey, { ...options, without: peer, onFailed })
+  const { left } = await readRemaining(deps, survey, { ...options, without: peer, needsOne, onFailed })
+  const reading = needsOne ? 0 : left
   const last = new PinTally(lastReplicas)
   for (const pin of unreadable) {
     const cover = await deps.replicas.guard.confirm(pin, { ...options, without: peer, needsOne: true })

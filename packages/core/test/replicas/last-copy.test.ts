@@ -53,9 +53,9 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     expect(world.first.ipfs.lost).toEqual(new Set())
   })
 
-  it('does not make it safe to stop the peer with the other one', async () => {
+  it.each([1, 2])('does not make it safe to stop the peer with the other one (minimum %i)', async (min) => {
     world = await World.start(3)
-    await pin(a, 1, first, second)
+    await pin(a, min, first, second)
     world.first.ipfs.lost.add(a)
     const { stop } = await world.run(world.first.cluster.peerCheck(second))
     expect(stop).toMatchObject({ isSafe: false, pins: { count: 1 } })
