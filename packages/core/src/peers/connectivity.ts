@@ -78,6 +78,20 @@ export class Connectivity {
     return monitor.isValid('ping', peer) && (this.lastPingAt(peer) ?? 0) > since + RELAY_MS
   }
 
+  /** Whether this peer alone has failed to reach a peer whose ping is still valid. Its next ping will tell. */
+  mayBeBehindBrokenLink(peer: PeerId): boolean {
+    const { monitor, replicas } = this.#deps
+    return (
+      replicas.unreachableSince(peer) !== undefined && monitor.isValid('ping', peer) && this.isReachedByOthers(peer)
+    )
+  }
+
+  /** Whether a peer ran Go or an earlier release when it sent its latest ping, which may have expired. */
+  lastReportedNoLinks(peer: PeerId): boolean {
+    const ping = this.#deps.monitor.latestOf('ping', peer)
+    return ping !== undefined && linksReportOf(ping.value) === undefined
+  }
+
   /** Whether a live peer runs Go or an earlier release. */
   reportsNoLinks(peer: PeerId): boolean {
     return this.#deps.monitor.isValid('ping', peer) && this.reportOf(peer) === undefined

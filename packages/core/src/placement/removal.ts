@@ -70,10 +70,7 @@ export async function* removalOf(
   const isWatching = !isForced && adminStates.has('leave', peer)
   let first = await assess(deps, peer, { ...how, readsAll: true })
   if (!isWatching && first.refusal !== undefined) throw first.refusal
-  if (!isForced && deps.connectivity.isUpBehindBrokenLink(peer)) {
-    const why = `peer ${peer} is up, but this peer cannot reach it. Repair that link, or send the command to a peer that reaches it`
-    throw new ClusterError('BAD_REQUEST', { why })
-  }
+  if (!isForced && !first.isReachable) first = await untilDownOrReachable(deps, peer, first, how)
   if (!isForced && !first.isReachable) await assertNoLastReplica(deps, peer, first.departure, options)
   if (!isForced && !isWatching && !first.isReachable) first = yield* untilOthersAreRead(deps, peer, first, how)
   const isAbrupt = isForced || (!isWatching && !first.isReachable)
@@ -87,6 +84,26 @@ export async function* removalOf(
     if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA'])) await withdraw(deps, peer, unset)
     throw err
   }
+}
+
+/** Waits until a second peer agrees that `peer` is down, or its ping expires. Throws if only a link is broken. */
+async function untilDownOrReachable(
+  deps: PlacementDeps,
+  peer: PeerId,
+  first: Assessment,
+  options: DepartureOptions,
+): Promise<Assessment> {
+  const { connectivity } = deps
+  let hasWaited = false
+  for await (const _ of polls(deps, options)) {
+    if (connectivity.isUpBehindBrokenLink(peer)) {
+      const why = `peer ${peer} is up, but this peer cannot reach it. Repair that link, or send the command to a peer that reaches it`
+      throw new ClusterError('BAD_REQUEST', { why })
+    }
+    if (!connectivity.mayBeBehindBrokenLink(peer)) break
+    hasWaited = true
+  }
+  return hasWaited ? assess(deps, peer, { ...options, readsAll: true }) : first
 }
 
 /** Has one other replica of each pin of an unreachable peer read, and returns the assessment after that. */

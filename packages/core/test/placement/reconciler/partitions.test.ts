@@ -61,16 +61,16 @@ describe.each([{ isLeaderless: false }, { isLeaderless: true }])('a broken link,
 })
 
 describe('a command that is sent to one end of a broken link', () => {
-  async function cut(): Promise<void> {
+  async function cut(forMs = 45_000): Promise<void> {
     world = await World.start(4)
     world.leader = d
     await pinOn('x', [b, c])
     world.cut(a, b)
-    await world.clock.advance(45_000)
+    await world.clock.advance(forMs)
   }
 
-  it('does not remove the other end as if it were dead', async () => {
-    await cut()
+  it.each([0, 45_000])('does not remove the other end as if it were dead, after %i ms', async (ms) => {
+    await cut(ms)
     await expect(world.run(peerOf(a).cluster.peerRemove(b))).rejects.toThrow('is up, but this peer cannot reach it')
     expect([world.members, peerOf(a).cluster.adminStates()]).toEqual([PEERS, []])
   })
