@@ -133,6 +133,28 @@ describe('pins are not topped up', () => {
     expect(await copiesAfterGrace()).toEqual(new Set([2]))
   })
 
+  it('without a leader while a peer has been offline since the others started', async () => {
+    world = await World.start(2, {}, [], { isLeaderless: true })
+    const offline = [PEERS[2]]
+    for (const { deps } of world.peers.values())
+      Object.assign(deps.consensus.sync ?? {}, { offlinePeers: () => offline })
+    degrade()
+    expect(await copiesAfterGrace()).toEqual(new Set([1]))
+    offline.pop()
+    expect(await copiesAfterGrace()).toEqual(new Set([2]))
+  })
+
+  it('while the last peer of an earlier release is down', async () => {
+    world = await World.start(3)
+    const { monitor } = world.peer(2)
+    const publish = monitor.publish.bind(monitor)
+    monitor.publish = (metric) => publish({ ...metric, value: metric.value.replace('"links"', '"unknown"') })
+    await world.clock.advance(60_000)
+    world.crash(2)
+    degrade()
+    expect(await copiesAfterGrace()).toEqual(new Set([1]))
+  })
+
   it('until the last peer is upgraded, and until then the lowest ID coordinates', async () => {
     world = await World.start(3)
     world.leader = PEERS[2]
