@@ -33,13 +33,14 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
   const { raftFolder = folder === undefined ? new MemoryFolder() : join(folder, 'raft') } = options
   // The log check is an RPC, which a transport that only carries raft's messages cannot make.
   const skipsLogCheck = options.raftTransport !== undefined
+  const option = options.initPeerset === undefined ? 'founders' : 'initPeerset'
   const listed = initPeerset?.map(
     (entry) =>
       initPeerOf(entry)?.peer ??
-      // A custom transport may name its nodes as it likes.
-      (skipsLogCheck
+      // A custom transport may name its nodes as it likes, and no peer dials itself.
+      (skipsLogCheck || entry === self
         ? entry
-        : invalidOption(`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`)),
+        : invalidOption(`${option}: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`)),
   )
   if (skipsLogCheck && listed !== undefined && listed.length > 1)
     logger.warn('with `raftTransport`, the loss of one disk can lose pins: use `libp2p` or `network` instead')
