@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { VARIABLES } from '../../apps/service/src/config/environment.ts'
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
 import firstRelease from './first-release-usage.json' with { type: 'json' }
+import laterSchemas from './released-schemas.json' with { type: 'json' }
 
 /**
  * Checks that the flags, routes and settings of the first release are still accepted. Users' scripts, clients and
@@ -24,7 +25,7 @@ describe('each command of the first release has all its flags', () => {
   })
 })
 
-describe('the REST API of the first release', () => {
+describe('the released REST API', () => {
   const { paths, components }: Document = JSON.parse(JSON.stringify(openApiDocument('')))
 
   it.each(Object.entries(firstRelease.routes))('%s still accepts its parameters', (route, parameters) => {
@@ -36,7 +37,7 @@ describe('the REST API of the first release', () => {
     )
   })
 
-  it.each(Object.entries(firstRelease.schemas))('%s still has its fields', (name, fields) => {
+  it.each([firstRelease.schemas, laterSchemas].flatMap(Object.entries))('%s still has its fields', (name, fields) => {
     expect(components.schemas).toHaveProperty(name)
     expect(Object.keys(components.schemas[name]?.properties ?? {})).toEqual(
       expect.arrayContaining([...wordsIn(fields)]),

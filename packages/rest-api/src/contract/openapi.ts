@@ -195,9 +195,11 @@ const schemasOf = (): Json => {
   const registry = z.registry<{ id: string }>()
   for (const [id, schema] of Object.entries(SCHEMAS)) registry.add(schema, { id })
   const { schemas } = z.toJSONSchema(registry, { uri: (id) => `#/components/schemas/${id}` })
-  return Object.fromEntries(
+  const named = Object.fromEntries(
     Object.entries(schemas).map(([id, { $schema: _dialect, $id: _id, ...schema }]) => [id, schema]),
   )
+  // Generated clients name their types after the schemas. A copy, since some generators make no type for an alias.
+  return { ...named, PeerUpkeep: { ...named.PeerAdminState, deprecated: true } }
 }
 
 /** The OpenAPI 3.1 document of the REST API, generated from the route table and the schemas. */
