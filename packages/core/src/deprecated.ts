@@ -1,8 +1,12 @@
 /** Internals that the first release exported. They stay importable, but should not be used: they may change. */
 
+import type { LeaderService as Service } from '@cluster/consensus-raft'
+import type { WithOptional } from '@cluster/interface'
+
+/** @deprecated An internal. */
+export type LeaderService = WithOptional<Service, 'logEntries' | 'logCommands'>
+
 export type {
-  /** @deprecated An internal. */
-  LeaderService,
   /** @deprecated Use `LogStatusHandler`. */
   LogStatusHandler as TellStanding,
   /** @deprecated An internal. */

@@ -29,9 +29,7 @@ export {
   type Heartbeat,
   type HeartbeatResponse,
   type Index,
-  type PeerProgress,
   type RaftInitialState,
-  type RaftStatus,
   type Request,
   type Response,
   type Role,
@@ -57,6 +55,7 @@ export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
 export type { RaftNodeDeps } from './node/loop.ts'
+export type { PeerProgress, RaftStatus } from './node/public-status.ts'
 export { RaftNode, type RaftNodeOptions } from './node/raft-node.ts'
 export { quorumRefusal } from './node/removing.ts'
 export type {

@@ -92,5 +92,8 @@ export type Handler<T> =
       ? (args: AsyncIterable<A>, context: CallContext) => AsyncIterable<R>
       : never
 
-/** The functions that serve the methods. An error that a handler throws is sent to the caller. */
-export type Handlers<M> = { readonly [K in UnaryName<M> | StreamingName<M>]: Handler<M[K]> }
+/**
+ * The functions that serve the methods. An error that a handler throws is sent to the caller. A method without a handler
+ * is answered as unknown, so a program keeps working when a table that it imports grows.
+ */
+export type Handlers<M> = { readonly [K in UnaryName<M> | StreamingName<M>]?: Handler<M[K]> }

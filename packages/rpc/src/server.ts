@@ -121,8 +121,11 @@ export class RpcServer<M extends Methods> {
     const isBatch = id.method.endsWith(BATCH_MARK)
     const name = `${id.service}.${isBatch ? id.method.slice(0, -BATCH_MARK.length) : id.method}`
     const method = Object.hasOwn(this.#deps.methods, name) ? this.#deps.methods[name] : undefined
+    // `Handlers<M>` guarantees that a handler has the type of its method, but TypeScript cannot infer that here.
+    const handler = (this.#deps.handlers as Record<string, unknown>)[name]
+    const isServed = method !== undefined && (handler !== undefined || method.kind === 'closed')
     try {
-      if (method === undefined || (isBatch && !(method.kind === 'unary' && method.isBatched))) {
+      if (!isServed || (isBatch && !(method.kind === 'unary' && method.isBatched))) {
         const isService = this.#services.has(id.service)
         const what = isService ? `method ${id.method}` : `service ${id.service}`
         return await call.fail(serverFailure(`${NOT_FOUND} ${what}`))
@@ -131,8 +134,6 @@ export class RpcServer<M extends Methods> {
       const refusal = await this.#refusalOf({ from, name, connection }, method, call)
       if (refusal !== undefined) return await call.fail(refusal)
       const context = { from, signal: call.signal }
-      // `Handlers<M>` guarantees a handler of the right type for each method, but TypeScript cannot infer that here.
-      const handler = (this.#deps.handlers as Record<string, unknown>)[name]
       if (method.kind === 'unary')
         return await call[isBatch ? 'batch' : 'unary'](method, handler as UnaryHandler, context)
       return await call.streaming(method, handler as StreamingHandler, context)

@@ -19,6 +19,7 @@ import { nodes, streamsOf } from './nodes.ts'
 export const PROTOCOL = '/test/rpc'
 
 export const methods = defineMethods({
+  'Echo.Unserved': unary({ arg: text(), reply: text(), access: 'open' }),
   'Echo.Upper': unary({ arg: text(), reply: text(), access: 'open' }),
   'Echo.Secret': unary({ arg: text(), reply: text(), access: 'trusted' }),
   'Echo.Slow': unary({ arg: empty(), reply: empty(), access: 'open' }),

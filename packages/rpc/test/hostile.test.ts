@@ -60,6 +60,11 @@ describe("what Go's callers see", () => {
     expect(response.at(-1), 'a nil body').toBe(0xc0)
   })
 
+  test('a method without a handler', async () => {
+    const response = await exchange(requestOf('Echo', 'Unserved'))
+    expect(headerOf(response)).toMatchObject({ error: "rpc: can't find method Unserved", errorType: 1 })
+  })
+
   test('a closed method', async () => {
     const header = headerOf(await exchange(requestOf('Echo', 'Local')))
     expect(header).toMatchObject({ error: 'client does not have permissions to call Echo.Local', errorType: 3 })

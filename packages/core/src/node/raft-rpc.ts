@@ -8,7 +8,7 @@ import { completeLocalPeer, type SuppliedLocalPeer } from '../rpc/supplied.ts'
 export const rpcHandlers = (
   local: () => SuppliedLocalPeer,
   handleLogStatus?: LogStatusHandler,
-): Handlers<PeerMethods> =>
+): Required<Handlers<PeerMethods>> =>
   peerHandlers(() => completeLocalPeer(local()), {
     ...(handleLogStatus && {
       handshake: (from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),

@@ -21,7 +21,7 @@ const starting = (): never => {
 export function peerHandlers(
   local: () => LocalPeer,
   { handshake = starting, deliver, requireCredentials }: EarlyHandlers = {},
-): Handlers<PeerMethods> {
+): Required<Handlers<PeerMethods>> {
   return {
     ...answers(peerMethods, local),
     'Cluster.RequireCredentials': async (_, context) =>

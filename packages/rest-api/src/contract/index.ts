@@ -2,6 +2,6 @@ export { formatTime, jsonString, parseTime, pinTypeOf } from '@cluster/interface
 export type { Access } from './access.ts'
 export { anyJson, type Codec } from './codec.ts'
 export { parseJson } from './json-values.ts'
-export type { Answer, Method, Parameter, Route } from './route.ts'
+export type { Answer, Method, Parameter, PublicRoute as Route } from './route.ts'
 export { type AnswerOf, PATH_NAMESPACES, ROUTES, type RouteName, type ValueOf } from './routes.ts'
 export { filterBitsOf } from './status-json.ts'

@@ -1,4 +1,4 @@
-import type { AddedOutput } from '@cluster/interface'
+import type { AddedOutput, WithOptional } from '@cluster/interface'
 import type { Access } from './access.ts'
 import type { Codec } from './codec.ts'
 
@@ -45,3 +45,6 @@ export interface Route<T = unknown> {
   /** Whether `access` is `open`. */
   readonly open?: true
 }
+
+/** A route as a program may write it. Those in `ROUTES` all have `access`. */
+export type PublicRoute<T = unknown> = WithOptional<Route<T>, 'access'>
