@@ -1,7 +1,7 @@
 import { type Batch, fromJson, type Level, NOTHING, scan, toJson } from './level.ts'
 import type { NodeId } from './merge.ts'
 import { STRIDE_MIN } from './skip-links.ts'
-import type { DagNode } from './wire.ts'
+import { type DagNode, decodeNode, idOfBytes } from './wire.ts'
 
 const META = 'dag'
 
@@ -16,16 +16,22 @@ export interface DagState {
   readonly lastIndexed: number
 }
 
+/** Earlier releases drop `hasOrigins` whenever they add a node. */
+type Meta = DagState & { readonly hasOrigins?: boolean }
+
 /**
  * The stored nodes, and the links that lead to missing ones. Both are written in the same batch, so an interrupted sync
  * resumes where it stopped.
  */
 export class Dag {
+  /** Whether the last nodes before this run were added by a release that does not know moves. */
+  readonly lacksOrigins: boolean
   readonly #level: Level
   readonly #missing: Set<NodeId>
   #state: DagState
 
-  private constructor(level: Level, state: DagState, missing: Set<NodeId>) {
+  private constructor(level: Level, { hasOrigins, ...state }: Meta, missing: Set<NodeId>) {
+    this.lacksOrigins = hasOrigins !== true
     this.#level = level
     this.#state = state
     this.#missing = missing
@@ -57,6 +63,16 @@ export class Dag {
 
   nodes(): AsyncIterable<readonly (readonly [NodeId, Uint8Array])[]> {
     return scan(this.#level, 'n')
+  }
+
+  /** Yields the intact nodes that contain `part`. That is far quicker than decoding all. */
+  async *search(part: Uint8Array, signal?: AbortSignal): AsyncGenerator<DagNode> {
+    for await (const found of this.nodes())
+      for (const [id, bytes] of found) {
+        signal?.throwIfAborted()
+        const isFound = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).indexOf(part) >= 0
+        if (isFound && idOfBytes(bytes) === id) yield decodeNode(bytes)
+      }
   }
 
   /** One of the nodes with this priority, which must be a multiple of `STRIDE_MIN`. */
@@ -104,7 +120,7 @@ export class Dag {
   #change(state: DagState, { found, lacking }: Record<'found' | 'lacking', readonly NodeId[]>, batch: Batch) {
     for (const id of found) batch.del(`m${id}`)
     for (const id of lacking) batch.put(`m${id}`, NOTHING)
-    batch.put(META, toJson(state))
+    batch.put(META, toJson({ ...state, hasOrigins: true } satisfies Meta))
     return () => {
       for (const id of found) this.#missing.delete(id)
       for (const id of lacking) this.#missing.add(id)

@@ -9,12 +9,17 @@ export interface Element {
   readonly id: NodeId
   readonly priority: number
   readonly value: Uint8Array
+  /** Set on a move: the element that it derives from, which is not a move itself. */
+  readonly origin?: NodeId | undefined
 }
 
 /** What one node changes. A `note` travels with a change, but is not part of the value. */
 export interface Delta {
   readonly priority: number
-  readonly elements: readonly { readonly key: string; readonly value: Uint8Array; readonly note?: string | undefined }[]
+  readonly elements: readonly (Pick<Element, 'value' | 'origin'> & {
+    readonly key: string
+    readonly note?: string | undefined
+  })[]
   readonly tombstones: readonly { readonly key: string; readonly id: NodeId; readonly note?: string | undefined }[]
 }
 
@@ -41,11 +46,11 @@ export function deltasByKey(nodes: Iterable<{ readonly id: NodeId; readonly delt
     for (const tombstone of delta.tombstones) {
       const change = of(tombstone.key)
       change.removed.add(tombstone.id)
-      change.removalNote = tombstone.note
+      change.removalNote = tombstone.note ?? change.removalNote
     }
-    for (const { key, value, note } of delta.elements) {
+    for (const { key, value, note, origin } of delta.elements) {
       const change = of(key)
-      change.added.set(id, { id, priority: delta.priority, value })
+      change.added.set(id, { id, priority: delta.priority, value, origin })
       if (note !== undefined) change.notes.set(id, note)
     }
   }
@@ -69,3 +74,23 @@ export function mergeKey(
   for (const element of added.values()) if (!removed.has(element.id) && !wasRemoved(element.id)) merged.push(element)
   return merged.sort(byRank)
 }
+
+/**
+ * Picks the winner so that moves have no say in a conflict (docs/crdt.md#moves): a move has the rank of its origin, and
+ * is void once that has a tombstone. A move whose origin has not arrived keeps its own rank, since the node may be lost.
+ * `living` is a result of `mergeKey`.
+ */
+export function winnerAmong(living: readonly Element[], wasRemoved: (id: NodeId) => boolean): Element | undefined {
+  const ranks = new Map(living.map(({ id }, rank) => [id, rank]))
+  let best: { readonly element: Element; readonly rank: number } | undefined
+  for (const [own, element] of living.entries()) {
+    const { id, origin = id } = element
+    if (!ranks.has(origin) && wasRemoved(origin)) continue
+    const rank = ranks.get(origin) ?? own
+    if (best === undefined || rank < best.rank) best = { element, rank }
+  }
+  return best?.element
+}
+
+export const isSameValue = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : Buffer.compare(a, b) === 0

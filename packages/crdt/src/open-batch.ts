@@ -12,6 +12,8 @@ export interface Pending {
   readonly removed: readonly NodeId[]
   readonly value: Uint8Array | undefined
   readonly note: string | undefined
+  /** Set on a move, which is sealed at once, and so never stored in this form. */
+  readonly origin?: NodeId | undefined
 }
 
 export const pendingKey = (key: string): string => `b${key}`
@@ -48,14 +50,14 @@ export function* deltasOf(batch: Iterable<readonly [string, Pending]>): Generato
     }
     bytes += size
   }
-  for (const [key, { removed, value, note }] of batch) {
+  for (const [key, { removed, value, note, origin }] of batch) {
     for (const id of removed) {
       yield* makeRoom(entryBytes(key, note))
       tombstones.push({ key, id, note })
     }
     if (value === undefined) continue
     yield* makeRoom(entryBytes(key, note) + value.length)
-    elements.push({ key, value, note })
+    elements.push({ key, value, note, origin })
   }
   if (bytes > 0) yield { elements, tombstones }
 }

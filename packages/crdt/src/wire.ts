@@ -23,8 +23,11 @@ const VARINT = 0
 const BYTES = 2
 const tag = (field: number, type = BYTES): number => (field << 3) | type
 const DELTA = { element: tag(1), tombstone: tag(2), priority: tag(3, VARINT) }
-/** Go does not know `note`, and ignores it. */
-const ENTRY = { key: tag(1), id: tag(2), value: tag(3), note: tag(1_000) }
+/** Go does not know `note` and `origin`, and ignores them. */
+const ENTRY = { key: tag(1), id: tag(2), value: tag(3), note: tag(1_000), origin: tag(1_001) }
+const ID_BYTES = 32
+/** Every node with a move contains these bytes. */
+export const ORIGIN_MARK: Uint8Array = writer().uint32(ENTRY.origin).uint32(ID_BYTES).finish()
 const HEAD = tag(1)
 
 export interface DagNode {
@@ -79,8 +82,13 @@ function writeEntry(out: Writer, field: number, key: string, second: (out: Write
 
 function encodeDelta({ priority, elements, tombstones }: Delta): Uint8Array {
   const out = writer()
-  for (const { key, value, note } of elements)
-    writeEntry(out, DELTA.element, key, () => void (value.length > 0 && out.uint32(ENTRY.value).bytes(value)), note)
+  for (const { key, value, note, origin } of elements) {
+    const writeValue = () => {
+      if (value.length > 0) out.uint32(ENTRY.value).bytes(value)
+      if (origin !== undefined) out.uint32(ENTRY.origin).bytes(Buffer.from(origin, 'hex'))
+    }
+    writeEntry(out, DELTA.element, key, writeValue, note)
+  }
   for (const { key, id, note } of tombstones) {
     const text = keyOfBytes(Buffer.from(`1220${id}`, 'hex'))
     writeEntry(out, DELTA.tombstone, key, () => out.uint32(ENTRY.id).string(text), note)
@@ -114,11 +122,16 @@ function eachField(
 const NO_BYTES = new Uint8Array(0)
 
 function decodeEntry(bytes: Uint8Array) {
-  const entry = { key: '', id: '', value: NO_BYTES as Uint8Array, note: undefined as string | undefined }
+  const entry: { key: string; id: string; value: Uint8Array; note?: string; origin?: NodeId } = {
+    key: '',
+    id: '',
+    value: NO_BYTES,
+  }
   eachField(bytes, (field, data) => {
     if (field === ENTRY.value) entry.value = data
     else if (field === ENTRY.id) entry.id = utf8.decode(data)
     else if (field === ENTRY.note && data.length <= NOTE_BYTES_MAX) entry.note = Buffer.from(data).toString()
+    else if (field === ENTRY.origin && data.length === ID_BYTES) entry.origin = Buffer.from(data).toString('hex')
     else if (field === ENTRY.key) {
       if (data.length > KEY_BYTES_MAX) throw new RangeError(`a key has ${data.length} bytes`)
       entry.key = utf8.decode(data)
@@ -133,10 +146,10 @@ function decodeDelta(bytes: Uint8Array): Delta {
   let priority = 0
   const onEntry = (field: number, data: Uint8Array) => {
     if (field !== DELTA.element && field !== DELTA.tombstone) return
-    const { key, id: text, value, note } = decodeEntry(data)
+    const { key, id: text, value, note, origin } = decodeEntry(data)
     // Entries without a key could otherwise take two bytes each, and a hundred times that in memory.
     if (key === '') throw new TypeError('an entry has no key')
-    if (field === DELTA.element) return void elements.push({ key, value, note })
+    if (field === DELTA.element) return void elements.push({ key, value, note, origin })
     // A tombstone that names no node has no effect.
     const id = idOfMultihash(bytesOfKey(text) ?? NO_BYTES)
     if (id !== undefined) tombstones.push({ key, id, note })

@@ -7,7 +7,10 @@ import { bytes, contentOf, newLevel } from './world.ts'
 const key = fc.constantFrom('/a', '/ab', '/a:')
 const plan = fc.record({
   priority: fc.integer({ min: 1, max: 4 }),
-  elements: fc.array(fc.record({ key, value: fc.constantFrom('x', 'y', 'yy').map(bytes) }), { maxLength: 3 }),
+  elements: fc.array(
+    fc.record({ key, value: fc.constantFrom('x', 'y', 'yy').map(bytes), from: fc.option(fc.nat(), { freq: 2 }) }),
+    { maxLength: 3 },
+  ),
   removes: fc.array(fc.record({ key, at: fc.nat() }), { maxLength: 4 }),
   link: fc.nat(),
 })
@@ -17,7 +20,11 @@ const dag = fc.array(plan, { minLength: 1, maxLength: 12 }).map((plans) => {
   const earlier = (at: number) => nodes[at % nodes.length]?.id ?? []
   for (const { removes, link, ...delta } of plans) {
     const tombstones = removes.flatMap(({ key, at }) => [earlier(at)].flat().map((id) => ({ key, id })))
-    nodes.push(encodeNode([earlier(link)].flat(), { ...delta, tombstones }))
+    const elements = delta.elements.map(({ from, ...rest }) => ({
+      ...rest,
+      origin: from === null ? undefined : [earlier(from)].flat()[0],
+    }))
+    nodes.push(encodeNode([earlier(link)].flat(), { ...delta, elements, tombstones }))
   }
   return nodes
 })

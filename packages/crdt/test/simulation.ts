@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { decodeNode, type Level } from '../src/index.ts'
-import { expectedContent } from './model.ts'
+import { contentInGo, expectedContent } from './model.ts'
 import { bytes, contentOf, type Member, text, World } from './world.ts'
 
+const MOVED = ' moved at '
 const NAMES = ['a', 'b', 'c', 'd']
 const CONTESTED = ['/x', '/y', '/xy']
 
@@ -12,7 +13,7 @@ const mirrorOf = (changes: Member['changes']) => {
   return Object.fromEntries([...mirror].filter(([, value]) => value !== undefined))
 }
 
-/** Runs random writes, partitions and crashes, heals everything, and checks the outcome. Returns the acknowledged writes. */
+/** Runs random writes, moves, partitions and crashes, heals everything, and checks the outcome. Returns the acknowledged writes. */
 export async function simulate(seed: number, steps: number): Promise<number> {
   const world = new World(seed)
   const { random, members } = world
@@ -38,6 +39,10 @@ export async function simulate(seed: number, steps: number): Promise<number> {
     member.replica.write([{ key, value: value === undefined ? undefined : bytes(value) }]).then(() => {
       if (members.get(member.name) === member) onDone()
     })
+  const move = ({ store, replica }: Member, key: string, step: number) => {
+    const replaces = store.get(key)
+    if (replaces !== undefined) void replica.write([{ key, value: bytes(text(replaces) + MOVED + step), replaces }])
+  }
   for (let step = 0; step < steps; step++) {
     const name = random.pick(NAMES)
     const member = members.get(name)
@@ -57,6 +62,8 @@ export async function simulate(seed: number, steps: number): Promise<number> {
       const changes = member.changes.slice(0, Math.max(0, member.changes.length - random.int(0, 5)))
       down.set(name, { changes, disk: await world.crash(member) })
     }
+    const mover = members.get(random.pick(NAMES))
+    if (mover !== undefined) move(mover, random.pick(CONTESTED), step)
     if (random.chance(0.6)) await world.clock.advance(random.int(0, 400))
   }
   world.partitions.clear()
@@ -64,11 +71,8 @@ export async function simulate(seed: number, steps: number): Promise<number> {
   await world.clock.advance(3_000)
   const all = [...members.values()]
   const headsOf = ({ store }: Member) => store.dag.state.heads.toSorted().join()
-  await world.until(
-    () => all.every((one) => one.replica.isSynced) && new Set(all.map(headsOf)).size === 1,
-    600_000,
-    500,
-  )
+  const isIdle = ({ replica, store }: Member) => replica.isSynced && !store.isCorrectionDue
+  await world.until(() => all.every(isIdle) && new Set(all.map(headsOf)).size === 1, 600_000, 500)
   for (const member of all) await check(member, acknowledged)
   await Promise.all(all.map(({ replica }) => replica.stop()))
   return acknowledged.size
@@ -78,6 +82,16 @@ async function check({ store, changes }: Member, acknowledged: ReadonlyMap<strin
   const nodes = (await Array.fromAsync(store.dag.nodes())).flat().map(([, node]) => decodeNode(node))
   const content = await contentOf(store)
   assert.deepEqual(content, expectedContent(nodes))
+  assert.deepEqual(content, contentInGo(nodes), 'a Go peer has other content')
+  const withoutMoves = nodes.map(({ delta, ...node }) => ({
+    ...node,
+    delta: {
+      ...delta,
+      elements: delta.elements.filter(({ value, origin }) => !origin && !text(value)?.includes(MOVED)),
+    },
+  }))
+  const unmoved = Object.fromEntries(Object.entries(content).map(([key, value]) => [key, value?.split(MOVED)[0]]))
+  assert.deepEqual(unmoved, contentInGo(withoutMoves), 'a move has changed the outcome of the other writes')
   assert.deepEqual(mirrorOf(changes), content, 'the changes do not add up to the content')
   assert.deepEqual(
     changes.map(({ sequence }) => sequence),

@@ -46,7 +46,9 @@ const node = fc
   .record({
     links: fc.array(id, { maxLength: 3 }),
     priority: fc.oneof(fc.nat(), fc.constantFrom(2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52)),
-    elements: fc.array(fc.record({ key, value: fc.uint8Array(), note }), { maxLength: 3 }),
+    elements: fc.array(fc.record({ key, value: fc.uint8Array(), note, origin: fc.option(id, { nil: undefined }) }), {
+      maxLength: 3,
+    }),
     tombstones: fc.array(fc.record({ key, id, note }), { maxLength: 3 }),
   })
   .map(({ links, ...delta }) => encodeNode(links, delta))
