@@ -1,5 +1,5 @@
 import { bytesOfKey, type Change, keyOfBytes, type Write } from '@cluster/crdt'
-import type { BatchedWrite, PinWrite } from '@cluster/interface'
+import type { BatchedWrite, Pin, PinWrite } from '@cluster/interface'
 import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import { decodePinRecord, encodePinRecord } from '@cluster/pinset'
 
@@ -9,6 +9,15 @@ export const writeOf = ({ type, pin }: BatchedWrite, operation?: string): Write 
   value: type === 'pin' ? encodePinRecord(pin) : undefined,
   note: operation,
 })
+
+/** Decodes a value of the CRDT. Undefined if it is not a pin, since the pinset ignores those too. */
+export function pinAt(key: string, value: Uint8Array | undefined): Pin | undefined {
+  try {
+    return pinWriteOf({ key, value, sequence: 0 }).pin
+  } catch {
+    return undefined
+  }
+}
 
 const OPERATION = /^[ -~]{1,255}$/
 

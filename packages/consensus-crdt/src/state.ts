@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { type Change, CrdtStore, cidOfNode, dotOf, type Level } from '@cluster/crdt'
+import { type Change, CrdtStore, cidOfNode, dotOf, type Level, type MerkleCrdt, overwrittenBy } from '@cluster/crdt'
 import {
+  type AbortOptions,
   type Clock,
   ClusterError,
   errorText,
@@ -10,14 +11,23 @@ import {
   type PinWrite,
   type StateJournal,
 } from '@cluster/interface'
-import { damageIn, levelStores, memoryStores, PinStore, type StateStores } from '@cluster/pinset'
+import {
+  damageIn,
+  differingKeys,
+  encodePinRecord,
+  levelStores,
+  memoryStores,
+  PinStore,
+  type StateStores,
+} from '@cluster/pinset'
 import { ClassicLevel } from 'classic-level'
 import { MemoryLevel } from 'memory-level'
 import type { CrdtFolder } from './folder.ts'
-import { pinWriteOf, writeOf } from './records.ts'
+import { pinAt, pinWriteOf, writeOf } from './records.ts'
 
 /** An import writes a node for this many pins. */
 const IMPORT_BATCH = 4_096
+const FORMER_PINS_CHUNK = 500
 
 export interface CrdtStateOptions {
   /** Without a folder, the state is kept in memory. */
@@ -82,6 +92,36 @@ export class CrdtState {
   async apply(changes: readonly Change[]): Promise<void> {
     const last = changes.at(-1)
     if (last !== undefined) await this.pinset.commit(this.#decode(changes), last.sequence)
+  }
+
+  /** Implements `ConsensusSession.logMove`. */
+  async move(from: Pin, to: Pin, replica: MerkleCrdt | undefined): Promise<boolean> {
+    if (replica === undefined) throw new ClusterError('STARTING', {})
+    const { key, value } = writeOf({ type: 'pin', pin: to })
+    const replaces = this.store.get(key)
+    const stored = pinAt(key, replaces)
+    // The stored bytes may be Go's, which encodes the same pin differently.
+    if (stored === undefined || !isSame(encodePinRecord(stored), encodePinRecord(from))) return false
+    await replica.write([{ key, value, replaces }])
+    return isSame(this.store.get(key), value)
+  }
+
+  /** Implements `ConsensusSession.formerPins`. */
+  async *formerPins(
+    operation: string,
+    replica: MerkleCrdt | undefined,
+    { signal }: AbortOptions = {},
+  ): AsyncGenerator<readonly (Pin | undefined)[]> {
+    // The operation may be in the open batch. An empty write completes once that is sealed.
+    replica?.seal()
+    await replica?.write([])
+    const chunk: (Pin | undefined)[] = []
+    for await (const { key, before, after } of overwrittenBy(this.store.dag, `${operation} `, signal)) {
+      const [former, written] = [pinAt(key, before), pinAt(key, after)]
+      if (former && written && differingKeys(written, former).length === 0) continue
+      if (chunk.push(former) === FORMER_PINS_CHUNK) yield chunk.splice(0)
+    }
+    if (chunk.length > 0) yield chunk
   }
 
   info(): CrdtInfo {
@@ -166,6 +206,9 @@ export function importState(
     await draft.markSynced()
   }, backups)
 }
+
+const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
+  a !== undefined && b !== undefined && Buffer.compare(a, b) === 0
 
 const damaged = (file: string, why: string): ClusterError => new ClusterError('DATA_DAMAGED', { file, offset: 0, why })
 

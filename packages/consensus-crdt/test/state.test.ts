@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { decodeNode } from '@cluster/crdt'
+import { type DagNode, decodeNode, type Write } from '@cluster/crdt'
 import { type Pin, pinOf } from '@cluster/interface'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import fc from 'fast-check'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import golden from '../../crdt/test/golden/crdt.json' with { type: 'json' }
 import { CrdtFolder, CrdtState, importState } from '../src/index.ts'
 import { writeOf } from '../src/records.ts'
@@ -130,4 +130,45 @@ test('a second import of the same pins is not undone by the unpins that followed
   await importState({ folder, backups: 1, ...platform() }, pins())
   await using(folder, async (state) => state.apply((await state.store.merge(ofOthers)).changes))
   expect(await using(folder, namesIn)).toEqual({ [A]: '' })
+})
+
+describe('the former pins of an operation', () => {
+  const by = (id: string, write: Write) => ({ ...write, note: `${id} restore` })
+  const unpinning = (cid: string) => writeOf({ type: 'unpin', pin: pinOf(cid) })
+  const formerNames = async (state: CrdtState, id: string) =>
+    (await Array.fromAsync(state.formerPins(id, undefined))).flat().map((pin) => pin?.name)
+  /** Writes with batching, and returns the nodes. */
+  const nodesOf = (writes: readonly Write[]) =>
+    using(undefined, async ({ store }) => {
+      const nodes: DagNode[] = []
+      for (const write of writes) nodes.push(...(await store.write([write], 100)).nodes)
+      return [...nodes, ...(await store.write([])).nodes]
+    })
+
+  test('are the same in whatever order the nodes have arrived', async () => {
+    const nodes = await nodesOf([
+      by('add', pinning(A, 'first')),
+      by('add', pinning(B, 'b')),
+      by('change', pinning(A, 'second')),
+      by('change', pinning(B, 'b')),
+      { ...pinning(A, 'moved'), replaces: pinning(A, 'second').value },
+      by('remove', unpinning(A)),
+      by('again', pinning(A, 'third')),
+    ])
+    const check = (order: readonly DagNode[]) =>
+      using(undefined, async (state) => {
+        for (const node of order) await state.store.merge([node])
+        const found = await Promise.all(['add', 'change', 'remove', 'again'].map((id) => formerNames(state, id)))
+        expect(found).toEqual([[], ['first'], ['moved'], []])
+      })
+    await fc.assert(fc.asyncProperty(fc.shuffledSubarray(nodes, { minLength: nodes.length }), check), { numRuns: 20 })
+  })
+
+  test('include a placeholder for a pin whose node is lost', async () => {
+    const nodes = await nodesOf([by('add', pinning(A)), by('remove', unpinning(A))])
+    await using(undefined, async (state) => {
+      await state.store.merge(nodes.slice(1))
+      expect(await formerNames(state, 'remove')).toEqual([undefined])
+    })
+  })
 })
