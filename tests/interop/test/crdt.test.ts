@@ -128,3 +128,28 @@ it('our peer ignores an untrusted author, but accepts the heads of a trusted one
   await write(go, { after: 'go' })
   await agree(cluster, [go, ours], { first: 'go', before: 'go', after: 'go' })
 })
+
+it("our moves undo neither Go's unpin nor its update, in either pinset", async () => {
+  await using cluster = await MixedCluster.create({ hasIpfs: true })
+  const go = await cluster.addCrdtGo()
+  const [drained, other] = [await cluster.addCrdtOurs([go]), await cluster.addCrdtOurs([go])]
+  const ours = [drained, other]
+  await go.startCrdt(ours)
+  await write(go, { first: 'go' })
+  for (const peer of ours) {
+    await peer.configure({ 'consensus.crdt.trusted_peers': ['*'] })
+    peer.start({ args: peer === other ? ['--bootstrap', drained.address] : [] })
+    await peer.ready()
+  }
+  const old = { removed: 'old', updated: 'old', moved: 'old' }
+  for (const key of Object.keys(old))
+    await pin(drained, cidOf(key), { name: 'old', replication: '1', 'user-allocations': drained.id })
+  await agree(cluster, [go, ...ours], { first: 'go', ...old })
+
+  for (const peer of ours) await go.cut(peer)
+  await write(go, { updated: 'new', removed: undefined })
+  await drained.ctlOk('peers', 'drain', drained.id)
+  for (const peer of ours) await go.connect(peer)
+  const pins = await agree(cluster, [go, ...ours], { first: 'go', updated: 'new', moved: 'old' })
+  expect(pins.get(cidOf('moved'))?.allocations).toEqual([other.id])
+})

@@ -20,7 +20,7 @@ const SYNC_WAIT_MS = 10_000
 
 export type Mode = Pick<ConsensusSession, 'sync'>
 export type Reads = Pick<ConsensusSession, 'readBarrier' | 'readiness' | 'sync' | 'status'>
-export type Writes = Pick<ConsensusSession, 'logPin' | 'logUnpin' | 'logBatch' | 'conditionalWrites'>
+export type Writes = Pick<ConsensusSession, 'logPin' | 'logUnpin' | 'logBatch' | 'logMove' | 'conditionalWrites'>
 
 export const isLeaderless = ({ consensus }: { readonly consensus: Mode }): boolean => consensus.sync !== undefined
 

@@ -110,10 +110,12 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   }
 }
 
-/** Requests must neither displace nor revive the administrator's pin of the same CID. */
-function* ownershipErrors({ oracle }: World, byCid: ReadonlyMap<string, Pin>): Generator<string, undefined> {
-  for (const { dag, pinnedAt, isUnpinned } of oracle.contents.values()) {
+/** Requests must neither displace nor revive the administrator's pin of the same CID. Nor may moves revive it. */
+function* ownershipErrors({ oracle, isCrdt }: World, byCid: ReadonlyMap<string, Pin>): Generator<string, undefined> {
+  for (const { dag, pinnedAt, isUnpinned, attempts } of oracle.contents.values()) {
     const pin = byCid.get(dag.cid)
+    // In crdt mode, a second pin rightly survives an unpin that has not seen it.
+    if (isCrdt && pin !== undefined && isUnpinned && attempts === 1) yield `a move has brought back ${dag.cid}`
     if (pin === undefined || requestersOf(pin).length === 0) continue
     if (ownPinOf(pin) === undefined ? pinnedAt !== undefined : isUnpinned)
       yield `the administrator's pin of ${dag.cid} ${isUnpinned ? 'is back' : 'has vanished'}`

@@ -274,7 +274,10 @@ export class Operator {
     const label = `${content.dag.cid} (${content.dag.size} bytes) ${min}..${max} ${userAllocations}`
     content.isUnpinned = false
     content.isBusy = true
-    const isWritten = await this.command(counter, label, (api, options) => work(api, options, placement))
+    const isWritten = await this.command(counter, label, (api, options) => {
+      content.attempts = (content.attempts ?? 0) + 1
+      return work(api, options, placement)
+    })
     content.isBusy = false
     if (!isWritten) return false
     if (world.isCrdt) {

@@ -40,6 +40,8 @@ export interface Content {
   releasedAt?: number
   /** The operator's last command for the content was an unpin, which succeeded. */
   isUnpinned?: boolean
+  /** How often the operator has sent a pin for the content, including failures and repeats. */
+  attempts?: number
   /** The minimum replication factors that the pin may have had. */
   readonly minimums: Minimum[]
   /** True if the cluster has acknowledged adding this content, but no IPFS node has pinned the blocks yet. */

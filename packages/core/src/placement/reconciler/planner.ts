@@ -1,6 +1,5 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
-import { ABSENT_FOR_MS } from '../../monitor/index.ts'
 import { hasEmbeddedNode, WHOLE_CLUSTER } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
@@ -13,18 +12,12 @@ import { type Desired, type Plan, plan } from './plan.ts'
 
 /** Whether to restore pins that have their minimum. That can wait for a better time, unless an operator asks for it. */
 function mayRestore(deps: MoveDeps): boolean {
-  const { settings, adminStates, monitor, consensus, replicas, connectivity } = deps
+  const { settings, adminStates, replicas, connectivity } = deps
   if (adminStates.has('rebalance', WHOLE_CLUSTER)) return true
-  // Without a leader, a peer that is offline may be taking writes, which a move could undo. The monitor does not know
-  // the peers that have been offline since this one started.
-  const sinceStart = replicas.observedMs < ABSENT_FOR_MS ? (consensus.sync?.offlinePeers?.() ?? []) : []
-  const mayBeSplit = [...monitor.absent(), ...sinceStart].some(
-    (peer) => !adminStates.has('evict', peer) && !adminStates.isExcused(peer),
-  )
   const isUpgrading =
     hasEarlierReconciler(deps) ||
     replicas.reports.values().some(({ peer, isReachable }) => !isReachable && connectivity.lastReportedNoLinks(peer))
-  return !settings.disableRepinning && hasHeardAll(deps) && !mayBeSplit && !isUpgrading
+  return !settings.disableRepinning && hasHeardAll(deps) && !isUpgrading
 }
 
 /**

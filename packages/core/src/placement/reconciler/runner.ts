@@ -79,14 +79,21 @@ export async function writeAllocations(
   let isWritten = false
   // Start from the latest version of the pin. The whole pin is rewritten, so an older version would overwrite a user's
   // concurrent change.
-  const decide = async (attempt: AbortOptions): Promise<Pin | undefined> => {
+  const latest = async (attempt: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, attempt)
     const pin = await deps.state.get(seen.cid)
     isWritten = pin !== undefined && placementOf(pin) === placementOf(seen)
-    return pin && isWritten ? inPlaceOf(pin, { ...pin, ...changes }) : undefined
+    return isWritten ? pin : undefined
   }
+  const moved = (pin: Pin): Pin => inPlaceOf(pin, { ...pin, ...changes })
   try {
-    await readModifyWrite(deps, 'logPin', decide, options)
+    const { logMove } = deps.consensus
+    if (logMove !== undefined) {
+      const pin = await latest(options)
+      options.signal?.throwIfAborted()
+      return pin !== undefined && (await logMove(pin, moved(pin)))
+    }
+    await readModifyWrite(deps, 'logPin', (attempt) => latest(attempt).then((pin) => pin && moved(pin)), options)
     return isWritten
   } catch (err) {
     // On PIN_INVALID, skip this pin and continue. Any other error, such as the loss of the leader, aborts the whole

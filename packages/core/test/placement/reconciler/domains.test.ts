@@ -123,24 +123,11 @@ describe('pins are not topped up', () => {
     return new Set(CIDS.map((cid) => holdersOf(cid).length))
   }
 
-  it('without a leader while a peer is offline, since users may be changing them there', async () => {
+  it('but are without a leader while a peer is offline, since a move overrides no change made there', async () => {
     world = await World.start(3, {}, [], { isLeaderless: true })
     world.crash(2)
     await world.clock.advance(60_000)
     degrade()
-    expect(await copiesAfterGrace()).toEqual(new Set([1]))
-    world.revive(2)
-    expect(await copiesAfterGrace()).toEqual(new Set([2]))
-  })
-
-  it('without a leader while a peer has been offline since the others started', async () => {
-    world = await World.start(2, {}, [], { isLeaderless: true })
-    const offline = [PEERS[2]]
-    for (const { deps } of world.peers.values())
-      Object.assign(deps.consensus.sync ?? {}, { offlinePeers: () => offline })
-    degrade()
-    expect(await copiesAfterGrace()).toEqual(new Set([1]))
-    offline.pop()
     expect(await copiesAfterGrace()).toEqual(new Set([2]))
   })
 
