@@ -34,7 +34,9 @@ export async function purgeAll(
       ? purgeHere(deps, operation, to)
       : callWhileResponsive(deps, peer, to, (watched) => remote.purge(peer, operation, watched))
   const results: Purged[] = []
-  for await (const reply of callAll(peerSet.storagePeers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
+  // Without a membership, a peer that is offline is not listed, but keeps the content all the same.
+  const peers = [...new Set([...peerSet.storagePeers(), ...(deps.consensus.sync?.offlinePeers?.() ?? [])])]
+  for await (const reply of callAll(peers, call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })
     else if (!lacksMethod(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })

@@ -352,3 +352,23 @@ it.each([
   await world.run(collect(world.first.cluster.add(upload(file('one', 'one')), addOptions(on(peer)))))
   expect(publish).toHaveBeenCalledTimes(times)
 })
+
+it('a purge reports a trusted peer that is offline, since that one keeps the content', async () => {
+  await start(3)
+  Object.assign(world.first.deps.consensus.sync ?? {}, { offlinePeers: () => [third] })
+  world.crash(2)
+  await world.clock.advance(60_000)
+  const purged = await world.run(world.first.services.undo.purge())
+  expect(purged.filter(({ error }) => error !== '').map(({ peer }) => peer)).toEqual([third])
+})
+
+it('an undo restores the pins that only the provider knows, and fails if some are lost', async () => {
+  await start(1)
+  async function* formerPins() {
+    yield [pinOf(a), undefined]
+  }
+  Object.assign(world.first.deps.consensus, { formerPins })
+  const undone = world.run(Array.fromAsync(world.first.cluster.undo('0123456789ab')))
+  await expect(undone).rejects.toMatchObject({ code: 'HISTORY_INCOMPLETE' })
+  expect([...world.first.state.pins.keys()]).toEqual([a])
+})
