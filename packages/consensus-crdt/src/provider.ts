@@ -153,6 +153,8 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       logPin,
       logUnpin,
       logBatch: (writes, options) => write(writes, options).then(() => true),
+      logMove: (from, to) => state.move(from, to, running?.replica),
+      formerPins: (operation, options) => state.formerPins(operation, running?.replica, options),
       info: () => state.info(),
       status: () => ({
         ready: sync.hasBeenSynced,

@@ -12,6 +12,8 @@ export const VALUE_BYTES_MAX = 3 * 2 ** 20
 /** A group commit takes no further calls once it has this many writes. */
 const GROUP_WRITES = 4_096
 const REBROADCAST_JITTER = 0.3
+/** Each replica waits a random part of this time, so that the first correction usually spares the others theirs. */
+const CORRECTION_DELAY_MS = 5_000
 
 export interface CrdtConfig {
   readonly rebroadcastIntervalMs: number
@@ -54,9 +56,9 @@ interface Call extends PromiseWithResolvers<void> {
 export class MerkleCrdt {
   readonly #options: Required<MerkleCrdtOptions>
   readonly #walker: Walker
-  readonly #timers = new Map<'rebroadcast' | 'repair' | 'seal', Timer>()
+  readonly #timers = new Map<'rebroadcast' | 'repair' | 'seal' | 'correct', Timer>()
   readonly #calls: Call[] = []
-  readonly #due = new Set<'repair' | 'seal'>()
+  readonly #due = new Set<'repair' | 'seal' | 'correct'>()
   /** Our heads that other replicas have announced since the last rebroadcast. */
   readonly #heard = new Set<NodeId>()
   #queuedWrites = 0
@@ -74,6 +76,7 @@ export class MerkleCrdt {
     this.#walker.resume()
     this.#scheduleRebroadcast()
     if (options.store.hasOpenBatch) this.#request('seal')
+    this.#scheduleCorrection()
     if (this.#options.repairIntervalMs > 0) this.#checkDirty()
   }
 
@@ -155,7 +158,7 @@ export class MerkleCrdt {
     for (const timer of this.#timers.values()) timer.cancel()
   }
 
-  #after(name: 'rebroadcast' | 'repair' | 'seal', ms: number, run: () => void): void {
+  #after(name: 'rebroadcast' | 'repair' | 'seal' | 'correct', ms: number, run: () => void): void {
     if (this.#stopped || this.#timers.has(name)) return
     const onElapsed = () => {
       this.#timers.delete(name)
@@ -174,12 +177,18 @@ export class MerkleCrdt {
     })
   }
 
+  #scheduleCorrection(): void {
+    const { store, random } = this.#options
+    if (store.isCorrectionDue)
+      this.#after('correct', CORRECTION_DELAY_MS * random.next(), () => this.#request('correct'))
+  }
+
   #checkDirty(): void {
     if (this.#options.store.isMarkedDirty) this.#request('repair')
     this.#after('repair', this.#options.repairIntervalMs, () => this.#checkDirty())
   }
 
-  #request(task: 'repair' | 'seal'): void {
+  #request(task: 'repair' | 'seal' | 'correct'): void {
     this.#due.add(task)
     this.#wake()
   }
@@ -195,6 +204,7 @@ export class MerkleCrdt {
     try {
       for (let isBusy = true; isBusy; ) {
         if (this.#due.delete('repair')) await this.#repair()
+        if (this.#due.delete('correct')) await this.#correct()
         const hasWritten = (this.#calls.length > 0 || this.#due.has('seal')) && (await this.#commitCalls())
         const nodes = this.#stopped ? [] : this.#walker.unmerged(DELTA_BYTES)
         if (nodes.length > 0) {
@@ -204,6 +214,7 @@ export class MerkleCrdt {
           this.#hasHeard ||= nodes.some(({ id }) => this.#options.store.dag.state.heads.includes(id))
           this.#walker.merged(nodes)
         }
+        this.#scheduleCorrection()
         this.#options.onProgress()
         isBusy = hasWritten || nodes.length > 0 || this.#calls.length > 0 || this.#due.size > 0
       }
@@ -237,6 +248,14 @@ export class MerkleCrdt {
   async #publish({ nodes, changes }: Committed, isOwn: boolean): Promise<void> {
     for (const { id, bytes } of nodes) this.#options.transport.stored?.(cidOfNode(id), bytes, { isOwn })
     if (changes.length > 0) await this.#options.onChange(changes)
+  }
+
+  async #correct(): Promise<void> {
+    const { store } = this.#options
+    if (!store.isCorrectionDue) return
+    const committed = await store.correct()
+    this.announce()
+    await this.#publish(committed, true)
   }
 
   async #repair(): Promise<void> {

@@ -56,6 +56,16 @@ export interface ConsensusSession {
    * `logPin`. After UNKNOWN_OUTCOME, any of the writes may have been committed.
    */
   readonly logBatch?: (writes: readonly BatchedWrite[], options?: WriteOptions) => Promise<boolean>
+  /**
+   * Optional capability of a provider without conditional writes: replaces the stored pin `from` by `to`, which has other
+   * allocations, so that any concurrent pin or unpin of the CID wins. Resolves to false if the pin has changed already.
+   */
+  readonly logMove?: (from: Pin, to: Pin) => Promise<boolean>
+  /**
+   * Optional capability of a provider whose pinset can skip writes: yields the pins that the operation with this ID has
+   * unpinned or changed, and undefined for each that is lost. If a CID comes twice, the older pin comes last.
+   */
+  readonly formerPins?: (operation: string, options?: AbortOptions) => AsyncIterable<readonly (Pin | undefined)[]>
   /** Optional capability. */
   readonly conditionalWrites?: ConditionalWrites
   /**

@@ -115,6 +115,8 @@ export class BulkOperation implements Disposable {
 
   [Symbol.dispose](): void {
     const counts = this.#counts
+    // An undo on another peer would miss the part of the operation that is still in an open batch.
+    if (!this.#options.isDryRun) this.#deps.consensus.sync?.publish()
     if (!this.#options.isDryRun && Object.values(counts).some((count) => count > 0))
       logBulkChange(this.#deps, this.#command, { operation: this.#id, ...counts }, this.#options)
   }

@@ -1,4 +1,4 @@
-import { type ChangeOptions, ClusterError, ownPinOf, type RestoredPin } from '@cluster/interface'
+import { type ChangeOptions, ClusterError, ownPinOf, type Pin, type RestoredPin } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import type { BulkDeps } from '../deps.ts'
 import { ownPin } from '../pin.ts'
@@ -14,26 +14,45 @@ export async function* undoOperation(
   options: { readonly isDryRun?: boolean } & ChangeOptions = {},
   accounts?: AccountUndo,
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const { state, history, clock } = deps
+  const { state, history, consensus, clock } = deps
+  let lost = 0
+  const stepsOf = async (stored: Pin | undefined) => {
+    const pin = stored && ownPinOf(stored)
+    if (pin === undefined) return []
+    const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
+    return stepsToRestore(former, await ownPin(state, pin.cid), clock)
+  }
   const plan = async (steps: Plan): Promise<void> => {
     let isFound = (await accounts?.plan(steps, operation, options.signal ? { signal: options.signal } : {})) ?? false
-    // Entries arrive newest first and later steps overwrite earlier ones, so the plan ends up with each pin's oldest
-    // version.
-    for await (const entries of accounts?.isExclusive ? [] : deps.undo.list({ ...options, operation })) {
+    // Later steps overwrite earlier ones, so the plan ends up with each pin's oldest version.
+    for await (const pins of accounts?.isExclusive ? [] : formerPins(deps, operation, options)) {
       isFound = true
-      const planned = entries.map(async (entry) => {
-        const pin = ownPinOf(entry.pin)
-        if (pin === undefined) return []
-        const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
-        return stepsToRestore(former, await ownPin(state, pin.cid), clock)
-      })
-      await steps.add((await Promise.all(planned)).flat())
+      lost += pins.filter((pin) => pin === undefined).length
+      await steps.add((await Promise.all(pins.map(stepsOf))).flat())
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }
   yield* applyBulkChange(deps, { command: 'undo', plan, mayLackShards: true, accounts: accounts?.steps }, options)
-  if (!accounts?.isExclusive && history.isTruncated(operation))
+  if (lost > 0)
+    throw new ClusterError('HISTORY_INCOMPLETE', {
+      why: `this peer lacks the records of ${lost} of the pins of operation ${operation}, so those were not restored`,
+    })
+  if (!accounts?.isExclusive && consensus.formerPins === undefined && history.isTruncated(operation))
     throw new ClusterError('HISTORY_INCOMPLETE', {
       why: `the oldest entries of operation ${operation} were dropped, so not all of its pins were restored`,
     })
+}
+
+/**
+ * Yields the pins that an operation unpinned or overwrote, newest first. The history has only the changes of this peer's
+ * pinset, so a provider that knows all writes is asked first. It does not know the operations of Go peers.
+ */
+async function* formerPins(deps: BulkDeps, operation: string, options: ChangeOptions) {
+  let isKnown = false
+  for await (const pins of deps.consensus.formerPins?.(operation, options) ?? []) {
+    isKnown = true
+    yield pins
+  }
+  if (isKnown) return
+  for await (const entries of deps.undo.list({ ...options, operation })) yield entries.map(({ pin }) => pin)
 }
