@@ -11,7 +11,7 @@ import {
   PinType,
   type Requester,
 } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
@@ -19,6 +19,7 @@ import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { importCar } from './car.ts'
 import { Channel } from './channel.ts'
 import { parseChunker } from './chunkers.ts'
+import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { hasherNamed } from './hashers.ts'
 import { importSources } from './import.ts'
@@ -36,8 +37,8 @@ const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as c
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
 type Root = { cid: string; size?: number }
-/** Reads the upload and returns the roots to pin. */
-type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
+/** Reads the upload and returns the roots to pin. `flush` waits until the blocks are stored, after the last `put`. */
+type Import = (put: Put, emit: Emit, job: { flush(): Promise<void>; signal: AbortSignal }) => Promise<readonly Root[]>
 
 /** The account that an upload belongs to. */
 export interface UploadOwner {
@@ -76,7 +77,10 @@ export async function* add(
   })
 }
 
-/** Adds the blocks of a CAR file unchanged, and pins its root. The caller has to fill in the `name` of the output. */
+/**
+ * Adds the blocks of a CAR file unchanged, and pins its root if the DAG is complete. The caller has to fill in the `name`
+ * of the output.
+ */
 export async function* addCar(
   deps: AddDeps,
   car: AsyncIterable<Uint8Array>,
@@ -85,13 +89,23 @@ export async function* addCar(
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
-  yield* run(deps, addOptions, options, async (put, emit) => {
+  yield* run(deps, addOptions, options, async (put, emit, { flush, signal }) => {
+    using dag = addOptions.noPin ? undefined : new DagCheck()
+    const store: Put = async (cid, data) => {
+      await dag?.add(cid, data)
+      await put(cid, data)
+    }
     // Send the root block last. A peer that receives the blocks treats the last CID of the stream as the root, and
     // waits for that CID to be pinned. A sharded add needs no reordering, since each shard's stream ends with the
     // shard's root.
-    const output = await importCar(car, put, { isRootLast: !addOptions.shard })
+    const output = await importCar(car, store, { isRootLast: !addOptions.shard })
+    const root = parseCid(output.cid)
+    if (dag?.isSelfContained(root) === false) {
+      await flush()
+      await dag.assertStored(deps, root, { signal })
+    }
     await emit(output)
-    return output.cid === undefined ? [] : [{ cid: output.cid }]
+    return [{ cid: output.cid }]
   })
 }
 
@@ -160,9 +174,8 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
       owner?.onBlock(data, cid)
       await spread.put({ cid: cidFromBytes(cid.bytes), data })
     }
-    const roots = await importAll(put, (output) =>
-      emit({ ...output, allocations: allocationsFor(output, allocations) }),
-    )
+    const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, allocations) })
+    const roots = await importAll(put, report, { flush: () => spread.finish(), signal })
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
@@ -205,9 +218,8 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
       signal.throwIfAborted()
       await sharder.put(cid, data)
     }
-    const roots = await importAll(put, (output) =>
-      emit({ ...output, allocations: allocationsFor(output, sharder.allocations) }),
-    )
+    const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, sharder.allocations) })
+    const roots = await importAll(put, report, { flush: () => sharder.flush(), signal })
     const [root, second] = roots
     if (root === undefined || second !== undefined)
       refuse('a sharded add accepts only one top-level entry: wrap multiple entries in a directory')

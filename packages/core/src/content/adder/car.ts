@@ -1,4 +1,4 @@
-import { type AddedOutput, ClusterError, errorText } from '@cluster/interface'
+import { type AddedOutput, type CidText, ClusterError, errorText } from '@cluster/interface'
 import { asyncIterableReader, createDecoder } from '@ipld/car/decoder'
 import { decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
@@ -16,6 +16,7 @@ const ZEROS = new Uint8Array(64 * 1024)
 type Reader = ReturnType<typeof asyncIterableReader>
 type Decoder = ReturnType<typeof createDecoder>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
+type Imported = Omit<AddedOutput, 'allocations'> & { cid: CidText }
 
 const refuse = (why: string, cause?: unknown): never => {
   throw new ClusterError('BAD_REQUEST', { why }, { cause })
@@ -30,7 +31,7 @@ export async function importCar(
   upload: AsyncIterable<Uint8Array>,
   put: Put,
   options: { readonly isRootLast: boolean },
-): Promise<Omit<AddedOutput, 'allocations'>> {
+): Promise<Imported> {
   const source = upload[Symbol.asyncIterator]()
   try {
     return await importBlocks({ [Symbol.asyncIterator]: () => source }, put, options)
@@ -43,7 +44,7 @@ async function importBlocks(
   car: AsyncIterable<Uint8Array>,
   put: Put,
   { isRootLast }: { readonly isRootLast: boolean },
-): Promise<Omit<AddedOutput, 'allocations'>> {
+): Promise<Imported> {
   const reader = bounded(asyncIterableReader(car))
   const decoder = createDecoder(reader)
   const roots = await rootsOf(decoder)

@@ -1,4 +1,14 @@
-import type { CidText, Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet, Pin } from '@cluster/interface'
+import type {
+  CidText,
+  Clock,
+  ConsensusSession,
+  IpfsConnector,
+  Logger,
+  Monitor,
+  PeerId,
+  PeerSet,
+  Pin,
+} from '@cluster/interface'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { AdminStates } from '../../peers/index.ts'
 import type { PinService } from '../../pins/index.ts'
@@ -20,7 +30,8 @@ export interface AddDeps {
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly intake: BlockIntake
-  readonly remote: Pick<RemotePeers, 'blockStream'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly remote: Pick<RemotePeers, 'blockStream' | 'blockGet'>
   readonly failureLog: FailureLog
   readonly clock: Clock
   readonly logger: Logger

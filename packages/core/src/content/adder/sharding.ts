@@ -87,10 +87,15 @@ export class Sharder {
     await shard.spread.put({ cid: text, data })
   }
 
+  /** Stores and pins the current shard. */
+  async flush(): Promise<void> {
+    if (this.#current !== undefined) await this.#flush(this.#current)
+  }
+
   /** Flushes the last shard, then pins the cluster DAG and the root. Returns the root's pin. */
   async finish(root: CidText): Promise<Pin> {
     const { deps, addOptions, emit, signal } = this.#deps
-    if (this.#current !== undefined) await this.#flush(this.#current)
+    await this.flush()
     const { root: dag, blocks } = linkNodes(this.#done)
     await deps.intake.put(each(blocks), { signal })
     const name = `${addOptions.name}-clusterDAG`
