@@ -1,6 +1,6 @@
-import { type BulkLine, type CidText, pinOf, type RestoredPin } from '@cluster/interface'
+import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } from '@cluster/interface'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { Backlog } from '../../src/pins/bulk/backlog.ts'
 import { BATCH_MAX } from '../../src/pins/bulk/plan.ts'
@@ -69,6 +69,34 @@ describe('a stream of changes', () => {
     const at = followerOf(peers)
     expect(errorsOf(await bulk(peers, [pin(a), pin(b), unpin(a)], at))).toEqual([])
     expect([...(await namesOf(peers, at)).keys()]).toEqual([b])
+  })
+
+  it('commits large pins, and their unpins, in smaller batches', async () => {
+    const peers = await Peers.start(3)
+    const at = followerOf(peers)
+    const cids = many(80)
+    const metadata = { note: 'x'.repeat(60_000) }
+    for (const lines of [cids.map((cid) => pin(cid, { metadata })), cids.map(unpin)])
+      expect(errorsOf(await bulk(peers, lines, at))).toEqual([])
+    expect(new Set(writesOf(peers))).toEqual(new Set(['Consensus.LogEntries']))
+  })
+
+  it.each(['in batches', 'one by one'])('waits while the log is full, when it writes %s', async (how) => {
+    const peers = await Peers.start(3)
+    if (how === 'one by one') peers.unknown.add('Consensus.LogEntries')
+    const { raft } = peers.at([0, 1, 2].find((i) => peers.at(i).raft.isLeader) ?? 0)
+    const full = vi.spyOn(raft, 'propose').mockRejectedValue(new ClusterError('BUSY', { queue: 'raft log', limit: 1 }))
+    peers.clock.schedule(20_000, () => full.mockRestore())
+    expect(errorsOf(await bulk(peers, [pin(a), pin(b)], followerOf(peers)))).toEqual([])
+  })
+
+  it('unpins nothing if a later update has no source, unless an earlier line may provide it', async () => {
+    const peers = await Peers.start(1)
+    const source = cidOf('source')
+    await bulk(peers, [pin(a)])
+    expect(errorsOf(await bulk(peers, [unpin(a), pin(b, { pinUpdate: source })]))).toHaveLength(2)
+    expect([...(await namesOf(peers)).keys()]).toEqual([a])
+    expect(errorsOf(await bulk(peers, [unpin(a), pin(source), pin(b, { pinUpdate: source })]))).toEqual([])
   })
 
   it('fails only the pin that cannot be encoded', async () => {

@@ -18,6 +18,7 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
+import { pause } from '@cluster/runtime'
 import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
@@ -26,14 +27,17 @@ import type { BulkDeps } from '../deps.ts'
 import { ownPin, type PlanOptions, planPin, refuse } from '../pin.ts'
 import { assertRemovable, unpinRoot } from '../unpin.ts'
 import type { AccountSteps } from './account-steps.ts'
-import { PHASES, Plan, type Step } from './plan.ts'
+import { BATCH_WEIGHT_MAX, PHASES, Plan, type Step, weightOf } from './plan.ts'
 import { planRestoredPin, restorePin } from './restore-pin.ts'
 import { ShardCheck } from './shard-check.ts'
 
 /** The number of concurrent writes, for those that cannot be part of a batch. */
 const SINGLE_WRITES_MAX = 64
 /** Errors that end the operation: the following writes would fail too, or could be committed before this one. */
-const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 'PINSET_DIVERGED', 'PEER_FULL']
+const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 'PINSET_DIVERGED', 'PEER_FULL', 'BUSY']
+/** How long a write waits for room in a queue. A full raft log gets room only when a snapshot has been written. */
+const BUSY_WAIT_MS = 600_000
+const BUSY_RETRY_MS = 200
 
 export interface BulkRequest {
   /** Labels the operation in the history. */
@@ -248,7 +252,20 @@ export class BulkOperation implements Disposable {
 
   #setWrite(task: Task, write: BatchedWrite): void {
     task.write = write
-    task.run = () => this.#deps.consensus[write.type === 'pin' ? 'logPin' : 'logUnpin'](write.pin, this.#writes)
+    const method = write.type === 'pin' ? 'logPin' : 'logUnpin'
+    task.run = () => this.#whileBusy(() => this.#deps.consensus[method](write.pin, this.#writes))
+  }
+
+  /** Slows the operation down to the speed of the cluster. After BUSY, nothing was written. */
+  async #whileBusy<T>(write: () => Promise<T>): Promise<T> {
+    const { clock } = this.#deps
+    for (const until = clock.monotonic() + BUSY_WAIT_MS; ; await pause(clock, BUSY_RETRY_MS, this.#options.signal)) {
+      try {
+        return await write()
+      } catch (err) {
+        if (!isClusterError(err, 'BUSY') || clock.monotonic() >= until) throw err
+      }
+    }
   }
 
   async #commit(tasks: readonly Task[]): Promise<void> {
@@ -260,7 +277,9 @@ export class BulkOperation implements Disposable {
     await this.#commitCommands(other)
     for (const task of remove) await this.#attempt(task, async () => this.#assertMayRemove())
     await this.#commitCommands(remove.filter(({ result }) => result.error === ''))
-    await this.#commitPins(tasks.filter(({ result }) => result.error === ''))
+    const failedBefore = this.#failed
+    for (const batch of byWeight(tasks.filter(({ result }) => result.error === '')))
+      await this.#commitPins(batch, failedBefore)
   }
 
   async #commitCommands(tasks: readonly Task[]): Promise<void> {
@@ -283,12 +302,12 @@ export class BulkOperation implements Disposable {
     }
   }
 
-  async #commitPins(tasks: readonly Task[]): Promise<void> {
-    const isBatched = await this.#commitBatch(tasks.filter(({ write }) => write !== undefined))
+  async #commitPins(tasks: readonly Task[], failedBefore: number): Promise<void> {
+    const isBatched =
+      this.#failed === failedBefore && (await this.#commitBatch(tasks.filter(({ write }) => write !== undefined)))
     const left = tasks.filter(({ write, run }) => run !== undefined && !(isBatched && write !== undefined))
     const additions = left.filter(({ result }) => result.change !== 'remove')
     const removals = left.filter(({ result }) => result.change === 'remove')
-    const failedBefore = this.#failed
     const commit = (task: Task) =>
       this.#attempt(task, async () => {
         if (task.result.change === 'remove' && this.#failed > failedBefore) this.#assertMayRemove()
@@ -307,7 +326,7 @@ export class BulkOperation implements Disposable {
     if (tasks.length === 0 || this.#fatal !== undefined) return false
     const writes = tasks.flatMap(({ write }) => write ?? [])
     try {
-      return (await this.#deps.consensus.logBatch?.(writes, this.#writes)) ?? false
+      return (await this.#whileBusy(async () => this.#deps.consensus.logBatch?.(writes, this.#writes))) ?? false
     } catch (err) {
       this.#options.signal?.throwIfAborted()
       this.#fatal = err
@@ -315,6 +334,28 @@ export class BulkOperation implements Disposable {
       return true
     }
   }
+}
+
+/**
+ * Splits tasks whose pins are too large for one batch. A short line can stand for a large pin, since an unpin or an
+ * update writes the stored one. The additions then come first, so that their failure can stop the removals.
+ */
+function byWeight(tasks: readonly Task[]): readonly (readonly Task[])[] {
+  const { remove = [], other = [] } = Object.groupBy(tasks, ({ result }) =>
+    result.change === 'remove' ? 'remove' : 'other',
+  )
+  const batches: Task[][] = []
+  let room = -1
+  for (const task of [...other, ...remove]) {
+    const weight = task.write === undefined ? 0 : weightOf(task.write.pin)
+    if (weight > room) {
+      batches.push([])
+      room = BATCH_WEIGHT_MAX
+    }
+    batches.at(-1)?.push(task)
+    room -= weight
+  }
+  return batches.length > 1 ? batches : [tasks]
 }
 
 /**

@@ -11,8 +11,10 @@ async function get<T>({ level }: TemporaryStore, position: number): Promise<read
   return deserialize(value)
 }
 
-interface BacklogOptions extends AbortOptions {
+interface BacklogOptions<T> extends AbortOptions {
   readonly batchMax: number
+  /** How much of a batch an item fills, from 0 to 1, if that depends on its size. */
+  readonly shareOf?: (item: T) => number
   /** Throws to end the input instead of writing a batch to disk. */
   readonly beforeWrite?: (bytes: number) => void
 }
@@ -24,6 +26,7 @@ interface BacklogOptions extends AbortOptions {
 export class Backlog<T> implements AsyncDisposable {
   readonly #stores: Pick<HistoryStores, 'temporary'>
   readonly #batchMax: number
+  readonly #shareOf: ((item: T) => number) | undefined
   readonly #beforeWrite: ((bytes: number) => void) | undefined
   readonly #signal: AbortSignal | undefined
   /** The newest items. The batches from `#head` to `#tail` are older, and on disk. */
@@ -40,10 +43,11 @@ export class Backlog<T> implements AsyncDisposable {
   constructor(
     stores: Pick<HistoryStores, 'temporary'>,
     source: AsyncIterable<T>,
-    { batchMax, beforeWrite, signal }: BacklogOptions,
+    { batchMax, shareOf, beforeWrite, signal }: BacklogOptions<T>,
   ) {
     this.#stores = stores
     this.#batchMax = batchMax
+    this.#shareOf = shareOf
     this.#beforeWrite = beforeWrite
     this.#signal = signal
     signal?.addEventListener('abort', this.#notify)
@@ -103,10 +107,15 @@ export class Backlog<T> implements AsyncDisposable {
   }
 
   async #read(source: AsyncIterable<T>): Promise<void> {
+    let share = 0
     try {
       for await (const item of source) {
-        if (this.#items.push(item) === 1) this.#notify()
-        if (this.#items.length >= this.#batchMax) await this.#makeRoom()
+        if (this.#items.push(item) === 1) {
+          share = 0
+          this.#notify()
+        }
+        share += this.#shareOf?.(item) ?? 0
+        if (this.#items.length >= this.#batchMax || share >= 1) await this.#makeRoom()
         if (this.#isClosed) return
       }
       this.#end = {}

@@ -17,7 +17,7 @@ import { planPin } from '../pin.ts'
 import type { AccountSteps } from './account-steps.ts'
 import { BulkOperation } from './apply.ts'
 import { Backlog } from './backlog.ts'
-import { BATCH_MAX, type Step } from './plan.ts'
+import { BATCH_MAX, BATCH_WEIGHT_MAX, type Step, weightOf } from './plan.ts'
 
 /**
  * If the caller takes no results for this long, the rest of the input is read to disk. Many HTTP clients, among them
@@ -52,7 +52,8 @@ export async function* applyChanges(
     }
   }
   const beforeWrite = spoolGuard(deps.capacity.assertStateRoom)
-  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, batchMax: BATCH_MAX, beforeWrite })
+  const limits = { batchMax: BATCH_MAX, shareOf, beforeWrite }
+  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, ...limits })
   using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
     accounts,
   })
@@ -87,6 +88,8 @@ export async function* applyChanges(
     }
 }
 
+const shareOf = (line: BulkLine): number => (line.type === 'pin' ? weightOf(line.pin) / BATCH_WEIGHT_MAX : 0)
+
 type Batches = Iterable<readonly BulkLine[]> | AsyncIterable<readonly BulkLine[]>
 
 /**
@@ -94,18 +97,18 @@ type Batches = Iterable<readonly BulkLine[]> | AsyncIterable<readonly BulkLine[]
  * before them. Pins whose outcome depends on an earlier line are not checked.
  */
 async function countRefusedPins(sources: readonly Batches[], check: (pin: Pin) => Promise<unknown>): Promise<number> {
-  let unpinned: CidSet | undefined
+  const [pinned, unpinned] = [new CidSet(), new CidSet()]
+  const isIndependent = ({ cid, pinUpdate: from }: Pin) =>
+    !unpinned.has(cid) && (from === undefined || !(pinned.has(from) || unpinned.has(from)))
   let refused = 0
   for (const source of sources)
     for await (const batch of source)
       for (const line of batch) {
-        if (line.type === 'unpin') {
-          unpinned ??= new CidSet()
-          unpinned.add(line.cid)
-        }
-        if (line.type !== 'pin' || unpinned?.has(line.pin.cid) !== false || line.pin.pinUpdate !== undefined) continue
+        if (line.type === 'unpin') unpinned.add(line.cid)
+        if (line.type !== 'pin') continue
         // The error is reported when the line's turn comes.
-        await check(line.pin).catch(() => refused++)
+        if (unpinned.size > 0 && isIndependent(line.pin)) await check(line.pin).catch(() => refused++)
+        pinned.add(line.pin.cid)
       }
   return refused
 }

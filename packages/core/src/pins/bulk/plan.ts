@@ -47,6 +47,16 @@ export type Phase = (typeof PHASES)[number]
  * delays raft's heartbeats. Larger batches would gain little, since the costs per pin already dominate.
  */
 export const BATCH_MAX = 250
+/** A batch also ends at this `weightOf`. Even with three bytes per character, a provider can then commit it at once. */
+export const BATCH_WEIGHT_MAX = 1 << 20
+
+/** The number of characters in those parts of a pin that can be large. */
+export function weightOf({ name, metadata, origins }: Pin): number {
+  let weight = name.length
+  for (const key in metadata) weight += key.length + (metadata[key]?.length ?? 0)
+  for (const origin of origins) weight += origin.length
+  return weight
+}
 
 function phaseOf({ change, pin, account }: Step): Phase {
   if (change === 'keep') return 'kept'
