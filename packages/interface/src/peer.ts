@@ -36,6 +36,8 @@ export interface PeerRemoval {
    * unreachable. In those cases, every progress update includes it.
    */
   lastReplicas?: BlockedPins
+  /** Unpinned content that no other peer keeps for undo, and that does not move. Missing if there is none. */
+  keptForUndo?: BlockedPins
   /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
   wasMember?: boolean
   /** Missing if nothing is left to copy. */
@@ -57,6 +59,8 @@ export interface PeerDrain {
   reading?: number
   /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
+  /** Unpinned content that no other peer keeps for undo, and that does not move. Missing if there is none. */
+  keptForUndo?: BlockedPins
   /**
    * Reallocated pins whose content the newly allocated peers cannot fetch. Either those peers lack space, or no node
    * provides the content. The drain keeps waiting for these pins.
@@ -84,6 +88,8 @@ export interface PeerAdminState {
 export interface Rebalance {
   /** Number of pins moved so far. */
   moved: number
+  /** Number of pins whose move was reverted, because the new peer could not store them. Missing if there are none. */
+  reverted?: number
   /** Number of pins still to move. */
   left: number
   peers: readonly PeerShare[]

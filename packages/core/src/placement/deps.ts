@@ -12,8 +12,10 @@ import type {
   Pin,
   StateReader,
 } from '@cluster/interface'
+import type { ChangeFeed } from '@cluster/pinset'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
+import type { History } from '../history/history.ts'
 import type { AdminStates, Connectivity } from '../peers/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
@@ -60,8 +62,10 @@ export interface PlacementDeps extends MoveDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
-  readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
-  readonly tracker: Pick<ControlledTracker, 'pause'>
+  readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'replicaReport' | 'holdings' | 'status' | 'sealBatch'>
+  readonly tracker: Pick<ControlledTracker, 'pause' | 'holding'>
+  readonly history: Pick<History, 'holds' | 'flush' | 'gap'>
+  readonly changes: Pick<ChangeFeed, 'read'>
   readonly failureLog: FailureLog
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */
   readonly uploadsFinished: (options: AbortOptions) => Promise<boolean>

@@ -2,19 +2,20 @@ import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, typ
 import { catchUp } from '../common/consensus.ts'
 import { assertMember, NEVER_EXPIRES } from '../peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
-import type { MoveDeps } from './deps.ts'
+import type { PlacementDeps } from './deps.ts'
 import { Estimator } from './estimator.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
 import { settles, verifiedSurvey } from './reconciler/departure-check.ts'
+import { publishMoves, shareWrites } from './unshared-writes.ts'
 import { polls } from './watch.ts'
 
 /**
  * Marks a peer as draining, and yields progress updates until other peers have replicas of all its pins. If this call
  * is interrupted, the reconciler continues the drain. With `isDryRun`, nothing is changed. Throws NOT_A_MEMBER,
- * PEER_NEEDED, CANCELLED, DISK_FAILED.
+ * PEER_NEEDED, CANCELLED, DISK_FAILED, BAD_REQUEST.
  */
 export async function* drainPeer(
-  deps: MoveDeps,
+  deps: PlacementDeps,
   peer: PeerId,
   { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
@@ -42,12 +43,15 @@ export async function* drainPeer(
     if (!adminStates.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
     const isDone = async (departure: Departure) =>
       departure.movable === 0 && (await settles(deps, peer, departure, options))
+    await publishMoves(deps, options)
     let departure = await assess(replicas.survey(options), {})
     // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
     // without an error.
     if (departure.movable > 0) await catchUp(deps, options)
     yield [{ ...progress.of(departure, replicas.departureReads.left(peer)), everywhere }]
     if (!(await isDone(departure))) continue
+    const why = await shareWrites(deps, peer, options)
+    if (why !== undefined) throw new ClusterError('BAD_REQUEST', { why })
     departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
     if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
     const { progress: _, ...last } = progress.of(departure)

@@ -3,12 +3,15 @@ import { catchUp, isLeaderless } from '../common/consensus.ts'
 import { assertMember } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { PlacementDeps } from './deps.ts'
+import { keptOnlyBy } from './kept-for-undo.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { readRemaining } from './reconciler/departure-check.ts'
 import { quorumObstacle } from './reconciler/obstacles.ts'
+import { shareWrites } from './unshared-writes.ts'
 
 const UNREADABLE = 'another peer lists a replica, but cannot read it'
+const NO_HISTORY = 'the contacted peer is still fetching the history, which says what content is kept for undo'
 const RECHECKED_MAX = 1_000
 
 /**
@@ -18,6 +21,7 @@ const RECHECKED_MAX = 1_000
 export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
   assertMember(deps, peer)
   await catchUp(deps, options)
+  const unshared = await shareWrites(deps, peer, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   const lacking = new PinTally(uncovered)
@@ -35,27 +39,46 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
     const cover = await deps.replicas.guard.confirm(pin, { ...options, without: peer, needsOne: true })
     if (!isCovered(cover) && !cover.isReading) last.add(pin, UNREADABLE)
   }
+  const noHistory = deps.history.gap && NO_HISTORY
+  const kept = await keptOnlyBy(deps, peer, options)
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertMember(deps, peer)
   const hasQuorum = !isLeaderless(deps)
   if (hasQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
     return checkPeer(deps, peer, options)
   const quorum = hasQuorum ? quorumObstacle(deps.peerSet.voters(), survey, peer) : undefined
-  const verdict = (pins: BlockedPins, what: string, unfinished?: string): Verdict => {
-    const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`
-    const reasons = [quorum, counted, unfinished].filter((reason) => reason !== undefined)
+  const verdict = (pins: BlockedPins, ...others: (string | undefined)[]): Verdict => {
+    const reasons = [quorum, ...others].filter((reason) => reason !== undefined)
     return { isSafe: reasons.length === 0, reasons, pins }
   }
+  const short = lacking.result
   return {
     peer,
-    stop: verdict(last.result, 'would be unavailable: no other peer has a confirmed replica'),
+    stop: verdict(
+      last.result,
+      counted(last.result.count, (pins) => `${pins} would be unavailable: no other peer has a confirmed replica`),
+    ),
     wipe: verdict(
-      lacking.result,
-      'would be left with fewer confirmed replicas than the minimum: drain the peer first',
-      reading === 0
-        ? undefined
-        : `the other replicas of ${reading} ${reading === 1 ? 'pin' : 'pins'} have not been read yet: \`peers check --wipe\` waits for that`,
+      { count: short.count + kept.count, examples: [...short.examples, ...kept.examples] },
+      counted(
+        short.count,
+        (pins) => `${pins} would be left with fewer confirmed replicas than the minimum: drain the peer first`,
+      ),
+      counted(
+        kept.count,
+        (pins) =>
+          `no other peer has the content of ${pins} that can still be restored: wait until the grace period ends, or \`undo\` the operation and drain the peer. \`history --purge\` gives the content up`,
+      ),
+      counted(
+        reading,
+        (pins) => `the other replicas of ${pins} have not been read yet: \`peers check --wipe\` waits for that`,
+      ),
+      unshared,
+      noHistory,
     ),
     ...(reading > 0 && { reading }),
   }
 }
+
+const counted = (count: number, reason: (pins: string) => string): string | undefined =>
+  count === 0 ? undefined : reason(`${count} ${count === 1 ? 'pin' : 'pins'}`)

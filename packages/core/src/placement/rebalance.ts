@@ -1,17 +1,10 @@
-import {
-  type AbortOptions,
-  ClusterError,
-  isEverywhere,
-  type PeerId,
-  type Pin,
-  type Rebalance,
-} from '@cluster/interface'
-import { CidSet } from '@cluster/pinset'
+import { type AbortOptions, ClusterError, isEverywhere, type PeerId, type Rebalance } from '@cluster/interface'
 import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
 import type { FailureDomains } from '../replicas/domains.ts'
 import { confirmedOf, type ObservedPin } from '../replicas/observed.ts'
-import type { MoveDeps } from './deps.ts'
+import { Arrivals } from './arrivals.ts'
+import type { MoveDeps, PlacementDeps } from './deps.ts'
 import { Estimator } from './estimator.ts'
 import { Backlog, hasSurplus } from './reconciler/backlog.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
@@ -19,7 +12,6 @@ import { obstacleOf } from './reconciler/obstacles.ts'
 import { Planner } from './reconciler/planner.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from './reconciler/rebalancer.ts'
 import { isExpectedBack, planRebalance, stayingOf } from './reconciler/rebalancing.ts'
-import { Sizer } from './reconciler/sizer.ts'
 import { polls } from './watch.ts'
 
 export interface RebalanceOptions extends AbortOptions {
@@ -34,7 +26,7 @@ export interface RebalanceOptions extends AbortOptions {
  * progress until the new replicas exist. If this call is interrupted, the reconciler continues.
  */
 export async function* rebalance(
-  deps: MoveDeps,
+  deps: PlacementDeps,
   { isDryRun = false, perSecond, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
   const { adminStates, clock } = deps
@@ -58,19 +50,23 @@ export async function* rebalance(
     const isCancelled = adminStates.records.some((record) => record.what === 'rebalance' && record.isCancelled)
     if (isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
     await catchUp(deps, options)
-    const { moved, movedBytes } = await arrivals.count(options)
+    const counts = await arrivals.count(options)
+    const { moved, reverted = 0 } = counts
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
       last = { moved, unfit: (await plan(deps, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
     const scope = { arrivals, sources, isMoving }
     const { pending, sample, stuck } = await transfersOf(deps, scope, new PinTally(last.unfit), options)
     // The coordinator has a plan of its own, which may be longer than the one made here.
-    const left = isMoving && (count > 0 || isRunning) ? Math.max(1, Math.max(0, count - moved) + pending) : pending
+    const left =
+      isMoving && (count > 0 || isRunning) ? Math.max(1, Math.max(0, count - moved - reverted) + pending) : pending
     const progress = estimator.fieldOf({
       ...sample,
-      bytes: sample.bytes + (isMoving ? Math.max(0, bytes - movedBytes) : 0),
+      bytes: sample.bytes + (isMoving ? Math.max(0, bytes - arrivals.bytes) : 0),
     })
-    yield [{ moved, left, peers, ...progress, ...(stuck.count > 0 && { stuck }) }]
+    // A move may have been reverted since the count above.
+    const outcome = left === 0 ? await arrivals.count(options) : counts
+    yield [{ ...outcome, left, peers, ...progress, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
   }
 }
@@ -78,54 +74,6 @@ export async function* rebalance(
 async function plan(deps: MoveDeps, options: AbortOptions & { checksRoom?: boolean }) {
   using survey = await deps.replicas.survey(options)
   return await planRebalance(deps, survey, options)
-}
-
-/** Counts the pins that have got a new peer since the start. Totals would not do: a peer may both gain and lose pins. */
-class Arrivals implements Disposable {
-  readonly #deps: MoveDeps
-  readonly #seen = new Map<PeerId, CidSet>()
-  readonly #sizer: Sizer
-  readonly #total = { moved: 0, movedBytes: 0 }
-
-  constructor(deps: MoveDeps) {
-    this.#deps = deps
-    this.#sizer = new Sizer(deps)
-  }
-
-  [Symbol.dispose](): void {
-    for (const cids of this.#seen.values()) cids.clear()
-  }
-
-  async start(options: AbortOptions): Promise<void> {
-    for await (const _ of this.#unseen(() => true, options));
-  }
-
-  /** Whether a pin existed at the start. Its timestamp does not tell, since a top-up renews that. */
-  isOld({ cid }: Pin): boolean {
-    return this.#seen.values().some((cids) => cids.has(cid))
-  }
-
-  async count(options: AbortOptions): Promise<{ moved: number; movedBytes: number }> {
-    for await (const pins of this.#unseen((pin) => this.isOld(pin), options)) {
-      this.#total.moved += pins.length
-      for (const size of await this.#sizer.sizesOf(pins, options)) this.#total.movedBytes += size ?? this.#sizer.mean
-    }
-    return { ...this.#total }
-  }
-
-  async *#unseen(includes: (pin: Pin) => boolean, options: AbortOptions) {
-    for await (const chunk of this.#deps.state.list(options))
-      yield chunk.filter((pin) => {
-        const added = pin.allocations.filter((peer) => !this.#seen.get(peer)?.has(pin.cid))
-        if (added.length === 0 || !includes(pin)) return false
-        for (const peer of added) {
-          const cids = this.#seen.get(peer) ?? new CidSet()
-          this.#seen.set(peer, cids)
-          cids.add(pin.cid)
-        }
-        return true
-      })
-  }
 }
 
 /**

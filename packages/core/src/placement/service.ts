@@ -16,6 +16,7 @@ import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
+import { keptOnlyBy } from './kept-for-undo.ts'
 import { MoveControl } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
@@ -77,7 +78,7 @@ export class Placement {
   async *drain(peer: PeerId, options: DrainOptions & ChangeOptions = {}): AsyncIterable<readonly PeerDrain[]> {
     assertWritable(this.#deps)
     if (!options.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options)
-    yield* drainPeer(this.#deps, peer, options)
+    yield* this.#withKeptForUndo(peer, drainPeer(this.#deps, peer, options), options)
   }
 
   /** Removes a peer, and yields progress updates. */
@@ -87,7 +88,19 @@ export class Placement {
   ): AsyncIterable<readonly PeerRemoval[]> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
-    yield* removalOf(this.#deps, this.reconciler, peer, options)
+    yield* this.#withKeptForUndo(peer, removalOf(this.#deps, this.reconciler, peer, options), options)
+  }
+
+  /** Adds to each update what the peer alone keeps for undo. It is asked first, since a removed peer shuts down. */
+  async *#withKeptForUndo<T>(
+    peer: PeerId,
+    progress: AsyncIterable<readonly T[]>,
+    options: AbortOptions,
+  ): AsyncIterable<readonly T[]> {
+    const isMember = this.#deps.peerSet.storagePeers().includes(peer)
+    const keptForUndo = isMember ? await keptOnlyBy(this.#deps, peer, options) : undefined
+    for await (const updates of progress)
+      yield keptForUndo?.count ? updates.map((update) => ({ ...update, keptForUndo })) : updates
   }
 
   /** Removes a peer as Go does, without progress updates. */

@@ -140,6 +140,16 @@ describe('rebalancing', () => {
     })
   })
 
+  it('does not count a move that is reverted because its target cannot store the pin', async () => {
+    await withNewPeer()
+    const { ipfs } = world.peer(3)
+    for (const cid of [...world.first.state.pins.keys()].slice(0, 10))
+      ipfs.failingPins.set(cid, new ClusterError('IPFS_NO_SPACE', { cid, why: 'ENOSPC' }))
+    const last = (await run({})).seen.at(-1)
+    expect(last).toMatchObject({ moved: pinsOf(3), left: 0 })
+    expect(last?.reverted).toBeGreaterThan(0)
+  })
+
   it('makes no further moves when it is stopped', async () => {
     await withNewPeer()
     await run({ perSecond: 5 }, 8)

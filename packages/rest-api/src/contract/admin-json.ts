@@ -7,8 +7,9 @@ import { blockedPins } from './replica-json.ts'
 
 export const peerDrain: Codec<PeerDrain> = {
   name: 'PeerDrain',
-  encode: ({ moved, pending, short, why, everywhere, stuck, reading, progress }) =>
+  encode: ({ moved, pending, short, why, everywhere, stuck, reading, keptForUndo, progress }) =>
     `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}` +
+    optionalField('kept_for_undo', keptForUndo, blockedPins.encode) +
     optionalField('reading', reading, String) +
     `${optionalField('stuck', stuck, blockedPins.encode)}${progressField.encode(progress)}}`,
   decode: (json) => {
@@ -19,6 +20,7 @@ export const peerDrain: Codec<PeerDrain> = {
       short: asNumber(o.short),
       why: asString(o.why),
       everywhere: asNumber(o.everywhere),
+      ...(o.kept_for_undo !== undefined && { keptForUndo: blockedPins.decode(o.kept_for_undo) }),
       ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...progressField.decode(o),
@@ -60,8 +62,9 @@ const decodeShare = (json: unknown): PeerShare => {
 
 export const rebalanceProgress: Codec<Rebalance> = {
   name: 'Rebalance',
-  encode: ({ moved, left, peers, stuck, progress }) =>
+  encode: ({ moved, reverted, left, peers, stuck, progress }) =>
     `{"moved":${moved},"left":${left},"peers":${jsonList(peers, encodeShare)}` +
+    optionalField('reverted', reverted, String) +
     `${optionalField('stuck', stuck, blockedPins.encode)}${progressField.encode(progress)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -69,6 +72,7 @@ export const rebalanceProgress: Codec<Rebalance> = {
       moved: asNumber(o.moved),
       left: asNumber(o.left),
       peers: asList(o.peers).map(decodeShare),
+      ...(o.reverted !== undefined && { reverted: asNumber(o.reverted) }),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...progressField.decode(o),
     }

@@ -235,11 +235,25 @@ export const peerStatus: Codec<PeerStatus> = {
 
 export const peerRemoval: Codec<PeerRemoval> = {
   name: 'PeerRemoval',
-  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember, reading, progress }) =>
+  encode: ({
+    isRemoved,
+    moved,
+    pending,
+    short,
+    why,
+    stuck,
+    waitingFor,
+    lastReplicas,
+    wasMember,
+    reading,
+    keptForUndo,
+    progress,
+  }) =>
     `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}` +
     optionalField('stuck', stuck, blockedPins.encode) +
     optionalField('reading', reading, String) +
     optionalField('waiting_for', waitingFor, jsonString) +
+    optionalField('kept_for_undo', keptForUndo, blockedPins.encode) +
     optionalField('was_member', wasMember, String) +
     progressField.encode(progress) +
     `${optionalField('last_replicas', lastReplicas, blockedPins.encode)}}`,
@@ -255,6 +269,7 @@ export const peerRemoval: Codec<PeerRemoval> = {
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...progressField.decode(o),
       ...(o.waiting_for !== undefined && { waitingFor: asString(o.waiting_for) }),
+      ...(o.kept_for_undo !== undefined && { keptForUndo: blockedPins.decode(o.kept_for_undo) }),
       ...(o.was_member !== undefined && { wasMember: asBoolean(o.was_member) }),
       ...(o.last_replicas !== undefined && { lastReplicas: blockedPins.decode(o.last_replicas) }),
     }

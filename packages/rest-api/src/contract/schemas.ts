@@ -34,6 +34,9 @@ const stuck = BlockedPins.optional().meta({
   description:
     'reallocated pins that cannot be fetched, because the new peers lack space or no node provides the content',
 })
+const keptForUndo = BlockedPins.optional().meta({
+  description: 'unpinned content that no other peer keeps for undo, and that does not move',
+})
 
 const PROGRESS = {
   bytes_left: count.meta({ description: 'bytes left to copy; pins of unknown size count with the average size' }),
@@ -436,6 +439,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     progress,
     reading: count.optional().meta({ description: 'pins whose replicas on other peers have yet to be read' }),
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
+    kept_for_undo: keptForUndo,
     was_member: z.boolean().optional().meta({ description: 'false if the peer was not a member; absent otherwise' }),
     last_replicas: BlockedPins.optional().meta({
       description:
@@ -453,6 +457,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     short: count.meta({ description: 'pins that stay on the drained peer because no other peer can take them' }),
     why: z.string(),
     everywhere: count.meta({ description: 'pins that do not move because they are replicated on all peers' }),
+    kept_for_undo: keptForUndo,
     stuck,
     progress,
   }),
@@ -467,6 +472,9 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   }),
   Rebalance: z.strictObject({
     moved: count.meta({ description: 'pins moved so far' }),
+    reverted: count
+      .optional()
+      .meta({ description: 'pins that stay where they were, because the new peer could not store them' }),
     left: count.meta({ description: 'pins still to be moved' }),
     peers: z.array(
       z.strictObject({

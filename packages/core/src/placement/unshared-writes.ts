@@ -1,0 +1,70 @@
+/** Without a leader, a write is acknowledged while only one peer has it. It would be lost with that peer's disk. */
+
+import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
+import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
+import { catchUp, isLeaderless, isUntrusted, type Mode } from '../common/consensus.ts'
+import { lacksMethod } from '../rpc/lacks-method.ts'
+import type { PlacementDeps } from './deps.ts'
+import { moversOf } from './reconciler/coordinator.ts'
+
+const WAIT_MS = 20_000
+const POLL_MS = 100
+
+/** Publishes this peer's open batch. Resolves to a version of the pinset with every write acknowledged so far. */
+export async function sealBatch(
+  { consensus: { sync }, clock }: { readonly consensus: Mode; readonly clock: Clock },
+  { signal }: AbortOptions,
+): Promise<string> {
+  if (sync === undefined) return ''
+  // A batch is sealed as a whole, and new writes may open the next one at once.
+  const [first] = sync.unpublished()
+  while (first !== undefined && sync.unpublished().includes(first)) {
+    sync.publish()
+    await pause(clock, POLL_MS, signal)
+  }
+  return sync.version()
+}
+
+/** Has the moves published, each step of which would otherwise wait for `max_batch_age`. A failure only delays them. */
+export async function publishMoves(deps: PlacementDeps, options: AbortOptions): Promise<void> {
+  const { self, remote, clock } = deps
+  if (!isLeaderless(deps)) return
+  const seal = (peer: PeerId, to: AbortOptions) => (peer === self ? sealBatch(deps, to) : remote.sealBatch(peer, to))
+  for await (const _ of callAll(moversOf(deps), seal, { ...options, clock }));
+}
+
+/**
+ * Makes `peer` publish its writes, and waits until another peer has them: this one, unless it is `peer` itself. Returns
+ * the reason if that fails.
+ */
+export async function shareWrites(
+  deps: PlacementDeps,
+  peer: PeerId,
+  options: AbortOptions,
+): Promise<string | undefined> {
+  const { self, consensus, remote, clock } = deps
+  const { sync } = consensus
+  if (sync === undefined || isUntrusted(deps, peer)) return undefined
+  using deadline = new Deadline(clock, WAIT_MS, { signal: options.signal, expired: () => timedOutAfter(WAIT_MS) })
+  const to = { signal: deadline.signal }
+  try {
+    const version = await (peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal))
+    while (!(await (peer === self ? isFetched(deps, to) : sync.includes(version))))
+      await pause(clock, POLL_MS, to.signal)
+    await catchUp(deps, to)
+    return undefined
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    // Go peers and earlier releases cannot be asked.
+    if (lacksMethod(err)) return undefined
+    return `only ${peer} may have its latest changes of the pinset (${errorText(err)}): check that it is connected to a trusted peer, and try again`
+  }
+}
+
+/** Whether another trusted peer has this peer's published writes, or else none is known. */
+async function isFetched({ self, replicas, consensus }: PlacementDeps, options: AbortOptions): Promise<boolean> {
+  // A peer confirms replicas only once it has the caller's version of the pinset.
+  using survey = await replicas.survey(options)
+  const others = [...survey.reports.values()].filter(({ peer, isReliedOn }) => peer !== self && isReliedOn)
+  return others.some(({ confirms }) => confirms) || others.length + (consensus.sync?.offlinePeers?.().length ?? 0) === 0
+}
