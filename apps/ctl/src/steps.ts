@@ -1,4 +1,5 @@
 import type { RestoredPin } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
 import {
@@ -75,9 +76,14 @@ function beforeSignal(report: () => void): Disposable {
   return { [Symbol.dispose]: stop }
 }
 
+/** Another run cannot restore what the history lacks. */
+const isFinal = (err: unknown): boolean => err instanceof RestError && err.code === 'HISTORY_INCOMPLETE'
+
 export interface StepsOptions {
   readonly isDryRun: boolean
   readonly isAccount?: boolean
+  /** Whether a pin that is skipped as expired fails the command too. */
+  readonly needsAll?: boolean
   summary(counts: StepCounts): string
   /** Counts the failures that are not among the steps, such as invalid lines. It is called after the last step. */
   readonly otherFailures?: () => number
@@ -91,7 +97,7 @@ export interface StepsOptions {
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
   out: Output,
-  { isDryRun, isAccount, summary, otherFailures }: StepsOptions,
+  { isDryRun, isAccount, needsAll = false, summary, otherFailures }: StepsOptions,
 ): Promise<void> {
   const tally = new Tally()
   const reportIncomplete = () => {
@@ -111,7 +117,7 @@ export async function printSteps(
   } catch (err) {
     // Warn about an incomplete operation only if the peer has reported at least one step. If it has not, it rejected
     // the request or was unreachable, so there is nothing to undo.
-    if (tally.hasSteps) reportIncomplete()
+    if (tally.hasSteps && !isFinal(err)) reportIncomplete()
     throw err
   }
   const { counts, records } = tally
@@ -135,5 +141,5 @@ export async function printSteps(
         ...(operation ? [undoHint(operation)] : []),
       ].join('\n'),
     )
-  if (counts.failed > 0) throw new SilentExit(EXIT.client)
+  if (counts.failed + Number(needsAll) * counts.expired > 0) throw new SilentExit(EXIT.client)
 }

@@ -79,6 +79,28 @@ export const waitForRequest = (
     return request.status === 'pinned' ? request : undefined
   })
 
+const UNDER_WAY = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.unpinQueued | TrackerStatus.unpinning
+
+/** The number of peers that are pinning or unpinning a CID, or are about to. */
+export const busyPeers = ({ peerMap }: GlobalPinInfo): number =>
+  [...peerMap.values()].filter(({ status }) => status & UNDER_WAY).length
+
+export const hasFailed = ({ peerMap }: GlobalPinInfo): boolean =>
+  peerMap.values().some(({ status }) => FAILED.has(status) || status === TrackerStatus.unexpectedlyUnpinned)
+
+/** Waits until no peer is busy with a CID, whatever the outcome. Throws ClientError on timeout. */
+export const waitForOutcome = (
+  client: Status,
+  { cid, local, timeoutMs }: Pick<WaitOptions, 'cid' | 'timeoutMs'> & { local: boolean },
+  onProgress: (busy: number) => void,
+): Promise<GlobalPinInfo> =>
+  poll(timeoutMs, realStopwatch, async (signal) => {
+    const info = await client.status(cid, { signal, local })
+    if (busyPeers(info) === 0) return info
+    onProgress(busyPeers(info))
+    return undefined
+  })
+
 /** Calls `check` until it has a result. A `timeoutMs` of 0 means no limit. */
 async function poll<T>(
   timeoutMs: number,

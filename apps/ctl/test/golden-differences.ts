@@ -20,6 +20,12 @@ const looksUpName: Difference = { row: 'Commands and values that are refused', s
 
 const withHint = (stderr: string): Difference => ({ row: 'Commands and values that are refused', stderr })
 
+const gcFailed = (where: string): Difference => ({
+  row: '`ipfs gc` that fails on a peer',
+  exit: 1,
+  stderr: `error collecting garbage: failed on ${where}\n`,
+})
+
 /**
  * The recorded runs of Go's ipfs-cluster-ctl for which this implementation intentionally gives another exit code or
  * output.
@@ -64,6 +70,20 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
       exit: 1,
       stdout: '',
       stderr: 'error parsing filter flag: invalid filter name: bogus\n',
+    },
+  ],
+  ['ctl1-ipfsdown-gc', gcFailed('1 of 1 peer: down')],
+  ['ctl3-down-gc', gcFailed('1 of 3 peers: peer2')],
+  ['ctl3-down-gc-json', gcFailed('1 of 3 peers: peer2')],
+  [
+    'ctl1-recover-pin-error',
+    {
+      row: '`recover CID`',
+      exit: 1,
+      stdout:
+        'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy:\n' +
+        '    > one                  : PIN_ERROR: x | 2026-11-24T06:30:12Z | Attempts: 2 | Priority: true\n',
+      stderr: 'error recovering: 1 CID still in error state: see "pin explain"\n',
     },
   ],
   ['ctl1-wrong-api-pinsvc', notClusterApi],

@@ -1,6 +1,7 @@
 import { Flags } from '@cluster/cli'
 import type { Rebalance as Progress } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { ClientError } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
 import { pausedText, progressText, rebalanceText } from '../format/moves.ts'
 import { stuckText } from '../format/replicas.ts'
@@ -37,5 +38,10 @@ ${WATCH_HELP}`
       isFinal: ({ left }) => isDryRun || left === 0,
     })
     out.value(last, ROUTES.rebalance.answer.codec, rebalanceText)
+    if (last.reverted)
+      throw new ClientError(
+        'rebalancing',
+        `${countOf(last.reverted, 'pin')} could not be moved, because the new peer failed to store the content. Check its log and "health alerts", and then run the command again`,
+      )
   }
 }

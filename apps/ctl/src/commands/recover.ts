@@ -1,7 +1,14 @@
 import { Args, Flags } from '@cluster/cli'
+import type { GlobalPinInfo } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { ClientError } from '../client-error.ts'
+import { statusFlags } from '../flags.ts'
+import { countOf } from '../format/human.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
+import { StatusLine } from '../status-line.ts'
+import { busyPeers, hasFailed, waitForOutcome } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Recover extends BaseCommand {
@@ -10,23 +17,55 @@ export class Recover extends BaseCommand {
 This command asks Cluster peers to retry pinning or unpinning CIDs in error state,
 usually because the IPFS pin or unpin operation has failed.
 
-The command will wait for any operations to succeed and will return the status
-of the item upon completion. Note that, when running on the full sets of tracked
-CIDs (without argument), it may take a considerable long time.
+With CIDs, it waits until the retries have ended and prints their outcome, and
+the exit code is 0 only if no peer reports an error. Without an argument, it
+only starts the retries for all CIDs, which may take a long time: "status" shows
+their outcome.
 
 With --local, only the contacted peer recovers its items.`
   static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
-  static override flags = { local: Flags.boolean({ description: 'recover only on the contacted peer' }) }
+  static override flags = {
+    local: Flags.boolean({ description: 'recover only on the contacted peer' }),
+    'no-wait': Flags.boolean({ description: 'only start the retries of the given CIDs' }),
+    'wait-timeout': statusFlags['wait-timeout'],
+  }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Recover)
+    const { local, 'no-wait': onlyStarts, 'wait-timeout': timeoutMs } = flags
     const session = await this.session(flags)
     const { client, out } = session
-    const cids = argv.length === 0 ? [] : await resolveCids(session, argv)
     const { codec } = ROUTES.recoverAll.answer
-    const local = { local: flags.local }
-    if (cids.length === 0) await out.stream(client.recoverAll(local), codec, statusText)
-    else await this.forEach(cids, async (cid) => out.value(await client.recover(cid, local), codec, statusText))
+    if (argv.length === 0) return out.stream(client.recoverAll({ local }), codec, statusText)
+    const cids = await resolveCids(session, argv)
+    // All retries start before the first wait. A request that fails is reported when its turn comes.
+    const started = new Map<string, Promise<GlobalPinInfo>>()
+    const start = (cid: string) => started.get(cid) ?? client.recover(cid, { local })
+    for (const cid of onlyStarts ? [] : cids) {
+      const request = start(cid)
+      started.set(cid, request)
+      // Without a response, the peer would fail all other requests too.
+      if (
+        await request.then(
+          () => false,
+          (err: unknown) => err instanceof RestError && err.status === 0,
+        )
+      )
+        break
+    }
+    let failed = 0
+    await this.forEach(cids, async (cid) => {
+      let info = await start(cid)
+      if (!onlyStarts && busyPeers(info) > 0) {
+        const line = new StatusLine()
+        const show = (busy: number) => line.show(`waiting for ${countOf(busy, 'peer')}`)
+        info = await waitForOutcome(client, { cid, local, timeoutMs }, show).finally(() => line.clear())
+      }
+      out.value(info, codec, statusText)
+      if (hasFailed(info)) failed++
+    })
+    if (failed > 0 && !onlyStarts)
+      throw new ClientError('recovering', `${countOf(failed, 'CID')} still in error state: see "pin explain"`)
   }
 }

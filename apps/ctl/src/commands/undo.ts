@@ -13,7 +13,10 @@ all their options and shards. It removes nothing: pins that the operation added 
 
 Content that was unpinned in bulk is protected from garbage collection for a grace period.
 After that period, or after a single "pin rm", the content may have been deleted, and IPFS
-must then fetch it from other nodes. "status" shows whether the content is pinned again.`
+must then fetch it from other nodes. "status" shows whether the content is pinned again.
+
+The exit code is 0 only if every pin of the operation is back: none has failed, has expired
+or is missing from the history.`
   static override argsUsage = '<operation>'
   static override args = { operation: Args.string() }
   static override flags = {
@@ -29,6 +32,6 @@ must then fetch it from other nodes. "status" shows whether the content is pinne
     const isDryRun = flags['dry-run']
     const steps = client.undo(operation, { isDryRun })
     const summary = (counts: StepCounts) => undoSummary(counts, isDryRun)
-    await requireRoute(NO_HISTORY, printSteps(steps, out, { isDryRun, summary }))
+    await requireRoute(NO_HISTORY, printSteps(steps, out, { isDryRun, summary, needsAll: true }))
   }
 }

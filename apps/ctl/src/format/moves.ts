@@ -55,12 +55,12 @@ export const movesText = (moves: Moves): string =>
     .filter((line) => line !== '')
     .join('\n')
 
-export function rebalanceText({ moved, left, peers, progress }: Rebalance): string {
+export function rebalanceText({ moved, reverted, left, peers, progress }: Rebalance): string {
   const shares = peers.map(({ peer, pins, planned, bytes, plannedBytes = bytes }) => {
     const counts = `${peer} | ${countOf(pins, 'pin')}${pins === planned ? '' : ` -> ${planned}`}`
     if (bytes === undefined || plannedBytes === undefined) return counts
     return `${counts} | ${bytesText(bytes)}${bytes === plannedBytes ? '' : ` -> ${bytesText(plannedBytes)}`}`
   })
-  const done = moved > 0 ? `${countOf(moved, 'pin')} moved` : 'Nothing to move'
+  const done = moved > 0 || reverted ? `${countOf(moved, 'pin')} moved` : 'Nothing to move'
   return [...shares, left > 0 ? `${countOf(left, 'pin')} to move${progressText(progress)}` : done].join('\n')
 }

@@ -44,6 +44,13 @@ export function lastReplicasText(pins: BlockedPins | undefined): string {
   return [`WARNING: ${loss}: no other peer has confirmed that it holds a replica`, ...exampleLines(pins)].join('\n')
 }
 
+export function keptForUndoText(pins: BlockedPins | undefined): string {
+  if (pins === undefined) return ''
+  const warning = `WARNING: no other peer keeps the content of ${countOf(pins.count, 'removed pin')} for undo, and it does not move`
+  const fix = "Keep this peer's IPFS data until the grace period ends, or run `undo` while the peer is a member"
+  return [`${warning}. ${fix}`, ...exampleLines(pins)].join('\n')
+}
+
 const verdictLines = (question: string, { isSafe, reasons, pins }: Verdict): readonly string[] => [
   `  > ${question}: ${isSafe ? 'yes' : 'NO'}`,
   ...reasons.map((reason) => `    ${reason}`),

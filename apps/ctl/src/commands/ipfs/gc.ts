@@ -2,6 +2,7 @@ import { Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeForTerminal } from '../../format/escape.ts'
+import { countOf } from '../../format/human.ts'
 import { gcText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -14,7 +15,8 @@ respective IPFS daemons, one after the other.
 The blocks of a pin that has no confirmed replica are kept, since they may be
 all that is left of it. --force deletes them too.
 
-With --local, it runs only on the contacted peer.`
+With --local, it runs only on the contacted peer. The exit code is 0 only if
+no peer reports an error.`
   static override flags = {
     local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
     force: Flags.boolean({ description: 'also delete the blocks of pins that have no confirmed replica' }),
@@ -26,6 +28,14 @@ With --local, it runs only on the contacted peer.`
     const { client, out } = await this.session(flags)
     const results = await client.repoGc({ local: flags.local, isForced: flags.force })
     out.value(results, ROUTES.repoGc.answer.codec, gcText)
+    const failed = results.filter(({ error, keys }) => error !== '' || keys.some((key) => key.error !== ''))
+    if (failed.length > 0) {
+      const names = escapeForTerminal(failed.map(({ peer, peername }) => peername || peer).join(', '))
+      throw new ClientError(
+        'collecting garbage',
+        `failed on ${failed.length} of ${countOf(results.length, 'peer')}: ${names}`,
+      )
+    }
     const unforced = results.filter(({ isForced }) => flags.force && !isForced).map(({ peer }) => peer)
     if (unforced.length > 0)
       throw new ClientError(

@@ -18,7 +18,8 @@ export class PeersCheck extends BaseCommand {
 This command checks which pins each peer holds in IPFS. A peer is safe to stop if, without
 it, every pin keeps a replica and a raft cluster keeps its quorum. Its disk is safe to wipe
 if the other peers also hold the minimum number of replicas of its pins, and have read
-them. Both verdicts are printed, with reasons and examples of the blocking pins.
+them, and if it has the only copy of neither content that is kept for undo nor recent crdt
+writes. Both verdicts are printed, with reasons and examples of the blocking pins.
 
 Reading can take hours, and only --wipe waits for it. A damaged replica is repaired.
 

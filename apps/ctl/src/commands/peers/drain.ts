@@ -5,7 +5,7 @@ import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'
-import { stuckText } from '../../format/replicas.ts'
+import { keptForUndoText, stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -47,7 +47,7 @@ ${WATCH_HELP}`
 
 const VIEW: ProgressView<PeerDrain> = {
   line: departureLine,
-  notices: ({ stuck, progress }) => [stuckText(stuck), pausedText(progress)],
+  notices: ({ stuck, keptForUndo, progress }) => [keptForUndoText(keptForUndo), stuckText(stuck), pausedText(progress)],
   isFinal: ({ pending }) => pending === 0,
 }
 
@@ -57,7 +57,13 @@ const stayingLines = ({ short, why, everywhere }: PeerDrain): readonly string[] 
 ]
 
 const planText = (plan: PeerDrain): string =>
-  [`would move to other peers: ${countOf(plan.pending, 'pin')}`, ...stayingLines(plan)].join('\n')
+  [
+    `would move to other peers: ${countOf(plan.pending, 'pin')}`,
+    ...stayingLines(plan),
+    keptForUndoText(plan.keptForUndo),
+  ]
+    .join('\n')
+    .trimEnd()
 
 const summaryText = (last: PeerDrain): string =>
   [`reallocated to other peers: ${countOf(last.moved, 'pin')}`, ...stayingLines(last)].join('\n')

@@ -1,0 +1,114 @@
+import {
+  ClusterError,
+  type GlobalPinInfo,
+  pinOf,
+  type RepoGc,
+  type RestoredPin,
+  TrackerStatus,
+} from '@cluster/interface'
+import { describe, expect, it, vi } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { OTHER, startCluster } from './server.ts'
+
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+
+async function start() {
+  const { api, host } = await startCluster()
+  return { api, run: (...args: string[]) => runProgram(['-l', host, ...args]) }
+}
+
+const streamOf = <T>(...items: T[]) =>
+  async function* () {
+    yield items
+  }
+
+describe('ipfs gc', () => {
+  it.each<Partial<RepoGc>>([{ error: 'disk failed' }, { keys: [{ key: undefined, error: 'disk failed' }] }])(
+    'prints all results, and fails if one peer reports %j',
+    async (failure) => {
+      const { api, run } = await start()
+      const [first, second] = await api.repoGc()
+      if (!first || !second) expect.unreachable()
+      api.garbage = [first, { ...second, ...failure }]
+      const { code, stdout, stderr } = await run('ipfs', 'gc')
+      expect(stdout).toContain('ERROR: disk failed')
+      expect([code, stderr]).toEqual([1, `error collecting garbage: failed on 1 of 2 peers: ${second.peername}\n`])
+    },
+  )
+})
+
+describe('undo', () => {
+  const step = (more: Partial<RestoredPin>): RestoredPin => ({
+    ...{ cid: A, name: '', change: 'add', what: '', error: '' },
+    ...more,
+  })
+
+  it.each<Partial<RestoredPin>>([{ change: 'keep', what: 'expired' }, { error: 'no room' }])(
+    'fails if a pin is not restored: %j',
+    async (more) => {
+      const { api, run } = await start()
+      Object.assign(api, { undo: streamOf(step({}), step(more)) })
+      expect(await run('undo', 'op1')).toMatchObject({ code: 1, stdout: expect.stringContaining('1 pin restored') })
+    },
+  )
+
+  it('fails if the history is incomplete, and does not suggest that another run would help', async () => {
+    const { api, run } = await start()
+    async function* undo() {
+      yield [step({})]
+      throw new ClusterError('HISTORY_INCOMPLETE', { why: 'entries were dropped' })
+    }
+    Object.assign(api, { undo })
+    const { code, stdout, stderr } = await run('undo', 'op1')
+    expect([code, stdout]).toEqual([2, expect.stringContaining('entries were dropped')])
+    expect(stderr).not.toContain('run the command again')
+  })
+})
+
+describe('recover CID', () => {
+  async function retried(outcome: TrackerStatus) {
+    const { api, run } = await start()
+    await api.pin(pinOf(A))
+    const info = await api.status(A)
+    const withStatus = (status: TrackerStatus): GlobalPinInfo => ({
+      ...info,
+      peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])),
+    })
+    vi.spyOn(api, 'recover').mockResolvedValue(withStatus(TrackerStatus.pinQueued))
+    vi.spyOn(api, 'status').mockResolvedValue(withStatus(outcome))
+    return run
+  }
+
+  it.each([
+    [TrackerStatus.pinned, 'PINNED', 0],
+    [TrackerStatus.pinError, 'PIN_ERROR', 1],
+  ])('waits for the outcome of the retry, %i: %s', async (outcome, word, code) => {
+    const run = await retried(outcome)
+    expect(await run('recover', A)).toMatchObject({ code, stdout: expect.stringContaining(word) })
+  })
+
+  it('can give up waiting, or not wait at all', async () => {
+    const run = await retried(TrackerStatus.pinning)
+    expect((await run('recover', '--wait-timeout', '1ms', A)).code).toBe(62)
+    expect(await run('recover', '--no-wait', A)).toMatchObject({ code: 0, stdout: expect.stringContaining('QUEUED') })
+  })
+})
+
+it('rebalance fails if a move was reverted', async () => {
+  const { api, run } = await start()
+  Object.assign(api, { rebalance: streamOf({ moved: 4, left: 0, reverted: 1, peers: [] }) })
+  expect(await run('rebalance')).toMatchObject({
+    code: 1,
+    stdout: '4 pins moved\n',
+    stderr: expect.stringContaining('1 pin could not be moved'),
+  })
+})
+
+it.each(['drain', 'rm'])('peers %s warns about content that only that peer keeps for undo', async (command) => {
+  const { api, run } = await start()
+  const keptForUndo = { count: 1, examples: [{ cid: A, name: '', why: 'kept for undo' }] }
+  const last = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0, isRemoved: true, keptForUndo }
+  Object.assign(api, { peerDrain: streamOf(last), peerRemoval: streamOf(last) })
+  const { code, stderr } = await run('peers', command, OTHER)
+  expect([code, stderr]).toEqual([0, expect.stringMatching(new RegExp(`WARNING: .*for undo.*\n.*${A}`))])
+})
