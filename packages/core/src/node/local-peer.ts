@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type Clock,
   ClusterError,
   type ConsensusSession,
   type IpfsConnector,
@@ -15,6 +16,7 @@ import type { BlockIntake } from '../content/adder/block-intake.ts'
 import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
 import type { SwarmLinks } from '../peers/swarms.ts'
+import { sealBatch } from '../placement/unshared-writes.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -27,6 +29,7 @@ export interface LocalPeerDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog' | 'peers'>
+  readonly clock: Clock
   readonly credentials: CredentialPolicy
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly tracker: ControlledTracker
@@ -117,6 +120,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     blockStream: (blocks, options) => intake.receive(blocks, options),
     history: (request, options) => undo.page(request, options),
     purge: (operation, options) => undo.purgeHere(operation, options),
+    sealBatch: (options) => sealBatch(deps, options),
     ...consensus.service,
   }
 }

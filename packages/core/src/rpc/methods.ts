@@ -287,6 +287,15 @@ export const peerMethods = defineMethods({
    * Ends the undo grace period of one or all operations. Returns the number of CIDs that the peer unpinned from IPFS.
    */
   'Cluster.Purge': unary({ ...small, as: 'purge', arg: maybeText, reply: uint(), access: 'trusted' }),
+  /** Publishes the peer's open crdt batch, and returns the version of its pinset after that. */
+  'Consensus.SealBatch': unary({
+    ...small,
+    as: 'sealBatch',
+    arg: empty(),
+    reply: text(),
+    access: 'trusted',
+    replyBytesMax: 32 << 10,
+  }),
   /** Delivers a pubsub message between peers that have no gossipsub. */
   'Cluster.Publish': unary({
     arg: struct('ugorji', { topic: field('t', text()), data: field('d', bytes()) }),

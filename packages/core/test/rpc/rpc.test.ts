@@ -200,6 +200,7 @@ class RecordingPeer implements LocalPeer {
     return isWhole ? ('reading' as const) : ('intact' as const)
   }
   repoGcForced = () => this.repoGcLocal()
+  sealBatch = async () => 'heads'
   async storesWhole(cid: string) {
     return cid === cidOf(1)
   }

@@ -4,7 +4,7 @@ import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'
-import { lastReplicasText, stuckText } from '../../format/replicas.ts'
+import { keptForUndoText, lastReplicasText, stuckText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { isUnknownRoute } from '../../unknown-route.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
@@ -49,8 +49,9 @@ ${WATCH_HELP}`
 
 const VIEW: ProgressView<PeerRemoval> = {
   line: departureLine,
-  notices: ({ lastReplicas, stuck, waitingFor, progress }) => [
+  notices: ({ lastReplicas, keptForUndo, stuck, waitingFor, progress }) => [
     lastReplicasText(lastReplicas),
+    keptForUndoText(keptForUndo),
     stuckText(stuck),
     stuck?.count
       ? 'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
