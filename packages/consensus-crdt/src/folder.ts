@@ -59,6 +59,11 @@ export class CrdtFolder implements DataFolder {
     return onDisk(this.path, () => writeDurably(join(this.path, 'synced'), ''))
   }
 
+  /** Makes the next sync a first sync. */
+  markUnsynced(): Promise<void> {
+    return onDisk(this.path, () => rm(join(this.path, 'synced'), { force: true }))
+  }
+
   /** Completes or rolls back a replacement that was interrupted by a crash. Call this before reading the directory. */
   settle(): Promise<void> {
     return onDisk(this.path, () => this.#swap.settle(async () => {}))

@@ -15,16 +15,28 @@ const silenceMs = (rebroadcastIntervalMs: number): number => 3 * Math.max(60_000
 const UNSUPPORTED = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'] as const
 
 const HEADS_REQUEST = '{"crdt":"heads"}'
-const reply = z.object({ topic: z.string(), heads: z.base64(), isWaiting: z.boolean() })
+/** The most peers that a peer keeps of the lists of others. */
+const LISTED_MAX = 4_096
+const peerList = z.array(z.string().max(128)).optional()
+/** A waiting peer also sends its `awaited` and `waiting` sets, unless it is of an earlier release. */
+const reply = z.object({
+  topic: z.string(),
+  heads: z.base64(),
+  isWaiting: z.boolean(),
+  awaited: peerList,
+  waiting: peerList,
+})
 
-export interface HeadExchangeDeps extends Pick<CrdtContext, 'handshake' | 'clock' | 'logger'> {
+export interface HeadExchangeDeps extends Pick<CrdtContext, 'self' | 'handshake' | 'clock' | 'logger'> {
   readonly topic: string
-  readonly replica: Pick<MerkleCrdt, 'announcement' | 'receive'>
-  readonly sync: Pick<SyncState, 'isWaiting' | 'isSynced' | 'expectNoHeads'>
+  readonly replica: Pick<MerkleCrdt, 'announcement' | 'receive' | 'isSynced'>
+  readonly sync: Pick<SyncState, 'isWaiting' | 'hasBeenSynced' | 'expectNoHeads'>
   /** The trusted peers that this peer was configured with, or has met in an earlier run. */
   readonly expected: readonly PeerId[]
   readonly connectedTrusted: () => readonly PeerId[]
   readonly wasSyncedBefore: boolean
+  /** Whether this peer knows that the cluster is not new, although it has never been synced. */
+  readonly hasFormerData: boolean
   readonly rebroadcastIntervalMs: number
 }
 
@@ -32,14 +44,20 @@ export interface HeadExchangeDeps extends Pick<CrdtContext, 'handshake' | 'clock
 export class HeadExchange {
   readonly loop: Loop
   readonly #deps: HeadExchangeDeps
-  /** What the connected peers have replied. `blank`: a peer without nodes that is waiting for others too. */
-  readonly #replies = new Map<PeerId, 'heads' | 'blank' | 'unsupported' | 'foreign'>()
+  /** What the connected peers have replied: the heads of a peer that is waiting too, or the kind of any other reply. */
+  readonly #replies = new Map<PeerId, Uint8Array | 'heads' | 'unsupported' | 'foreign'>()
+  /** This peer, those that it waits for, those that they wait for, and so on. */
+  readonly #awaited: Set<PeerId>
+  /** Those of them that are known to be waiting. A peer with former data counts only once some peer has a pinset. */
+  readonly #waiting: Set<PeerId>
   #aloneSince: number
   #overhearingSince: number
 
   constructor(deps: HeadExchangeDeps) {
     const { clock, logger } = deps
     this.#deps = deps
+    this.#awaited = new Set([deps.self, ...deps.expected])
+    this.#waiting = new Set(deps.hasFormerData && !deps.wasSyncedBefore ? [] : [deps.self])
     this.#aloneSince = this.#overhearingSince = clock.monotonic()
     this.loop = new Loop({
       name: 'asking for heads',
@@ -55,19 +73,19 @@ export class HeadExchange {
     const { topic, replica, sync } = this.#deps
     if (message !== HEADS_REQUEST)
       throw new ClusterError('BAD_REQUEST', { why: 'this peer uses the crdt consensus, not raft' })
+    const { isWaiting } = sync
+    // While a peer fetches its first nodes, its heads must not be taken for those of the cluster.
+    if (isWaiting ? !replica.isSynced : !sync.hasBeenSynced) throw new ClusterError('STARTING', {})
     const heads = Buffer.from(replica.announcement).toString('base64')
-    // During its first sync, a peer has no heads to offer, which must not be taken for an empty cluster.
-    if (heads === '' && !sync.isWaiting && !sync.isSynced) throw new ClusterError('STARTING', {})
-    return JSON.stringify({ topic, heads, isWaiting: sync.isWaiting } satisfies z.input<typeof reply>)
+    const lists = isWaiting && { awaited: [...this.#awaited], waiting: [...this.#waiting] }
+    return JSON.stringify({ topic, heads, isWaiting, ...lists } satisfies z.input<typeof reply>)
   }
 
   async #poll(signal: AbortSignal): Promise<undefined> {
     const { connectedTrusted, handshake, sync, clock, logger } = this.#deps
     const connected = connectedTrusted()
     for (const peer of this.#replies.keys()) if (!connected.includes(peer)) this.#replies.delete(peer)
-    const due = connected.filter(
-      (peer) => !this.#replies.has(peer) || (sync.isWaiting && this.#replies.get(peer) === 'blank'),
-    )
+    const due = connected.filter((peer) => !this.#replies.has(peer) || (sync.isWaiting && this.#isWaiting(peer)))
     const ask = async (peer: PeerId, call: AbortOptions) => {
       try {
         this.#take(peer, await handshake(peer, HEADS_REQUEST, call))
@@ -78,11 +96,13 @@ export class HeadExchange {
     }
     for await (const result of callAll(due, ask, { clock, signal, limitMs: CALL_TIMEOUT_MS }))
       if ('error' in result) logger.debug('cannot ask a peer for its heads', { peer: result.peer, err: result.error })
-    if (sync.isWaiting && this.#hasWaitedEnough()) sync.expectNoHeads()
+    if (!sync.isWaiting) return
+    if (this.#hasWaitedEnough()) sync.expectNoHeads()
+    else if (this.#areAllWaiting()) this.#acceptHeadsOfWaiting()
   }
 
   #take(peer: PeerId, text: string): void {
-    const { topic, replica, sync, logger } = this.#deps
+    const { topic, replica, sync, wasSyncedBefore, logger } = this.#deps
     const theirs = reply.parse(JSON.parse(text))
     if (theirs.topic !== topic) {
       this.#replies.set(peer, 'foreign')
@@ -91,22 +111,45 @@ export class HeadExchange {
       )
       return
     }
-    this.#replies.set(peer, theirs.heads === '' && theirs.isWaiting ? 'blank' : 'heads')
-    replica.receive(Buffer.from(theirs.heads, 'base64'))
-    if (theirs.heads === '' && !theirs.isWaiting) sync.expectNoHeads()
+    const { isWaiting, awaited = [], waiting = [peer] } = theirs
+    const heads = Buffer.from(theirs.heads, 'base64')
+    replica.receive(heads, { isWaiting })
+    this.#replies.set(peer, isWaiting ? heads : 'heads')
+    if (isWaiting) {
+      addTo(this.#awaited, awaited)
+      addTo(this.#waiting, wasSyncedBefore ? [peer, ...waiting] : waiting)
+    } else if (heads.length === 0) sync.expectNoHeads()
+  }
+
+  #isWaiting(peer: PeerId): boolean {
+    return this.#replies.get(peer) instanceof Uint8Array
+  }
+
+  /** The peers of a new cluster, or of one that restarts as a whole, would otherwise wait for each other. */
+  #areAllWaiting(): boolean {
+    return this.#deps.expected.every((peer) => this.#isWaiting(peer)) && this.#awaited.isSubsetOf(this.#waiting)
+  }
+
+  #acceptHeadsOfWaiting(): void {
+    // Concatenated broadcasts are one broadcast, whose heads must all be merged.
+    const heads = Buffer.concat([...this.#replies.values()].filter((one) => one instanceof Uint8Array))
+    if (heads.length === 0) this.#deps.sync.expectNoHeads()
+    else this.#deps.replica.receive(heads)
   }
 
   #hasWaitedEnough(): boolean {
-    const { expected, wasSyncedBefore, rebroadcastIntervalMs, clock } = this.#deps
+    const { wasSyncedBefore, rebroadcastIntervalMs, clock } = this.#deps
     const now = clock.monotonic()
     const replies = new Set(this.#replies.values())
     if (replies.has('heads') || replies.has('unsupported')) this.#aloneSince = now
     if (replies.has('heads') || !replies.has('unsupported')) this.#overhearingSince = now
     return (
-      // The first peers of a new cluster would otherwise wait for each other.
-      expected.every((peer) => this.#replies.get(peer) === 'blank') ||
       (wasSyncedBefore && now - this.#aloneSince >= ALONE_MS) ||
       now - this.#overhearingSince >= silenceMs(rebroadcastIntervalMs)
     )
   }
+}
+
+function addTo(set: Set<PeerId>, peers: readonly PeerId[]): void {
+  for (const peer of peers) if (set.size < LISTED_MAX) set.add(peer)
 }

@@ -34,6 +34,11 @@ export interface CrdtOptions {
   readonly trustsBootstrap?: boolean
   /** Addresses of further peers to stay connected to. */
   readonly peerAddresses?: readonly MultiaddrText[]
+  /**
+   * Set this if the peer has had a pinset that it cannot read, such as Go's. It then does not take peers that all wait
+   * for their first sync for a new cluster.
+   */
+  readonly hasFormerData?: boolean
 }
 
 export interface CrdtSession extends ConsensusSession {
@@ -123,6 +128,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     let marking: Promise<unknown> | undefined
     const onSynced = () => {
       logger.info('the pinset is synced', { pins: pinset.count, height: store.dag.state.height })
+      running?.replica.announce()
       if (folder?.hasBeenSynced === false)
         marking = folder.markSynced().catch((err: unknown) => logger.error(errorText(err)))
     }
@@ -133,6 +139,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       isInMinority,
       offlinePeers: () => running?.neighbours.offline ?? [],
       onSynced,
+      wasSyncedBefore: (folder ?? this.#memory)?.hasBeenSynced === true,
       clock,
       logger,
     })
@@ -205,7 +212,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     const context = this.#context
     const transport = this.#transport
     const isTrusted = this.#isTrusted
-    const { bootstrap = [], peerAddresses } = this.#options
+    const { bootstrap = [], peerAddresses, hasFormerData = false } = this.#options
     const others = (ids: readonly string[]) => [...new Set(ids)].filter((id) => id !== '*' && id !== context.self)
     const configured = others([...this.#trusted, ...peersAt(bootstrap), ...peersAt(peerAddresses)])
     const replica = new MerkleCrdt({
@@ -214,6 +221,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       store: state.store,
       transport,
       onChange: (changes) => state.apply(changes),
+      isWaiting: () => !sync.hasBeenSynced,
       onProgress: () => sync.update(),
       onFatal,
     })
@@ -228,7 +236,8 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       expected: others([...configured, ...context.network.knownPeers]).filter(isTrusted),
       connectedTrusted: () =>
         transport.connectedPeers().filter((peer) => isTrusted(peer) && !transport.raftPeers.has(peer)),
-      wasSyncedBefore: (this.folder ?? this.#memory)?.hasBeenSynced === true,
+      wasSyncedBefore: sync.wasSyncedBefore,
+      hasFormerData,
     })
     this.#exchange = exchange
     const present = () => others(peers.storagePeers())

@@ -27,6 +27,7 @@ export interface SyncStateDeps {
   readonly offlinePeers: () => readonly PeerId[]
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
+  readonly wasSyncedBefore: boolean
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -101,6 +102,12 @@ export class SyncState implements PinsetSync, Readiness {
     return this.#deps.offlinePeers()
   }
 
+  /** In an earlier run. */
+  get wasSyncedBefore(): boolean {
+    return this.#deps.wasSyncedBefore
+  }
+
+  /** In this run. */
   get hasBeenSynced(): boolean {
     return this.#syncedAt !== undefined
   }
@@ -114,7 +121,13 @@ export class SyncState implements PinsetSync, Readiness {
   status(): SyncStatus {
     const { state, missing } = this.#deps.store.dag
     const name = this.isSynced ? 'synced' : this.#hasHeard ? 'syncing' : 'waiting'
-    return { state: name, heads: state.heads.length, height: state.height, missingNodes: missing.size }
+    return {
+      state: name,
+      heads: state.heads.length,
+      height: state.height,
+      missingNodes: missing.size,
+      ...(!this.hasBeenSynced && !this.wasSyncedBefore && { isFirstSync: true }),
+    }
   }
 
   async whenSynced({ signal }: AbortOptions = {}): Promise<void> {

@@ -6,8 +6,10 @@ import { HeadExchange } from '../src/head-exchange.ts'
 
 const replyOf = (changes: object) => async () => JSON.stringify({ topic: 't', heads: '', isWaiting: false, ...changes })
 const LONE = {
+  self: 'self',
   topic: 't',
-  replica: { announcement: new Uint8Array(), receive: () => {} },
+  replica: { announcement: new Uint8Array(), receive: () => {}, isSynced: true },
+  hasFormerData: false,
   expected: [],
   connectedTrusted: () => [],
   handshake: replyOf({}),
@@ -21,7 +23,7 @@ const PEERS = {
   blank: replyOf({ isWaiting: true }),
   full: replyOf({ heads: Buffer.from(encodeBroadcast(['a'.repeat(64)])).toString('base64') }),
   syncing: async () =>
-    new HeadExchange({ ...LONE, sync: { isWaiting: false, isSynced: false, expectNoHeads() {} } }).answer(
+    new HeadExchange({ ...LONE, sync: { isWaiting: false, hasBeenSynced: false, expectNoHeads() {} } }).answer(
       '{"crdt":"heads"}',
     ),
   foreign: replyOf({ topic: 'other' }),
@@ -36,7 +38,7 @@ async function secondsOfWaiting(connected: readonly Name[], absent: readonly str
   const started = clock.monotonic()
   const sync = {
     isWaiting: true,
-    isSynced: false,
+    hasBeenSynced: false,
     expectNoHeads() {
       if (sync.isWaiting) seconds = (clock.monotonic() - started) / 1_000
       sync.isWaiting = false

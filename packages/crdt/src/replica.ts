@@ -5,6 +5,7 @@ import type { NodeId } from './merge.ts'
 import { DELTA_BYTES } from './open-batch.ts'
 import type { Change, Committed, CrdtStore, Write } from './store.ts'
 import type { CrdtTransport } from './transport.ts'
+import { hasWaitingMark, withWaitingMark } from './waiting-mark.ts'
 import { Walker } from './walker.ts'
 import { cidOfNode, decodeBroadcast, encodeBroadcast, idOfMultihash, KEY_BYTES_MAX, NOTE_BYTES_MAX } from './wire.ts'
 
@@ -12,6 +13,8 @@ export const VALUE_BYTES_MAX = 3 * 2 ** 20
 /** A group commit takes no further calls once it has this many writes. */
 const GROUP_WRITES = 4_096
 const REBROADCAST_JITTER = 0.3
+/** Until a replica has heard another, it remembers this many of the first announcements, and as many of the latest. */
+const AWAITED_MAX = 16
 
 export interface CrdtConfig {
   readonly rebroadcastIntervalMs: number
@@ -37,6 +40,8 @@ export interface MerkleCrdtOptions extends Partial<CrdtConfig> {
   readonly transport: CrdtTransport
   /** Gets all changes in order, once they are on disk. A write resolves, and the next commit begins, only after it. */
   readonly onChange?: (changes: readonly Change[]) => void | Promise<void>
+  /** Whether this replica may lack any part of the DAG. Others then merge its heads, but have not `hasHeard` by them. */
+  readonly isWaiting?: () => boolean
   /** Called when `isSynced` or `hasHeard` may have changed. */
   readonly onProgress?: () => void
   /** Called when the store or `onChange` has failed. The replica has then stopped. */
@@ -59,6 +64,8 @@ export class MerkleCrdt {
   readonly #due = new Set<'repair' | 'seal'>()
   /** Our heads that other replicas have announced since the last rebroadcast. */
   readonly #heard = new Set<NodeId>()
+  /** The announcements of which any one makes `hasHeard` true, once its heads are stored. */
+  readonly #awaited: (readonly NodeId[])[] = []
   #queuedWrites = 0
   #hasHeard = false
   #isMerging = false
@@ -67,7 +74,7 @@ export class MerkleCrdt {
 
   constructor(options: MerkleCrdtOptions) {
     const nothing = () => {}
-    const callbacks = { onChange: nothing, onProgress: nothing, onFatal: nothing }
+    const callbacks = { onChange: nothing, onProgress: nothing, onFatal: nothing, isWaiting: () => false }
     const platform = { clock: systemClock, random: systemRandom, logger: silentLogger }
     this.#options = { ...defaultCrdtConfig, ...callbacks, ...platform, ...options }
     this.#walker = new Walker({ ...this.#options, dag: options.store.dag, onProgress: () => this.#wake() })
@@ -85,7 +92,7 @@ export class MerkleCrdt {
     return this.#options.store.dag.missing.size === 0 && !this.#isMerging && !this.#walker.isBusy
   }
 
-  /** Whether a head that another replica has announced is stored. */
+  /** Whether all heads of one announcement are stored, of a replica that was not waiting itself. */
   get hasHeard(): boolean {
     return this.#hasHeard
   }
@@ -111,14 +118,14 @@ export class MerkleCrdt {
     await call.promise
   }
 
-  /** Takes the broadcast of a trusted author. Throws if it is malformed. */
-  receive(message: Uint8Array): void {
+  /** Takes the broadcast of a trusted author. Pass `isWaiting` if the author has said so. Throws if it is malformed. */
+  receive(message: Uint8Array, { isWaiting = false } = {}): void {
     const heads = decodeBroadcast(message)
     if (this.#stopped) return
-    const { dag } = this.#options.store
-    for (const id of heads) {
-      if (dag.state.heads.includes(id)) this.#heard.add(id)
-      this.#hasHeard ||= dag.has(id)
+    if (heads.length > 0 && !isWaiting && !hasWaitingMark(message)) {
+      for (const id of heads) if (this.#options.store.dag.state.heads.includes(id)) this.#heard.add(id)
+      if (!this.#hasHeard && this.#awaited.push(heads) > 2 * AWAITED_MAX) this.#awaited.splice(AWAITED_MAX, 1)
+      this.#checkHeard()
     }
     this.#walker.fetchHeads(heads)
     this.#options.onProgress()
@@ -132,9 +139,10 @@ export class MerkleCrdt {
 
   /** Broadcasts the heads now, for example because a replica has connected. */
   announce(): void {
-    const { store, transport, logger } = this.#options
+    const { store, transport, isWaiting, logger } = this.#options
     if (store.dag.state.completeHeads.length === 0) return
-    transport.broadcast(this.announcement).catch((err: unknown) => logger.debug('cannot broadcast heads', { err }))
+    const message = isWaiting() ? withWaitingMark(this.announcement) : this.announcement
+    transport.broadcast(message).catch((err: unknown) => logger.debug('cannot broadcast heads', { err }))
   }
 
   /** Turns the open batch into a node without waiting for its size or age. */
@@ -147,6 +155,11 @@ export class MerkleCrdt {
     this.seal()
     this.#halt(new ClusterError('STOPPED', {}))
     await this.#running
+  }
+
+  #checkHeard(): void {
+    this.#hasHeard ||= this.#awaited.some((heads) => heads.every((id) => this.#options.store.dag.has(id)))
+    if (this.#hasHeard) this.#awaited.length = 0
   }
 
   #halt(reason: unknown): void {
@@ -201,7 +214,7 @@ export class MerkleCrdt {
           this.#isMerging = true
           await this.#publish(await this.#options.store.merge(nodes), false)
           this.#isMerging = false
-          this.#hasHeard ||= nodes.some(({ id }) => this.#options.store.dag.state.heads.includes(id))
+          this.#checkHeard()
           this.#walker.merged(nodes)
         }
         this.#options.onProgress()

@@ -41,6 +41,8 @@ export interface SyncStatus {
   readonly height: number
   /** The nodes that are known to be missing. More may be missing below them. */
   readonly missingNodes: number
+  /** Set until the peer has been synced for the first time, in any run. */
+  readonly isFirstSync?: boolean
 }
 
 /**
