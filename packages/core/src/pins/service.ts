@@ -16,6 +16,7 @@ import {
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
+import { isInFirstSync, untilKnown } from '../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
@@ -47,6 +48,7 @@ export class PinService {
   }
 
   async get(cid: CidText): Promise<SizedPin> {
+    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid)
     const pin = await this.#deps.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
     return showNames(this.#deps, await this.#deps.capacity.sizes.ofPin(pin))
@@ -54,6 +56,7 @@ export class PinService {
 
   async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
     const { status, capacity } = this.#deps
+    if (isInFirstSync(this.#deps)) await catchUp(this.#deps, options)
     const condition = conditionAskedBy(options)
     const chunks = condition ? status.health.list(condition, options) : listWithVersions(this.#deps, options)
     for await (const chunk of showAllNames(this.#deps, chunks, options)) {
@@ -94,7 +97,8 @@ export class PinService {
     return replacePin(this.#deps, from, pin, options)
   }
 
-  unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
+  async unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
+    if (isInFirstSync(this.#deps) && !this.#deps.settings.followerMode) await untilKnown(this.#deps, cid, options)
     return unpinCid(this.#deps, cid, options)
   }
 

@@ -19,7 +19,8 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
-import { isUntrusted } from '../common/consensus.ts'
+import { catchUp, isUntrusted, type Reads } from '../common/consensus.ts'
+import { isInFirstSync, untilKnown } from '../common/first-sync.ts'
 import { showAllNames, showNames } from '../common/named-pins.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { Placement } from '../placement/index.ts'
@@ -35,7 +36,7 @@ export type StatusDeps = ExplainDeps &
   OverviewDeps &
   HealthDeps &
   PinCountDeps & {
-    readonly consensus: Pick<ConsensusSession, 'status' | 'stateAge' | 'alerts' | 'accountLog'>
+    readonly consensus: Reads & Pick<ConsensusSession, 'stateAge' | 'alerts' | 'accountLog'>
     readonly peerSet: Pick<PeerSet, 'isTrusted'>
     readonly capacity: Pick<Capacity, 'sizes' | 'members'>
     readonly monitoring: Pick<MonitorService, 'alerts'>
@@ -66,15 +67,17 @@ export class StatusService {
   }
 
   async ofPin(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid, options)
     const named = await showNames(this.#deps, await statusOfCid(this.#deps, cid, options), options)
     const info = await this.#deps.capacity.sizes.ofStatus(named)
     return options.local ? info : withReplicas(this.#deps, this.health, info, options)
   }
 
-  ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+  async *ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+    if (isInFirstSync(this.#deps)) await catchUp(this.#deps, options)
     const named = showAllNames(this.#deps, statusAll(this.#deps, filter, options), options)
     const lists = this.#deps.capacity.sizes.ofStatuses(named)
-    return options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
+    yield* options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
   }
 
   /** Whether enough peers have pinned the content. Untrusted ones count only if it is allocated to no others. */
@@ -99,6 +102,7 @@ export class StatusService {
   }
 
   async explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
+    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid, options)
     const explanation = await explainPin(this.#deps, cid, options)
     const { pin } = explanation
     return pin === undefined ? explanation : { ...explanation, pin: await showNames(this.#deps, pin, options) }
