@@ -153,6 +153,49 @@ describe.each([
   })
 })
 
+describe('a peer that replaces a Go peer', () => {
+  const refusal = { cause: { code: 'FORMER_DATA' } }
+  async function replacing(env: Record<string, string> = {}) {
+    const made = peer(env)
+    await made.init()
+    made.fill('pebble')
+    return { ...made, runGo: () => writeFileSync(join(made.folder, 'pebble', '000007.log'), 'more pins') }
+  }
+
+  it('is refused while it knows only peers that it does not trust, until it has been synced', async () => {
+    const { daemon, folder } = await replacing({ CLUSTER_CRDT_TRUSTEDPEERS: '' })
+    writeFileSync(join(folder, 'peerstore'), ADDRESS)
+    await expect(daemon()).rejects.toMatchObject(refusal)
+    await expect(daemon(ADDRESS, true)).rejects.toMatchObject(refusal)
+    expect(await daemon(ADDRESS)).toMatchObject({ isStranded: true })
+    await expect(daemon()).rejects.toMatchObject(refusal)
+    writeFileSync(join(folder, 'crdt', 'synced'), '')
+    expect(await daemon()).toMatchObject({ isStranded: false })
+  })
+
+  it('does not start alone after Go has run again, until it has imported again', async () => {
+    const made = await replacing()
+    await made.import(`{"cid":"${CID}"}`)
+    await made.daemon()
+    await made.daemon()
+    made.runGo()
+    await expect(made.daemon()).rejects.toMatchObject({ cause: { code: 'FORMER_DATA', data: { isNewer: true } } })
+    expect(await made.exported()).toContain(CID)
+    await made.import(`{"cid":"${CID}"}`)
+    expect(await made.daemon()).toMatchObject({ isStranded: false })
+  })
+
+  it('syncs as for the first time after Go has run again', async () => {
+    const made = await replacing({ CLUSTER_CRDT_TRUSTEDPEERS: OTHER })
+    writeFileSync(join(made.folder, 'peerstore'), ADDRESS)
+    await made.import(`{"cid":"${CID}"}`)
+    await made.daemon()
+    made.runGo()
+    for (const _ of ['start', 'restart']) expect(await made.daemon()).toMatchObject({ isStranded: true })
+    expect(existsSync(join(made.folder, 'crdt', 'synced'))).toBe(false)
+  })
+})
+
 it("Go's datastore is also found in the folder that its section names", async () => {
   const { init, file, fill, folder, daemon } = peer()
   await init()

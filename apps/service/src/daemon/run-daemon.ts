@@ -61,9 +61,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     for (const warning of [...expired, ...startWarnings(effective, identity.id, environment)]) {
       session.logger.child('cluster').warn(warningLine(warning))
     }
-    const formerData = await during('preparing data', () =>
-      checkFormerData(session, { ...loaded, identity }, bootstrap),
-    )
+    const start = { bootstrap, trustsBootstrap: !options.noTrust }
+    const former = await during('preparing data', () => checkFormerData(session, { ...loaded, identity }, start))
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
     const live = new LiveConfig(settings, async () => {
       const fresh = await (session.loadConfig ?? loadConfig)(session)
@@ -77,9 +76,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       config: effective,
       live,
       identity,
-      bootstrap,
-      trustsBootstrap: !options.noTrust,
-      formerData,
+      ...start,
+      ...former,
       leaveOnShutdown: effective.cluster.leave_on_shutdown,
       stop: options.stop,
       logger: session.logger,

@@ -13,6 +13,7 @@ export interface ConsensusOptions {
   readonly bootstrap: readonly string[]
   readonly trustsBootstrap: boolean
   readonly peerAddresses: readonly string[]
+  readonly hasFormerData: boolean
   readonly metrics: PeerMetrics | undefined
   readonly logger: Logger
 }
@@ -69,7 +70,7 @@ function withRaft({ section, folder }: RaftMode, options: ConsensusOptions): Dae
 }
 
 function withCrdt({ section, folder }: CrdtMode, options: ConsensusOptions): DaemonConsensus {
-  const { host: libp2p, bootstrap, trustsBootstrap, peerAddresses, metrics } = options
+  const { host: libp2p, bootstrap, trustsBootstrap, peerAddresses, hasFormerData, metrics } = options
   const settings = crdtSettingsOf(section)
   return {
     folder: folder.path,
@@ -83,6 +84,7 @@ function withCrdt({ section, folder }: CrdtMode, options: ConsensusOptions): Dae
         bootstrap,
         trustsBootstrap,
         peerAddresses,
+        hasFormerData,
       })
       const peer = await createPeer({ ...common, consensus })
       metrics?.followCrdt(peer)

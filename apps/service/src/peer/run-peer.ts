@@ -39,6 +39,8 @@ export interface RunPeerOptions {
   leaveOnShutdown: boolean
   /** A directory with a pinset that this peer cannot read. */
   formerData?: FormerData | undefined
+  /** Whether `formerData` is the peer's latest pinset, so that it must get the cluster's from others. */
+  isStranded?: boolean
   /**
    * Aborts the start at any point. Components that have already started must still be stopped with `RunningPeer.stop`.
    */
@@ -115,6 +117,7 @@ async function startDaemonPeer(
     bootstrap,
     trustsBootstrap,
     peerAddresses: config.cluster.peer_addresses,
+    hasFormerData: options.isStranded === true,
     metrics,
     logger: logger.child('cluster'),
   })
@@ -238,13 +241,23 @@ async function serve(options: RunPeerOptions, peer: Peer, ipfs: Ipfs, signal: Ab
     await peer.stopped
     throw new ClusterError('STOPPED', {})
   }
-  if (options.formerData !== undefined && peer.session.pinset.count === 0)
-    logger.warn(warningLine(emptyPinsetWarning(options.formerData)))
+  void warnIfEmpty(peer, options.formerData, logger)
   ipfs.onDoubt(() => void recoverLocalPins(peer).catch((err: unknown) => logger.warn(errorText(err))))
   backups = new ScheduledBackups({ cluster, configFolder: options.configFolder, clock, logger }, signal)
   backups.configure(backupSettingsOf((live?.config ?? options.config).cluster))
   // Startup does not wait for IPFS, because the peer can vote and replicate the pinset without it.
   void reportIpfs(ipfs, logger)
+}
+
+async function warnIfEmpty({ session }: Peer, former: FormerData | undefined, logger: Logger): Promise<void> {
+  if (former === undefined) return
+  try {
+    await session.sync?.whenSynced()
+  } catch {
+    // The peer has stopped first.
+    return
+  }
+  if (session.pinset.count === 0) logger.warn(warningLine(emptyPinsetWarning(former)))
 }
 
 function onReload(live: LiveConfig, signal: AbortSignal, listener: Parameters<LiveConfig['onChange']>[0]): void {
