@@ -127,7 +127,8 @@ export class HeadExchange {
 
   /** The peers of a new cluster, or of one that restarts as a whole, would otherwise wait for each other. */
   #areAllWaiting(): boolean {
-    return this.#deps.expected.every((peer) => this.#isWaiting(peer)) && this.#awaited.isSubsetOf(this.#waiting)
+    const haveReplied = this.#deps.expected.every((peer) => this.#isWaiting(peer))
+    return haveReplied && [...this.#awaited].every((peer) => this.#waiting.has(peer))
   }
 
   #acceptHeadsOfWaiting(): void {
