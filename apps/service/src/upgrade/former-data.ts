@@ -45,7 +45,7 @@ export async function rejectStrandedData(configFolder: string, peer: Configured)
 async function findStrandedData(
   configFolder: string,
   peer: Configured,
-): Promise<(FormerData & { isNewer?: boolean }) | undefined> {
+): Promise<(FormerData & { isNewer?: boolean | undefined }) | undefined> {
   const former = await findFormerData(configFolder, peer)
   const { name, folder } = modeOf(peer.config)
   if (former === undefined || !(await wasUsed(folder))) return former
