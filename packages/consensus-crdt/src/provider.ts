@@ -138,6 +138,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       replica: () => running?.replica,
       isInMinority,
       offlinePeers: () => running?.neighbours.offline ?? [],
+      isConnected: (peer) => this.#context.network.connections.isConnected(peer),
       onSynced,
       wasSyncedBefore: (folder ?? this.#memory)?.hasBeenSynced === true,
       clock,

@@ -25,6 +25,7 @@ export interface SyncStateDeps {
   readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard' | 'seal'> | undefined
   readonly isInMinority: () => boolean
   readonly offlinePeers: () => readonly PeerId[]
+  readonly isConnected: (peer: PeerId) => boolean
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
   readonly wasSyncedBefore: boolean
@@ -121,12 +122,15 @@ export class SyncState implements PinsetSync, Readiness {
   status(): SyncStatus {
     const { state, missing } = this.#deps.store.dag
     const name = this.isSynced ? 'synced' : this.#hasHeard ? 'syncing' : 'waiting'
+    // A peer that is starting sends no pings yet.
+    const absentPeers = this.offlinePeers().filter((peer) => !this.#deps.isConnected(peer))
     return {
       state: name,
       heads: state.heads.length,
       height: state.height,
       missingNodes: missing.size,
       ...(!this.hasBeenSynced && !this.wasSyncedBefore && { isFirstSync: true }),
+      ...(absentPeers.length > 0 && { absentPeers, ...(this.isInMinority && { isInMinority: true }) }),
     }
   }
 

@@ -43,6 +43,12 @@ export interface SyncStatus {
   readonly missingNodes: number
   /** Set until the peer has been synced for the first time, in any run. */
   readonly isFirstSync?: boolean
+  /** The trusted peers that this one has met, and that are neither online nor retired. Missing if there are none. */
+  readonly absentPeers?: readonly PeerId[]
+  /** Set if most trusted peers are absent. This peer then neither moves their pins nor removes expired pins. */
+  readonly isInMinority?: boolean
+  /** Set if none of the trusted peers that this one reaches accepts its writes. */
+  readonly isDistrusted?: boolean
 }
 
 /**

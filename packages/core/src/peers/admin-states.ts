@@ -38,6 +38,8 @@ export const adminRecord = z.object({
   saidAt: time,
   /** For `leave`: allows the removal even if fewer peers remain than a pin's minimum replication factor. */
   isLenient: z.boolean().optional(),
+  /** For `evict` without a membership: the peer is gone for good, so it is no longer dialed. */
+  isRetired: z.boolean().optional(),
   /** For `rebalance`: maximum pins moved per second. */
   perSecond: z.number().positive().optional(),
   /** For `limit`. */
@@ -116,6 +118,10 @@ export class AdminStates {
     return this.get(what, peer) !== undefined
   }
 
+  isRetired(peer: PeerId): boolean {
+    return this.get('evict', peer)?.isRetired === true
+  }
+
   /** Returns the peers that are currently in the given state. */
   peers(what: AdminStateKind): readonly PeerId[] {
     if (this.#records.size === 0) return []
@@ -152,7 +158,7 @@ export class AdminStates {
     what: AdminStateKind,
     peer: PeerId,
     until: number,
-    details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled' | 'bytesPerSecond'> = {},
+    details: Pick<AdminRecord, 'isLenient' | 'isRetired' | 'perSecond' | 'isCancelled' | 'bytesPerSecond'> = {},
   ): Promise<void> {
     const before = this.#records.get(keyOf({ peer, what }))
     // Make the new record newer than the previous record, which may come from a peer whose clock is ahead of ours.

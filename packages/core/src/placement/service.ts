@@ -10,7 +10,7 @@ import type {
   Pin,
   Rebalance,
 } from '@cluster/interface'
-import { assertWritable } from '../common/consensus.ts'
+import { assertWritable, isLeaderless } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
@@ -22,6 +22,7 @@ import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
+import { retire } from './retirement.ts'
 
 /** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
 export class Placement {
@@ -80,14 +81,15 @@ export class Placement {
     yield* drainPeer(this.#deps, peer, options)
   }
 
-  /** Removes a peer, and yields progress updates. */
+  /** Removes a peer, and yields progress updates. Without a membership, retires an absent one. */
   async *removal(
     peer: PeerId,
     options: { isForced?: boolean } & ChangeOptions = {},
   ): AsyncIterable<readonly PeerRemoval[]> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
-    yield* removalOf(this.#deps, this.reconciler, peer, options)
+    if (isLeaderless(this.#deps)) yield [await retire(this.#deps, peer, options)]
+    else yield* removalOf(this.#deps, this.reconciler, peer, options)
   }
 
   /** Removes a peer as Go does, without progress updates. */

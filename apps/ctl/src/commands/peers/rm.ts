@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import type { PeerId, PeerRemoval } from '@cluster/interface'
+import { ERRORS, type PeerId, type PeerRemoval } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
@@ -27,8 +27,10 @@ A removal that would leave the cluster without a quorum of reachable peers is re
 even with --force: remove the unreachable peers first. If the peer is not a member, the
 command prints a warning and succeeds.
 
-A crdt cluster has no membership, so this command fails. Use "peers drain", and then stop
-the peer.
+A crdt cluster has no membership. There, this command retires a trusted peer that is gone
+for good: the others stop dialing it and waiting for it, and move its pins. It fails for a
+peer that is online: use "peers drain", stop the peer, and wait until "peers ls" no longer
+lists it. A retired peer that returns takes part again.
 
 ${PEER_HELP}
 
@@ -70,6 +72,8 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     // Earlier releases respond with an error if the peer to remove is not a member. Print only a warning, as for a
     // current release.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
+    if (err instanceof RestError && err.code === 'NO_MEMBERSHIP')
+      process.stderr.write(`Fix: ${ERRORS.NO_MEMBERSHIP.fix}\n`)
     if (!isUnknownRoute(err)) throw err
     // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.
     await client.peerRemove(peer)
