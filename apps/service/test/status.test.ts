@@ -85,3 +85,13 @@ it.each([
   expect(statusLine(crdt)).toBe(`READY; crdt; 2 of 2 peers up; ${text}; IPFS I`)
   expect(JSON.parse(statusJson(crdt)).sync).toEqual({ state, heads: 1, height: 9, missing_nodes: missingNodes })
 })
+
+it('the status of a crdt peer names absent peers, what they hold up, and that it is not trusted', () => {
+  const absentPeers = [...'CDEFGHIJKLMN']
+  const sync = { state: 'synced', heads: 1, height: 9, missingNodes: 0, absentPeers } as const
+  const withSync = (more: object) => ({ ...facts, status: { ...facts.status, sync: { ...sync, ...more } } })
+  expect(statusLine(withSync({}))).toContain('crdt; 2 of 14 peers up (not C, D, E, F, G, H, I, J, K, L and 2 more);')
+  expect(JSON.parse(statusJson(withSync({}))).sync.absent_peers).toEqual(absentPeers)
+  expect(statusLine(withSync({ isInMinority: true }))).toMatch(/^READY; repairs and expiry wait/)
+  expect(statusLine(withSync({ isDistrusted: true }))).toMatch(/^READY; NOT TRUSTED/)
+})

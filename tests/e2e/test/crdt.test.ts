@@ -29,7 +29,7 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
     env,
     initArgs: ['--peers', first.address],
   })
-  await first.configure({ 'consensus.crdt.trusted_peers': [first.id] })
+  await first.configure({ 'consensus.crdt.trusted_peers': [first.id], 'cluster.monitor_ping_interval': '5s' })
   await start(first)
 
   const cids = Array.from({ length: 50 }, (_, n) => cidOf(`pin ${n}`))
@@ -55,7 +55,8 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
 
   // `late` trusts `first`, but not the reverse. The last pin arrives after the writes of `late` were sent.
   const [intruding, last] = [cidOf('untrusted'), cidOf('last')]
-  await pin(late, intruding)
+  await within(SLOW_MS, [late], async () => expect((await late.service(['status'])).stdout).toContain('NOT TRUSTED'))
+  expect((await late.ctl('pin', 'add', '--no-status', intruding)).stderr).toContain('its writes reach nobody')
   await unpin(late, again)
   await pin(first, last)
   await within(SLOW_MS, [late], () => expectPins(late, [last]))
@@ -69,6 +70,12 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
   expect((await first.service(['state', 'crdt', 'info'])).stdout).toMatch(
     /^Number of heads: 1\. Current max-height: \d+\. Dirty: false\nHeads: \[baf\w+\]$/m,
   )
+
+  await within(SLOW_MS, [late], async () => expect(await late.ctlOk('peers', 'ls')).not.toContain(first.id))
+  expect((await late.service(['doctor'])).stdout).toContain(`trusted peers: absent: ${first.id}`)
+  await late.ctlOk('peers', 'rm', first.id)
+  await within(SLOW_MS, [late], async () => expect(await late.readPeerstore()).not.toContain(first.id))
+  expect((await late.service(['status'])).stdout).toContain('1 of 1 peers up')
 })
 
 it('a raft peer cannot join a crdt peer, and both say why', async () => {

@@ -32,7 +32,9 @@ export function lateApi(own: Pick<ClusterApi, 'reloadConfig' | 'accounts'> = {})
 const STARTING = new Proxy(
   {},
   {
-    get() {
+    get(_, name) {
+      // This is read for every write request, also for those that a starting peer serves.
+      if (name === 'isDistrusted') return false
       throw new ClusterError('STARTING', {})
     },
   },

@@ -19,7 +19,7 @@ import { during } from '../failure.ts'
 import { readIdentityFile, withEnvironment } from '../identity.ts'
 import { clientOf } from './own-client.ts'
 import { replicaProblems } from './replica-problems.ts'
-import { syncText } from './sync-text.ts'
+import { DISTRUSTED_TEXT, MINORITY_TEXT, peersText, syncText } from './sync-text.ts'
 
 const POLL_MS = 200
 
@@ -87,7 +87,9 @@ export interface StatusFacts {
 export function statusLine({ status, self, peers }: StatusFacts): string {
   const { ready, role, leader, appliedIndex, commitIndex, cluster, sync } = status
   const up = peers.filter(({ error }) => error === '').length
-  const missing = peers.filter(({ error }) => error !== '').map(({ id }) => id)
+  const absent = sync?.absentPeers?.filter((peer) => !peers.some(({ id }) => id === peer)) ?? []
+  const unreachable = peers.filter(({ error }) => error !== '').map(({ id }) => id)
+  const missing = absent.length === 0 ? unreachable : [...unreachable, peersText(absent)]
   const behind = commitIndex - appliedIndex
   // As in `peers ls`. A follower is what ipfs-cluster-follow runs.
   const name = role === 'follower' || role === 'candidate' ? 'voter' : role
@@ -99,7 +101,7 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
     // A cluster bootstrapped by Go peers has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
     sync === undefined ? raftRole : 'crdt',
-    `${up} of ${peers.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`,
+    `${up} of ${peers.length + absent.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`,
     sync === undefined ? raftProgress : syncText(sync),
     ipfsText(self),
   ].join('; ')
@@ -118,6 +120,7 @@ export const statusJson = ({ status, self, peers }: StatusFacts): string =>
       heads: status.sync.heads,
       height: status.sync.height,
       missing_nodes: status.sync.missingNodes,
+      absent_peers: status.sync.absentPeers,
     },
     problems: problemsOf(status),
     peers: peers.map(({ id, peername, error }) => ({ id, peername, up: error === '' })),
@@ -127,6 +130,8 @@ export const statusJson = ({ status, self, peers }: StatusFacts): string =>
 const problemsOf = (status: PeerStatus): readonly string[] => [
   ...(status.diverged === undefined ? [] : [`DIVERGED: ${divergedError(status.diverged).message}`]),
   ...(status.differsFrom?.length ? [differenceText(status.differsFrom)] : []),
+  ...(status.sync?.isDistrusted ? [`NOT TRUSTED: ${DISTRUSTED_TEXT}`] : []),
+  ...(status.sync?.isInMinority ? [`${MINORITY_TEXT} (see \`doctor\`)`] : []),
   ...replicaProblems(status).map(({ text }) => text),
 ]
 

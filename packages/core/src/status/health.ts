@@ -62,6 +62,7 @@ export class HealthMonitor implements Startable {
   /** The next scheduled count starts no earlier than this time, in monotonic milliseconds. */
   #idleUntil = 0
   #soon: Timer | undefined
+  #wasDistrusted = false
   #unhealthy: { since: number; hasWarned: boolean } | undefined
 
   /**
@@ -179,10 +180,21 @@ export class HealthMonitor implements Startable {
     // Without a membership, this peer cannot tell whether it has heard from all others. A follower asks none of them.
     const hasHeardAll = !isLeaderless(this.#deps) && reports.every(({ confirms }) => confirms)
     if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, survey.reports)
+    this.#logDistrust()
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasAdminWork) this.#onExceptions()
     return { counts, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
+  }
+
+  #logDistrust(): void {
+    const { replicas, logger } = this.#deps
+    if (replicas.isDistrusted && !this.#wasDistrusted)
+      logger.warn(
+        'the other peers do not trust this one, so its writes reach nobody. Fix: write through a trusted peer, ' +
+          'or add this one to consensus.crdt.trusted_peers on the others',
+      )
+    this.#wasDistrusted = replicas.isDistrusted
   }
 
   #publish(tally: Tally, reports: ReadonlyMap<PeerId, Report>): void {

@@ -19,7 +19,7 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
-import { catchUp, isUntrusted, type Reads } from '../common/consensus.ts'
+import { catchUp, isLeaderless, isUntrusted, type Reads } from '../common/consensus.ts'
 import { isInFirstSync, untilKnown } from '../common/first-sync.ts'
 import { showAllNames, showNames } from '../common/named-pins.ts'
 import type { MonitorService } from '../monitor/index.ts'
@@ -59,7 +59,13 @@ export class StatusService {
   ofPeer(): PeerStatus {
     const replicas = this.health.counts
     const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
-    return { ...this.#deps.consensus.status(), ...(replicas && { replicas }), ...deprecated }
+    const status = this.#deps.consensus.status()
+    const sync = status.sync && this.isDistrusted && { sync: { ...status.sync, isDistrusted: true } }
+    return { ...status, ...sync, ...(replicas && { replicas }), ...deprecated }
+  }
+
+  get isDistrusted(): boolean {
+    return isLeaderless(this.#deps) && this.#deps.replicas.isDistrusted
   }
 
   stateAge(): StateAge {

@@ -1,0 +1,66 @@
+import { type PeerId, pinOf } from '@cluster/interface'
+import { afterEach, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { PEERS, World } from '../support/world.ts'
+
+let world: World
+afterEach(() => world.stop())
+
+const [first, second, third] = PEERS
+const a = cidOf('a')
+
+/** Three peers without a leader, of which the third has crashed with a pin. */
+async function afterCrash(...userAllocations: PeerId[]) {
+  world = await World.start(3, { disableRepinning: true }, [], { isLeaderless: true })
+  await world.clock.advance(2_000)
+  const factor = userAllocations.length
+  await world.first.cluster.pin(
+    pinOf(a, { replicationFactorMin: factor, replicationFactorMax: factor, userAllocations }),
+  )
+  await world.clock.advance(2_000)
+  world.crash(2)
+  await world.clock.advance(60_000)
+  Object.assign(world.first.deps.consensus.sync ?? {}, { offlinePeers: () => [third] })
+}
+const remove = async (peer: PeerId, isForced = false) =>
+  (await world.run(Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced })))).flat().at(-1)
+const isRetiredOnSecond = () => world.peer(1).deps.adminStates.isRetired(third)
+
+it('`peers rm` retires an absent peer on all peers, and its pins move', async () => {
+  await afterCrash(first, third)
+  await expect(world.run(world.first.cluster.peerRemove(third))).rejects.toMatchObject({ code: 'NO_MEMBERSHIP' })
+  await expect(remove(second, true)).rejects.toMatchObject({ code: 'NO_MEMBERSHIP' })
+  expect(await remove(third)).toMatchObject({ isRemoved: true })
+  Object.assign(world.first.deps.consensus.sync ?? {}, { offlinePeers: () => [] })
+  expect(await remove(third)).toMatchObject({ wasMember: false })
+  await world.clock.advance(30_000)
+  expect([isRetiredOnSecond(), world.first.state.pins.get(a)?.allocations.toSorted()]).toEqual([true, [first, second]])
+})
+
+it('`recover` retires nobody, so that a partition still heals', async () => {
+  await afterCrash(first, third)
+  await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
+  await world.clock.advance(30_000)
+  expect([world.peer(1).deps.adminStates.has('evict', third), isRetiredOnSecond()]).toEqual([true, false])
+})
+
+it('a peer with the last replica of a pin is retired only by force', async () => {
+  await afterCrash(third)
+  await expect(remove(third)).rejects.toMatchObject({ code: 'LAST_REPLICA' })
+  expect(await remove(third, true)).toMatchObject({ isRemoved: true, lastReplicas: { count: 1 } })
+})
+
+it('a peer that no other one trusts says so in its status, and once in its log', async () => {
+  world = await World.start(2, {}, [], { isLeaderless: true })
+  world.untrusted.add(second)
+  await world.clock.advance(2_000)
+  await world.peer(1).cluster.pin(pinOf(a))
+  await world.clock.advance(120_000)
+  const warnings = (index: number) => world.peer(index).logger.lines.filter(({ text }) => text.includes('reach nobody'))
+  expect(
+    [0, 1].map((index) => [world.peer(index).cluster.peerStatus().sync?.isDistrusted, warnings(index).length]),
+  ).toEqual([
+    [undefined, 0],
+    [true, 1],
+  ])
+})
