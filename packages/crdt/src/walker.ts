@@ -21,8 +21,11 @@ const HEAD_GRACE_MS = 5_000
 const SERIES_MS = 1_000
 /** While further links are being fetched, nodes are collected for this long, so that many share an fsync. */
 const LINGER_MS = 50
-/** No further links are fetched while nodes of this size wait to be merged. */
-const UNMERGED_BYTES_MAX = 8 * 2 ** 20
+/**
+ * No further links are fetched while nodes of this size are on their way, or wait to be merged. Decoded, they take
+ * several times as much.
+ */
+const UNMERGED_BYTES_MAX = 2 * 2 ** 20
 
 export interface WalkerDeps {
   readonly dag: Pick<Dag, 'has' | 'missing'>
@@ -48,6 +51,8 @@ export class Walker {
   #lingering: Timer | undefined
   #seriesSince = 0
   #unmergedBytes = 0
+  /** The size to expect of a node that is on its way: that of the largest recent one. */
+  #expectedBytes = 0
   #isStopped = false
 
   constructor(deps: WalkerDeps) {
@@ -145,7 +150,8 @@ export class Walker {
     if (this.#isStopped) return
     for (const id of links) if (!this.#isKnown(id)) this.#queued.add(id)
     for (const id of this.#queued) {
-      if (this.#links.size >= LINK_FETCHES_MAX || this.#unmergedBytes >= UNMERGED_BYTES_MAX) break
+      const bytes = this.#unmergedBytes + this.#links.size * this.#expectedBytes
+      if (this.#links.size >= LINK_FETCHES_MAX || bytes >= UNMERGED_BYTES_MAX) break
       this.#queued.delete(id)
       void this.#fetch(id, this.#links)
     }
@@ -161,6 +167,7 @@ export class Walker {
     if (this.#isStopped || this.#unmerged.has(id)) return
     this.#unmerged.set(id, node)
     this.#unmergedBytes += node.bytes.length
+    this.#expectedBytes = Math.max(node.bytes.length, this.#expectedBytes / 2)
     this.#follow(node.links)
     if (this.#links.size === 0) return onProgress()
     const merge = () => {
