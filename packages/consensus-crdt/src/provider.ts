@@ -116,7 +116,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     return this.#transport.stop()
   }
 
-  async open({ journal, presentPeers }: SessionHooks): Promise<CrdtSession> {
+  async open({ journal, presentPeers, isRetired }: SessionHooks): Promise<CrdtSession> {
     const { folder } = this
     const { clock, logger } = this.#context
     const state = await CrdtState.open({ folder, memory: this.#memory, journal, clock, logger })
@@ -176,7 +176,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       divergence: () => undefined,
       alerts: () => [],
       start: async () => {
-        running = this.#run(state, sync, peers, failed.resolve)
+        running = this.#run(state, sync, peers, { onFatal: failed.resolve, isRetired })
         sync.update()
       },
       whenReady: (options) => sync.whenCaughtUp(options),
@@ -209,7 +209,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     }
   }
 
-  #run(state: CrdtState, sync: SyncState, peers: PeerSet, onFatal: (err: unknown) => void): Running {
+  #run(state: CrdtState, sync: SyncState, peers: PeerSet, { onFatal, isRetired }: RunHooks): Running {
     const context = this.#context
     const transport = this.#transport
     const isTrusted = this.#isTrusted
@@ -242,7 +242,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     })
     this.#exchange = exchange
     const present = () => others(peers.storagePeers())
-    const neighbours = new Neighbours({ ...context, configured, bootstrap, present, isTrusted })
+    const neighbours = new Neighbours({ ...context, configured, bootstrap, present, isTrusted, isRetired })
     const unsubscribe = context.network.connections.onConnect(() => exchange.loop.trigger())
     exchange.loop.trigger()
     neighbours.loop.trigger()
@@ -262,6 +262,11 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       },
     }
   }
+}
+
+interface RunHooks {
+  readonly onFatal: (err: unknown) => void
+  readonly isRetired: SessionHooks['isRetired']
 }
 
 interface Running {

@@ -196,6 +196,8 @@ export interface SessionHooks {
    * this name. The list is sorted, and is the same array until it changes.
    */
   readonly presentPeers?: (metric: string) => readonly PeerId[]
+  /** For a provider without a membership: whether an operator has declared the peer gone for good. */
+  readonly isRetired?: (peer: PeerId) => boolean
   /** Set if tracing is enabled. Call it for each traced write, before the pinset's listeners are notified. */
   readonly onTrace?: ((cid: CidText, index: number, trace: string) => void) | undefined
 }

@@ -111,7 +111,7 @@ export const ERROR_DATA = {
   TWO_HISTORIES: z.object({ index: z.number(), leader: z.string() }),
   NEWER_DATA: z.object({ folder: z.string(), version: z.string(), format: z.number(), known: z.number() }),
   GO_DATA: z.object({ folder: z.string() }),
-  FORMER_DATA: z.object({ folder: z.string(), kind: z.enum(['go', 'raft', 'crdt']) }),
+  FORMER_DATA: z.object({ folder: z.string(), kind: z.enum(['go', 'raft', 'crdt']), isNewer: z.boolean().optional() }),
   PINSETS_DIFFER: z.object({ peer: z.string(), other: z.string(), index: z.number() }),
   PINSET_DIVERGED: z.object({ index: z.number(), majority: z.array(z.string()), file: z.string().optional() }),
   INTERNAL: z.object({ why: z.string() }),

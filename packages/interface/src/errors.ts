@@ -66,7 +66,7 @@ export const ERRORS: ErrorTable = {
   },
   NO_MEMBERSHIP: {
     text: () => 'crdt consensus component cannot remove peers',
-    fix: 'move the pins off the peer with `ipfs-cluster-ctl peers drain`, stop it, and take it out of `trusted_peers`',
+    fix: 'move the pins off the peer with `ipfs-cluster-ctl peers drain`, and stop it. Once `peers ls` no longer lists it, retire it with `peers rm`, and take it out of `trusted_peers`',
   },
   MEMBERSHIP_CHANGE_PENDING: {
     text: () => 'another peerset change is still in progress',
@@ -411,11 +411,14 @@ export const ERRORS: ErrorTable = {
     fix: 'remove this peer with `ipfs-cluster-ctl peers rm` on another member, then start it with --bootstrap and the address of that member. If this is the only peer, run `state export` with the Go program, then `state cleanup` and `state import` with this program',
   },
   FORMER_DATA: {
-    text: ({ folder, kind }) =>
+    text: ({ folder, kind, isNewer }) =>
       kind === 'go'
-        ? `${folder} holds the pinset of a Go peer, which only the Go implementation can read`
+        ? `${folder} holds the pinset of a Go peer, which only the Go implementation can read` +
+          (isNewer
+            ? '. A Go program has used it since this peer last ran, so it may have changes that this peer lacks'
+            : '')
         : `${folder} holds the pinset of a ${kind} peer, but service.json selects the other consensus mode`,
-    fix: 'start this peer with --bootstrap and the address of a running peer that has the pinset. If there is none, run `state export` with the former program and configuration, then `state import` with these. To do without that pinset, move its directory away',
+    fix: 'start this peer with --bootstrap and the address of a running peer that has the pinset. For the only trusted peer of a collaborative cluster, that is a synced follower of your own. Only if no other peer or follower keeps its data, run `state export` with the former program and configuration, then `state import` with these. To do without that pinset, move its directory away',
   },
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>

@@ -405,6 +405,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
+  /** Without a leader: whether the other peers ignore the writes of this one. */
+  readonly isDistrusted?: boolean
   stateAge(): StateAge
   /**
    * Resolves when this peer has applied every write that any peer acknowledged before the call, which makes subsequent

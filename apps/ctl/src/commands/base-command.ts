@@ -18,6 +18,7 @@ import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
 import { Output } from '../output.ts'
 import { withinRate } from '../rate-limit.ts'
+import { warningIfUntrusted } from '../untrusted-peer.ts'
 
 /** What a command needs to call the API and to print results. */
 export interface Session {
@@ -280,7 +281,9 @@ function clientOptions(
   return {
     tls: flags.https || (auth !== undefined && !flags['force-http']),
     timeoutMs: Math.min(Math.max(flags.timeout, 0), MAX_TIMEOUT_S) * 1000,
-    transport: withinRate(flags.debug ? debugTransport(transport, log) : transport),
+    transport: warningIfUntrusted(withinRate(flags.debug ? debugTransport(transport, log) : transport), (text) =>
+      process.stderr.write(text),
+    ),
     ...(auth && { auth }),
     ...(account && { account }),
   }

@@ -8,6 +8,7 @@ import { checkPeerUsers } from './api-users.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
 import { checkScrubs } from './scrub.ts'
+import { trustFindings } from './trusted-peers.ts'
 import { voterFindings } from './voters.ts'
 
 /** Returns the status of the running peer, or undefined if the request fails. */
@@ -38,6 +39,7 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
     ...(raft === undefined
       ? syncFindings(status)
       : [...historyFindings(status, self), ...voterFindings(status, raft, members)]),
+    ...trustFindings(status),
     ...replicaFindings(status),
     ...(status.ready ? await checkScrubs(client) : []),
     ...(hasAccounts(config) ? [] : await checkPeerUsers(client)),

@@ -62,6 +62,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       onTrace: traced?.record,
       tags: () => ownTags,
       presentPeers: (name) => presentPeers(name),
+      isRetired: (peer) => adminStates.isRetired(peer),
     }),
   )
   const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)

@@ -110,6 +110,10 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.status.ofPeer()
   }
 
+  get isDistrusted(): boolean {
+    return this.#services.status.isDistrusted
+  }
+
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
     return this.#services.status.health.refresh(options)
   }

@@ -78,7 +78,10 @@ export class Lifecycle {
     if (leader !== undefined) logger.child('raft').info(`Current Raft Leader: ${leader}`)
     const others = session.peers.storagePeers().filter((id) => id !== self)
     logger.info(`Cluster Peers (without including ourselves): ${others.join(' ') || 'No other peers'}`)
-    logger.info('** IPFS Cluster is READY **')
+    const logReady = () => logger.info('** IPFS Cluster is READY **')
+    // Without a leader, a peer serves requests before it is synced. The wait fails only if the peer stops.
+    if (session.sync === undefined || session.status().ready) logReady()
+    else session.sync.whenSynced().then(logReady, () => undefined)
   }
 
   #removed(isStillRemoved: () => boolean): void {

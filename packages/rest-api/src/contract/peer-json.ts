@@ -188,8 +188,12 @@ const decodeQuorum = (json: unknown): QuorumStatus => {
   }
 }
 
-const encodeSync = ({ state, heads, height, missingNodes }: SyncStatus): string =>
-  `{"state":"${state}","heads":${heads},"height":${height},"missing_nodes":${missingNodes}}`
+const encodeSync = (s: SyncStatus): string =>
+  `{"state":"${s.state}","heads":${s.heads},"height":${s.height},"missing_nodes":${s.missingNodes}` +
+  optionalField('first_sync', s.isFirstSync, String) +
+  optionalField('absent_peers', s.absentPeers, (peers) => jsonList(peers, jsonString)) +
+  optionalField('in_minority', s.isInMinority, String) +
+  `${optionalField('distrusted', s.isDistrusted, String)}}`
 const decodeSync = (json: unknown): SyncStatus => {
   const o = asObject(json)
   return {
@@ -197,6 +201,10 @@ const decodeSync = (json: unknown): SyncStatus => {
     heads: asNumber(o.heads),
     height: asNumber(o.height),
     missingNodes: asNumber(o.missing_nodes),
+    ...(o.first_sync !== undefined && { isFirstSync: asBoolean(o.first_sync) }),
+    ...(o.absent_peers !== undefined && { absentPeers: asList(o.absent_peers).map((peer) => asString(peer)) }),
+    ...(o.in_minority !== undefined && { isInMinority: asBoolean(o.in_minority) }),
+    ...(o.distrusted !== undefined && { isDistrusted: asBoolean(o.distrusted) }),
   }
 }
 

@@ -214,7 +214,25 @@ const PeerStatus = z.strictObject({
       description: 'the voters, those of them that are unreachable, and how many more may fail before writes stop',
     }),
   sync: z
-    .strictObject({ state: z.enum(SYNC_STATES), heads: count, height: count, missing_nodes: count })
+    .strictObject({
+      state: z.enum(SYNC_STATES),
+      heads: count,
+      height: count,
+      missing_nodes: count,
+      first_sync: z.boolean().optional().meta({ description: 'the peer has never been synced' }),
+      absent_peers: z
+        .array(peerId)
+        .optional()
+        .meta({ description: 'the trusted peers that are offline and not retired' }),
+      in_minority: z
+        .boolean()
+        .optional()
+        .meta({ description: 'most trusted peers are absent, so repairs and expiry wait' }),
+      distrusted: z.boolean().optional().meta({
+        description:
+          'the other peers ignore the writes of this one; its responses to writes then have the header `X-Cluster-Untrusted: true`',
+      }),
+    })
     .optional()
     .meta({
       description:

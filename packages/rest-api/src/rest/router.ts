@@ -18,7 +18,7 @@ export type AllHandlers = Handlers & { readonly add: Responder }
 export interface RouteDeps {
   /** The handlers for an account's view or, without one, for the whole cluster. */
   readonly handlersOf: (view: AccountView | undefined) => AllHandlers
-  readonly api: Pick<ClusterApi, 'peerNames'>
+  readonly api: Pick<ClusterApi, 'peerNames' | 'isDistrusted'>
   readonly clock: Clock
   readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
@@ -133,12 +133,13 @@ const PRIVATE: ReadonlySet<Route> = new Set([
 ])
 
 /** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
-const withValidation = (route: Route, respond: Responder): Responder => {
+const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): Responder => {
   if (route.method === 'GET') return respond
   const parameters = new WriteParameters(route.query)
   const ignoresBody = route.body === undefined && !READ_OPTIONS.has(route)
   return async (request, reply) => {
     request.checkQuery(parameters)
+    if (api.isDistrusted) request.setHeader('X-Cluster-Untrusted', 'true')
     if (ignoresBody && request.hasBody)
       parameters.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
     return respond(request, reply)
@@ -172,7 +173,7 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
     // The casts are safe: `Handlers` has a handler for each route name.
     const handler: AnyHandler = (request, signal) =>
       (deps.handlersOf(request.view)[name as keyof Handlers] as AnyHandler)(request, signal)
-    const respond = withValidation(route, responderOf(route, handler, deps))
+    const respond = withValidation(route, responderOf(route, handler, deps), deps)
     const managesAccounts = MANAGE_ACCOUNTS.has(route)
     for (const [url, fixed] of patternsOf(route)) {
       const requestOf = requestsOf(route, deps, fixed)
