@@ -34,6 +34,11 @@ export interface CrdtOptions {
   readonly trustsBootstrap?: boolean
   /** Addresses of further peers to stay connected to. */
   readonly peerAddresses?: readonly MultiaddrText[]
+  /**
+   * Set this if the peer has had a pinset that it cannot read, such as Go's. It then does not take peers that all wait
+   * for their first sync for a new cluster.
+   */
+  readonly hasFormerData?: boolean
 }
 
 export interface CrdtSession extends ConsensusSession {
@@ -111,7 +116,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     return this.#transport.stop()
   }
 
-  async open({ journal, presentPeers }: SessionHooks): Promise<CrdtSession> {
+  async open({ journal, presentPeers, isRetired }: SessionHooks): Promise<CrdtSession> {
     const { folder } = this
     const { clock, logger } = this.#context
     const state = await CrdtState.open({ folder, memory: this.#memory, journal, clock, logger })
@@ -123,6 +128,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     let marking: Promise<unknown> | undefined
     const onSynced = () => {
       logger.info('the pinset is synced', { pins: pinset.count, height: store.dag.state.height })
+      running?.replica.announce()
       if (folder?.hasBeenSynced === false)
         marking = folder.markSynced().catch((err: unknown) => logger.error(errorText(err)))
     }
@@ -132,7 +138,9 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       replica: () => running?.replica,
       isInMinority,
       offlinePeers: () => running?.neighbours.offline ?? [],
+      isConnected: (peer) => this.#context.network.connections.isConnected(peer),
       onSynced,
+      wasSyncedBefore: (folder ?? this.#memory)?.hasBeenSynced === true,
       clock,
       logger,
     })
@@ -170,7 +178,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       divergence: () => undefined,
       alerts: () => [],
       start: async () => {
-        running = this.#run(state, sync, peers, failed.resolve)
+        running = this.#run(state, sync, peers, { onFatal: failed.resolve, isRetired })
         sync.update()
       },
       whenReady: (options) => sync.whenCaughtUp(options),
@@ -203,11 +211,11 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
     }
   }
 
-  #run(state: CrdtState, sync: SyncState, peers: PeerSet, onFatal: (err: unknown) => void): Running {
+  #run(state: CrdtState, sync: SyncState, peers: PeerSet, { onFatal, isRetired }: RunHooks): Running {
     const context = this.#context
     const transport = this.#transport
     const isTrusted = this.#isTrusted
-    const { bootstrap = [], peerAddresses } = this.#options
+    const { bootstrap = [], peerAddresses, hasFormerData = false } = this.#options
     const others = (ids: readonly string[]) => [...new Set(ids)].filter((id) => id !== '*' && id !== context.self)
     const configured = others([...this.#trusted, ...peersAt(bootstrap), ...peersAt(peerAddresses)])
     const replica = new MerkleCrdt({
@@ -216,6 +224,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       store: state.store,
       transport,
       onChange: (changes) => state.apply(changes),
+      isWaiting: () => !sync.hasBeenSynced,
       onProgress: () => sync.update(),
       onFatal,
     })
@@ -230,11 +239,12 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       expected: others([...configured, ...context.network.knownPeers]).filter(isTrusted),
       connectedTrusted: () =>
         transport.connectedPeers().filter((peer) => isTrusted(peer) && !transport.raftPeers.has(peer)),
-      wasSyncedBefore: (this.folder ?? this.#memory)?.hasBeenSynced === true,
+      wasSyncedBefore: sync.wasSyncedBefore,
+      hasFormerData,
     })
     this.#exchange = exchange
     const present = () => others(peers.storagePeers())
-    const neighbours = new Neighbours({ ...context, configured, bootstrap, present, isTrusted })
+    const neighbours = new Neighbours({ ...context, configured, bootstrap, present, isTrusted, isRetired })
     const unsubscribe = context.network.connections.onConnect(() => exchange.loop.trigger())
     exchange.loop.trigger()
     neighbours.loop.trigger()
@@ -254,6 +264,11 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       },
     }
   }
+}
+
+interface RunHooks {
+  readonly onFatal: (err: unknown) => void
+  readonly isRetired: SessionHooks['isRetired']
 }
 
 interface Running {

@@ -25,8 +25,10 @@ export interface SyncStateDeps {
   readonly replica: () => Pick<MerkleCrdt, 'isSynced' | 'hasHeard' | 'seal'> | undefined
   readonly isInMinority: () => boolean
   readonly offlinePeers: () => readonly PeerId[]
+  readonly isConnected: (peer: PeerId) => boolean
   /** Called when the peer is synced for the first time in this run. */
   readonly onSynced: () => void
+  readonly wasSyncedBefore: boolean
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -101,6 +103,12 @@ export class SyncState implements PinsetSync, Readiness {
     return this.#deps.offlinePeers()
   }
 
+  /** In an earlier run. */
+  get wasSyncedBefore(): boolean {
+    return this.#deps.wasSyncedBefore
+  }
+
+  /** In this run. */
   get hasBeenSynced(): boolean {
     return this.#syncedAt !== undefined
   }
@@ -114,7 +122,16 @@ export class SyncState implements PinsetSync, Readiness {
   status(): SyncStatus {
     const { state, missing } = this.#deps.store.dag
     const name = this.isSynced ? 'synced' : this.#hasHeard ? 'syncing' : 'waiting'
-    return { state: name, heads: state.heads.length, height: state.height, missingNodes: missing.size }
+    // A peer that is starting sends no pings yet.
+    const absentPeers = this.offlinePeers().filter((peer) => !this.#deps.isConnected(peer))
+    return {
+      state: name,
+      heads: state.heads.length,
+      height: state.height,
+      missingNodes: missing.size,
+      ...(!this.hasBeenSynced && !this.wasSyncedBefore && { isFirstSync: true }),
+      ...(absentPeers.length > 0 && { absentPeers, ...(this.isInMinority && { isInMinority: true }) }),
+    }
   }
 
   async whenSynced({ signal }: AbortOptions = {}): Promise<void> {
