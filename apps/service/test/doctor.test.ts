@@ -13,7 +13,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
 import { findingLine } from '../src/doctor/finding.ts'
-import { addressFindings, checkQuorum } from '../src/doctor/network.ts'
+import { addressFindings } from '../src/doctor/network.ts'
+import { checkQuorum } from '../src/doctor/quorum.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
 import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
@@ -218,7 +219,7 @@ describe('doctor', () => {
       'PASS  majority: 2 of 3 peers in the peerstore are up',
     )
     writeFileSync(join(folder, 'peerstore'), `${away}\n`)
-    expect((await doctor(folder)).about('majority')[0]).toMatch(/^WARN .*1 of 2 .* nothing can be pinned without them/)
+    expect((await doctor(folder)).about('majority')[0]).toMatch(/^FAIL .*1 of 2 .* nothing can be pinned without them/)
   })
 
   it('skips the quorum check for a removed peer', async () => {
@@ -239,7 +240,7 @@ describe('doctor', () => {
     const status = { ready: false, role, leader: undefined, cluster: undefined, ...indexes }
     const reached = [{ address: '', peer: 'other', error: undefined, fix: '' }]
     expect(checkQuorum(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
-      { level: 'WARN', text: expect.stringContaining(text) },
+      { level: 'FAIL', text: expect.stringContaining(text) },
     ])
   })
 
@@ -261,8 +262,40 @@ describe('doctor', () => {
       expect.stringMatching(/^PASS {2}majority/),
     ])
     expect(report('a').at(-1)).toMatch(/^PASS {2}majority/)
-    expect(report(SELF, ['a', 'b']).at(-1)).toMatch(/^WARN .*unreachable: a, b. Fix: start these peers[^.]*$/)
-    expect(report(undefined, []).at(-1)).toMatch(/^WARN .*no leader for 0s.*nothing can be pinned/)
+    expect(report(SELF, ['a', 'b']).at(-1)).toMatch(/^FAIL .*unreachable: a, b. Fix: start these peers/)
+    expect(report(undefined, []).at(-1)).toMatch(/^FAIL .*1 of 3 voters.*nothing can be pinned/)
+  })
+
+  it('fails without a quorum and names the guide, but no survivors, whatever the peer can see', async () => {
+    const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
+    const leaderless = { ...fakeReadyStatus, ready: false, role: 'candidate', leader: undefined } as const
+    const statuses = [undefined, ...[0, 3_600_000].map((leaderContactMs) => ({ ...leaderless, leaderContactMs }))]
+    for (const status of statuses) {
+      for (const seen of ['', 'a']) {
+        const dials = [...'abc'].map((peer) => ({
+          address: '',
+          peer,
+          error: peer === seen ? undefined : 'no',
+          fix: '',
+        }))
+        const [line] = checkQuorum(config, { id: SELF, isMember: true, status }, dials).map(findingLine)
+        expect(line).toMatch(/^FAIL .*majority-lost\.md/)
+        expect(line).not.toContain('state recover')
+      }
+    }
+  })
+
+  it.each([
+    ['list it', { members: [SELF, 'a', 'b'], cluster: 'one' }, /^PASS {2}majority: 3 of 3/],
+    ['have removed it', { members: ['a', 'b'], cluster: 'one' }, /^FAIL {2}membership: this peer was removed/],
+    ['have lost their logs', { members: [], cluster: undefined }, /^FAIL {2}majority: 1 of 3/],
+    // The other cluster may be an empty one, so this peer must not be told to join it.
+    ['belong to another cluster', { members: ['a', 'b'], cluster: 'two' }, /^FAIL {2}majority: 1 of 3/],
+  ])('tells a stopped peer whose members %s', async (_, view, line) => {
+    const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
+    const dials = ['a', 'b'].map((peer) => ({ address: '', peer, error: undefined, fix: '', view }))
+    const findings = checkQuorum(config, { id: SELF, isMember: true, cluster: 'one' }, dials)
+    expect(findings.map(findingLine)).toEqual([expect.stringMatching(line)])
   })
 
   it('counts only the voters of a running peer, and names settings that are not in effect', async () => {

@@ -28,19 +28,20 @@ it('the commands in majority-lost.md recover a cluster that has lost its quorum'
     [
       /^ipfs-cluster-service doctor$/,
       async () => {
-        const { stdout } = await survivor.service(['doctor'])
-        expect(stdout).toMatch(/WARN {2}majority: 1 of 3 peers .*; no leader for \d/)
-        // The leader was lost only seconds ago, which is too early for doctor to recommend a recovery.
-        expect(stdout).not.toContain('state recover')
+        const running = await survivor.service(['doctor'])
         await survivor.stop()
-        expect((await survivor.service(['doctor'])).stdout).toContain(`state recover --peers ${survivor.id}\``)
+        for (const { stdout } of [running, await survivor.service(['doctor'])]) {
+          expect(stdout).toMatch(/^FAIL {2}majority: 1 of 3 .*majority-lost\.md/m)
+          expect(stdout).toContain(`PASS  identity: ${survivor.id}`)
+          expect(stdout).not.toContain('state recover')
+        }
       },
     ],
     [
       / state export --file pins\.json$/,
       () => ok(survivor, 'state', 'export', '--file', join(cluster.folder, 'pins.json')),
     ],
-    [/ state recover --peers \w+$/, () => ok(survivor, 'state', 'recover', '--force', '--peers', survivor.id)],
+    [/ state recover --peers [\w,]+$/, () => ok(survivor, 'state', 'recover', '--force', '--peers', survivor.id)],
     [
       / daemon$/,
       async () => {

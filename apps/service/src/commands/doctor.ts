@@ -7,7 +7,8 @@ export class Doctor extends BaseCommand {
 Checks files, identity, secret, ports, addresses, quorum, IPFS and the clock
 without changing anything. It is safe to run while the peer is running.
 
-Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.`
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.
+A cluster without a quorum is a failure. A stopped peer counts itself as up.`
 
   async run(): Promise<ExitCode> {
     const { flags } = await this.parse(Doctor)

@@ -186,7 +186,7 @@ export function checkPeerset({ config }: LoadedConfig, newPeer: Identity | undef
 /** Checks the addresses of other peers in the peerstore file and in the configuration. */
 export async function checkPeerstore(
   folder: string,
-  { config }: LoadedConfig,
+  { config }: Pick<LoadedConfig, 'config'>,
   self: string | undefined,
 ): Promise<Checked<readonly string[]>> {
   const path = join(folder, config.cluster.peerstore_file)

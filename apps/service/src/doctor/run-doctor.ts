@@ -2,12 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
+import { modeOf } from '../config/consensus.ts'
 import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { Levels, LineLogger } from '../logging.ts'
 import { checkApiAccess } from './api-users.ts'
 import { checkBackups } from './backups.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
+import { dialPeers } from './dial.ts'
 import {
   checkConfig,
   checkFolder,
@@ -21,7 +23,8 @@ import {
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
 import { checkRunningPeer, runningStatusOf } from './history.ts'
-import { addressFindings, checkPorts, checkQuorum, dialPeers } from './network.ts'
+import { addressFindings, checkPorts } from './network.ts'
+import { checkQuorum } from './quorum.ts'
 import { checkStateDisk } from './state-disk.ts'
 
 /**
@@ -80,8 +83,11 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   const status = pid === undefined ? undefined : await runningStatusOf(config)
   yield* addressFindings(dials, status)
   // Skip the quorum check if the state check failed, for example because the peer was removed.
-  if (identity.value !== undefined && state.value !== undefined)
-    yield* checkQuorum(config, { id: identity.value.id, isMember: newPeer === undefined, status }, dials)
+  const mode = modeOf(config)
+  if (mode.name === 'raft' && identity.value !== undefined && state.value !== undefined) {
+    const cluster = state.value ? await mode.folder.clusterId().catch(() => undefined) : undefined
+    yield* checkQuorum(config, { id: identity.value.id, isMember: state.value, cluster, status }, dials)
+  }
   yield* await checkBackups(config, folder, systemClock)
   yield* await checkIpfs(config, silent)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
