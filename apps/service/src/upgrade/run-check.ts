@@ -1,4 +1,4 @@
-import { errorText, type PeerInfo } from '@cluster/interface'
+import { errorText, isClusterError, type PeerId, type PeerInfo, type PeerStatus } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
@@ -7,8 +7,8 @@ import { modeOf } from '../config/consensus.ts'
 import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkTls } from '../doctor/files.ts'
-import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
-import { runningStatusOf } from '../doctor/history.ts'
+import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
+import { quorumOf } from '../doctor/quorum.ts'
 import { readIdentityFile } from '../identity.ts'
 import { clientOf } from '../status/own-client.ts'
 import { currentFormat, rejectNewerData } from './format-marker.ts'
@@ -49,25 +49,41 @@ async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Find
   }
 }
 
-/** Checks that the other peers still form a quorum while one peer restarts for the upgrade. */
+const WAIT_FIX = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
+
+/** Checks that the other peers still form a quorum while this one restarts for the upgrade. */
 async function peersFinding(config: ServiceConfig): Promise<Finding> {
-  const fix = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
-  const peers: PeerInfo[] = []
+  const isRaft = modeOf(config).name === 'raft'
   try {
     const { client } = clientOf(config)
-    for await (const peer of client.peers()) peers.push(peer)
+    const peers = await Array.fromAsync(client.peers())
+    if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
+    return restartFinding((await client.id()).id, peers, await client.ready())
   } catch (err) {
-    return warn('peers', `cannot get the peer list from the running peer: ${errorText(err)}`, fix)
+    // A failure that waiting cannot cure would block every scripted upgrade.
+    const cannotAsk = config.api.restapi === undefined || isClusterError(err, 'UNAUTHORIZED')
+    const text = `cannot get the peer list from the running peer: ${errorText(err)}`
+    return (isRaft && !cannotAsk ? fail : warn)('peers', text, WAIT_FIX)
   }
+}
+
+type ListedPeer = Pick<PeerInfo, 'id' | 'error' | 'version'>
+
+function peersText(peers: readonly ListedPeer[]): string {
   const up = peers.filter(({ error }) => error === '').length
   const versions = [...new Set(peers.map(({ version }) => version).filter((version) => version !== ''))].sort()
-  const text = `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
-  if (modeOf(config).name === 'crdt') return pass('peers', `${text}: the others accept pins while one restarts`)
-  if (peers.length < 3) return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 peers')
-  const voting = (await runningStatusOf(config))?.quorum?.voters
-  const voters = peers.filter(({ id }) => voting?.includes(id) ?? true)
-  const needed = Math.floor(voters.length / 2) + 1
-  return voters.filter(({ error }) => error === '').length - 1 >= needed
-    ? pass('peers', `${text}: they can be restarted one at a time`)
-    : warn('peers', `${text}: restarting a peer now would leave no quorum`, fix)
+  return `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
+}
+
+/** Earlier releases report no `quorum`, and all their peers vote. */
+export function restartFinding(self: PeerId, peers: readonly ListedPeer[], { quorum }: PeerStatus): Finding {
+  const text = peersText(peers)
+  const voters = quorum?.voters ?? peers.map(({ id }) => id)
+  const others = voters.filter((id) => id !== self)
+  const up = others.filter((voter) => peers.some(({ id, error }) => id === voter && error === ''))
+  if (up.length >= quorumOf(voters)) return pass('peers', `${text}: they can be restarted one at a time`)
+  // With one or two voters there is no better moment to wait for.
+  if (voters.length > 0 && up.length === others.length)
+    return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 voters')
+  return fail('peers', `${text}: restarting this peer now would leave no quorum`, WAIT_FIX)
 }
