@@ -9,7 +9,8 @@ with this peer and those given with --peers. All data on this peer is kept.
 
 Stop all surviving peers. Run this command on each of them, with the other
 survivors in --peers and with the same --readmit list. Then start all of them:
-the first election needs every survivor.
+the first election needs every survivor. The command refuses if a peer that it
+would leave out is running, or a survivor that was not recovered with the same lists.
 
 Peers with empty disks rejoin automatically if --readmit lists them. A peer with
 old data is not readmitted: run "state cleanup" on it, then start it with
@@ -28,6 +29,7 @@ old data is not readmitted: run "state cleanup" on it, then start it with
     const { flags } = await this.parse(StateRecover)
     const session = this.session(flags)
     const { raftOf } = await import('../../config/consensus.ts')
+    const { checkPeerstore } = await import('../../doctor/files.ts')
     const { during } = await import('../../failure.ts')
     const { Prompt } = await import('../../prompt.ts')
     const { parsePeerIds, recoverPeerset } = await import('../../state/raft/recover.ts')
@@ -42,7 +44,8 @@ old data is not readmitted: run "state cleanup" on it, then start it with
       const isConfirmed = session.force || (await prompt.confirm(question))
       await prompt.close()
       if (!isConfirmed) return
-      const recovery = { survivors, readmitted }
+      const { value: addresses } = await checkPeerstore(session.folder, peer, peer.identity.id)
+      const recovery = { survivors, readmitted, addresses }
       const { servers } = await during('recovering', () => recoverPeerset(peer, recovery, session.logger))
       const idsOf = (suffrage: string) => servers.filter((server) => server.suffrage === suffrage).map(({ id }) => id)
       session.logger.info(`the peerset is now ${idsOf('voter').join(', ')}: start these peers`)

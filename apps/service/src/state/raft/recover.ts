@@ -1,9 +1,11 @@
 import { UsageError } from '@cluster/cli'
-import { quarantineFiles } from '@cluster/core'
+import { leftOutFile, quarantineFiles } from '@cluster/core'
 import { ClusterError, errorText, type Logger, type PeerId } from '@cluster/interface'
 import { type Configuration, FileStorage, recover } from '@cluster/raft'
+import { silentLogger } from '@cluster/runtime'
 import { raftOf } from '../../config/consensus.ts'
 import type { LoadedPeer } from '../../daemon/load-peer.ts'
+import { type DialResult, dialPeers } from '../../doctor/dial.ts'
 import { rejectNewerData } from '../../upgrade/format-marker.ts'
 import { peerIdsIn } from '../peer-ids.ts'
 
@@ -16,16 +18,19 @@ export interface Recovery {
   readonly survivors: readonly PeerId[]
   /** Peers that have lost their data. They cannot vote until they have received the log again. */
   readonly readmitted: readonly PeerId[]
+  /** The known addresses of the other peers, whether or not they survived. */
+  readonly addresses?: readonly string[] | undefined
 }
 
 /**
  * Recovers from a permanent loss of quorum by forming a new cluster from the surviving peers. This peer keeps its data.
  * Stop all surviving peers, and run this on each of them with the same survivors and readmitted peers. The new cluster
- * gets a new cluster id, so that former members with old data cannot rejoin.
+ * gets a new cluster id, so that former members with old data cannot rejoin. Throws RECOVERY_REFUSED if a
+ * running peer shows that this would split the cluster.
  */
 export async function recoverPeerset(
   { config, identity }: LoadedPeer,
-  { survivors, readmitted }: Recovery,
+  { survivors, readmitted, addresses = [] }: Recovery,
   logger: Logger,
 ): Promise<Configuration> {
   const voters = [...new Set([...survivors, identity.id])].sort()
@@ -46,10 +51,32 @@ export async function recoverPeerset(
   // Check for existing state first, because opening the raft log would create an empty one.
   if (!(await folder.hasContent()))
     throw new ClusterError('BAD_REQUEST', { why: `there is nothing to recover: ${folder.path} has no state` })
+  const leftOut = leftOutFile(folder.path)
+  // If this repeats a recovery, the peerstore file may no longer have the peers that it left out.
+  const known = new Set([...addresses, ...(await leftOut.read()).map(({ address }) => address)])
+  const dials = await dialPeers([...known], config, silentLogger)
+  for (const dial of dials) refuseSplit(configuration, dial)
+  const isLeftOut = ({ peer }: DialResult) => !configuration.servers.some(({ id }) => id === peer)
+  await leftOut.write(dials.filter(isLeftOut).map(({ address }) => address))
   await recover(new FileStorage({ folder: folder.path, nodeId: identity.id, logger }), configuration)
   await folder.forgetName()
   // Remove the marker, if any, that flags this peer's pinset as diverged. By recovering, the operator has chosen to
   // keep this pinset.
   await quarantineFiles(folder.path).forget()
   return configuration
+}
+
+/**
+ * Only two kinds of peer may be running: one that waits to be readmitted, and a survivor that waits for the first
+ * election of the same recovery. Any other may belong to a cluster that has a leader, or that can still elect one.
+ */
+function refuseSplit({ servers }: Configuration, { peer, error, view }: DialResult): void {
+  if (error !== undefined) return
+  const suffrage = servers.find(({ id }) => id === peer)?.suffrage
+  const { members = [], cluster } = view ?? {}
+  const hasSameList = members.length === servers.length && servers.every(({ id }) => members.includes(id))
+  if (suffrage === 'non-voter' && view?.members.length === 0) return
+  if (suffrage === 'voter' && hasSameList && cluster === undefined) return
+  const listed = suffrage === undefined ? 'nowhere' : suffrage === 'voter' ? 'peers' : 'readmit'
+  throw new ClusterError('RECOVERY_REFUSED', { peer, listed })
 }
