@@ -1,0 +1,144 @@
+import { execFileSync } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually, needs } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { TestCluster } from '../src/cluster.ts'
+import { type Programs, runCommand } from '../src/command.ts'
+import { pageText } from '../src/pages.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf, expectPins, pin } from '../src/pins.ts'
+import { hasCommit, releaseAt } from '../src/releases.ts'
+
+const SAME_FORMAT = '8824fb13'
+const EARLIER_FORMAT = 'c12a80c4'
+const inHistory = (commit: string) => ({
+  ...needs(`commit ${commit}, which a shallow clone lacks`, hasCommit(commit)),
+  timeout: 900_000,
+})
+const WRITE_INTERVAL_MS = 25
+
+/** The command blocks under a heading of upgrading.md, up to the next heading. */
+async function blocksUnder(heading: string): Promise<string[][]> {
+  const section = (await pageText('upgrading')).split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`))
+  const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
+  expect(blocks, `commands under "${heading}"`).not.toEqual([])
+  return blocks.map(([, block = '']) => block.trim().split(/\n */))
+}
+
+/** Runs lines of the page on a peer, with the programs that the peer has. */
+async function follow(cluster: TestCluster, peer: Peer, lines: readonly string[] = [], member = peer): Promise<void> {
+  for (const line of lines) {
+    const [program, ...args] = line.replace('ADDRESS', member.address).split(' ')
+    const options = { env: peer.env, cwd: cluster.folder, stdin: 'y\n' }
+    if (args[0] === 'daemon') peer.start({ args: args.slice(1) })
+    else if (program === 'grep') execFileSync('sh', ['-c', line], { cwd: cluster.folder })
+    else {
+      const { code, stdout, stderr } = await (program === 'ipfs-cluster-ctl'
+        ? runCommand(peer.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`, ...args], options)
+        : runCommand(peer.programs.service, args, options))
+      expect(code, `${line} on ${peer.name}: ${stdout}${stderr}\n${peer.tail()}`).toBe(0)
+    }
+  }
+}
+
+/** Pins through all running peers during `run`, and adds the acknowledged CIDs to `pins`. */
+async function underWrites(peers: readonly Peer[], pins: string[], run: () => Promise<void>): Promise<void> {
+  let isDone = false
+  const writers = peers.map(async (peer) => {
+    while (!isDone) {
+      const cid = cidOf(`${peer.name} ${pins.length}`)
+      // A peer that is down or stopping rejects the write, which is then not acknowledged.
+      await pin(peer, cid).then(
+        () => pins.push(cid),
+        () => undefined,
+      )
+      await sleep(WRITE_INTERVAL_MS)
+    }
+  })
+  try {
+    await run()
+    const before = pins.length
+    await eventually(() => pins.length > before + peers.length)
+  } finally {
+    isDone = true
+    await Promise.all(writers)
+  }
+}
+
+/** Starts three peers of the old release, upgrades them under writes, and adds keys that only later releases know. */
+async function upgraded(cluster: TestCluster, old: Programs) {
+  const peers = await cluster.addPeers(3)
+  const [first, , last] = peers
+  if (!first || !last) throw new Error('three peers')
+  for (const peer of peers) await switchTo(old, peer)
+  await cluster.startFixed()
+  const pins: string[] = []
+  await underWrites(peers, pins, async () => {
+    for (const peer of peers) {
+      peer.setup.programs = undefined
+      await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
+      expect(await peer.stop()).toBe(0)
+      await peer.configure({ 'cluster.scrub_interval': '24h', 'consensus.raft.max_voters': 5 })
+      await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
+    }
+  })
+  return { peers, first, last, pins }
+}
+
+/** Removes the keys that the old release rejects, and returns its verdict on the data. */
+async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> {
+  peer.setup.programs = old
+  const [lines = []] = await blocksUnder('Downgrading')
+  const [configCheck = [], upgradeCheck = []] = lines.map((line) => line.split(' ').slice(1))
+  const { stdout, stderr } = await peer.service(configCheck)
+  const unknown = [...`${stdout}${stderr}`.matchAll(/([\w.]+): unknown key/g)]
+  await peer.configure(Object.fromEntries(unknown.map(([, key]) => [key, undefined])))
+  expect(await peer.service(configCheck)).toMatchObject({ code: 0 })
+  return /^(\w+) {2}data:/m.exec((await peer.service(upgradeCheck)).stdout)?.[1]
+}
+
+async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
+  for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
+}
+
+it('a rolling downgrade within a data format keeps every acknowledged pin', inHistory(SAME_FORMAT), async () => {
+  const old = await releaseAt(SAME_FORMAT)
+  await using cluster = await TestCluster.create()
+  const { peers, pins } = await upgraded(cluster, old)
+  const [restart] = await blocksUnder('With the same data format')
+  await underWrites(peers, pins, async () => {
+    for (const peer of peers) {
+      expect(await switchTo(old, peer)).toBe('PASS')
+      expect(await peer.stop()).toBe(0)
+      await follow(cluster, peer, restart)
+    }
+  })
+  await expectAll(peers, pins)
+})
+
+it('a downgrade across a format change keeps every acknowledged pin', inHistory(EARLIER_FORMAT), async () => {
+  const old = await releaseAt(EARLIER_FORMAT)
+  await using cluster = await TestCluster.create()
+  const { peers, first, last, pins } = await upgraded(cluster, old)
+
+  const [rejoin] = await blocksUnder('One peer across a format change')
+  await underWrites(peers, pins, async () => {
+    expect(await switchTo(old, last)).toBe('FAIL')
+    expect(await last.stop()).toBe(0)
+    await follow(cluster, last, rejoin, first)
+  })
+  await expectAll(peers, pins)
+
+  const [backUp, cleanUp, rebuild, join] = await blocksUnder('Across a format change')
+  for (const peer of peers) if (peer !== last) expect(await switchTo(old, peer)).toBe('FAIL')
+  await follow(cluster, first, backUp)
+  await Promise.all(peers.map((peer) => peer.stop()))
+  for (const peer of peers) {
+    await peer.configure({ 'consensus.raft.init_peerset': [] })
+    await follow(cluster, peer, cleanUp)
+  }
+  await follow(cluster, first, rebuild)
+  for (const peer of peers) if (peer !== first) await follow(cluster, peer, join, first)
+  await underWrites(peers, pins, async () => undefined)
+  await expectAll(peers, pins)
+})
