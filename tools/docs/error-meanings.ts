@@ -89,6 +89,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   DISK_FAILED: 'a file could not be read or written',
   WRONG_CLUSTER: 'the data directory belongs to another cluster or peer',
   TWO_HISTORIES: 'split brain: this peer and its leader have committed different log entries',
+  RECOVERY_REFUSED: 'a running peer shows that `state recover` would split the cluster in two',
   NEWER_DATA: 'the data was written by a newer version, in a format that this version cannot read',
   FORMER_DATA:
     "the only pinset in the configuration directory is in Go's crdt datastore, or of the other consensus mode",

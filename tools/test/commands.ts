@@ -42,6 +42,7 @@ export const LONG_FILES: readonly string[] = [
   'packages/raft/test/sim/planted-bugs.sim.test.ts',
   'tests/e2e/test/chaos.timed.test.ts',
   'tests/e2e/test/dashboard-large.test.ts',
+  'tests/e2e/test/downgrade-doc.test.ts',
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',

@@ -112,6 +112,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   DISK_FAILED: EXIT.io,
   WRONG_CLUSTER: EXIT.data,
   TWO_HISTORIES: EXIT.data,
+  RECOVERY_REFUSED: EXIT.data,
   NEWER_DATA: EXIT.data,
   GO_DATA: EXIT.data,
   FORMER_DATA: EXIT.data,

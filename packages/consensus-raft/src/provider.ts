@@ -15,6 +15,7 @@ import { isVoterRequest, type VoterPolicy, type VoterPolicyPorts } from './sessi
 import { becomeReady } from './start/become-ready.ts'
 import type { EntryOptions, StartDeps } from './start/deps.ts'
 import { LastIndexes } from './start/last-index.ts'
+import { checkLeftOut } from './start/left-out.ts'
 import { decodeLogStatus, encodeLogStatus } from './start/log-status.ts'
 import { LogStatuses, logStatusOf } from './start/log-statuses.ts'
 import { LostQuorumWatch } from './start/lost-quorum.ts'
@@ -52,6 +53,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   #entry: Entry | undefined
   #policy: VoterPolicy | undefined
   #clusterId: string | undefined
+  #leftOut: readonly PeerId[] = []
   #savingClusterId = Promise.resolve()
   #savingMembers = Promise.resolve()
   /** The latest peerset in the log. Still valid after raft has stopped. */
@@ -108,6 +110,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     // If the file is unreadable, only log a warning, because the raft log also contains the cluster ID. (Logs written
     // by earlier releases do not.)
     this.#clusterId = await folder.clusterId().catch((err: unknown): undefined => void logger.warn(errorText(err)))
+    if (this.folder) this.#leftOut = await checkLeftOut({ ...this.#deps, signal }, this.folder.path, this.#clusterId)
   }
 
   async open(hooks: SessionHooks): Promise<RaftSession> {
@@ -129,6 +132,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       raftStorage: this.#log,
       stateStores: this.#deps.stateStores(),
       admits,
+      leftOut: this.#leftOut,
       // The members' profiles travel by RPC, like the log check.
       voterPorts: options.skipsLogCheck ? undefined : await this.#voterPorts(entry),
     }

@@ -28,6 +28,7 @@ export {
   type JoinIntent,
   type LogOp,
   type LogStatusHandler,
+  leftOutFile,
   linesWithLogTail,
   Membership,
   PinState,

@@ -109,6 +109,7 @@ export const ERROR_DATA = {
   DISK_FAILED: z.object({ file: z.string(), why: z.string() }),
   WRONG_CLUSTER: z.object({ folder: z.string(), why: z.string(), writtenBy: z.string().optional() }),
   TWO_HISTORIES: z.object({ index: z.number(), leader: z.string() }),
+  RECOVERY_REFUSED: z.object({ peer: z.string(), listed: z.enum(['nowhere', 'peers', 'readmit']) }),
   NEWER_DATA: z.object({ folder: z.string(), version: z.string(), format: z.number(), known: z.number() }),
   GO_DATA: z.object({ folder: z.string() }),
   FORMER_DATA: z.object({ folder: z.string(), kind: z.enum(['go', 'raft', 'crdt']) }),

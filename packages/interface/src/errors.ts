@@ -400,10 +400,21 @@ export const ERRORS: ErrorTable = {
       `split brain: the logs of this peer and of the cluster led by ${leader} diverged at entry ${index}. Both sides have acknowledged writes, so neither is discarded`,
     fix: 'merge the pins of this peer into the cluster as described in docs/operations/split-brain.md: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
   },
+  RECOVERY_REFUSED: {
+    text: ({ peer, listed }) =>
+      `this recovery could split the cluster in two: ${peer} ${
+        {
+          nowhere: 'is running, but is not among the survivors or the readmitted peers',
+          peers: 'is running, and was not recovered with the same lists',
+          readmit: 'is listed in --readmit, but has a log',
+        }[listed]
+      }`,
+    fix: 'run `ipfs-cluster-service status` on that peer, and continue as docs/operations/majority-lost.md#if-the-recovery-is-refused describes',
+  },
   NEWER_DATA: {
     text: ({ folder, version, format, known }) =>
       `${folder} was written by version ${version}, in format ${format}; this version reads formats up to ${known}`,
-    fix: 'run the version that wrote the directory, or a newer one. To downgrade instead, run `state restore` with the backup that was made before the upgrade (see docs/operations/upgrading.md)',
+    fix: 'run the version that wrote the directory, or a newer one. To downgrade instead, follow docs/operations/upgrading.md#downgrading: a backup from before the upgrade lacks all later pins',
   },
   GO_DATA: {
     text: ({ folder }) =>

@@ -17,6 +17,8 @@ import type { RaftRemote } from '../remote.ts'
 export interface PinsetComparisonDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
+  /** Former members that may have been recovered into a second cluster. */
+  readonly leftOut?: readonly PeerId[]
   /** `onDiverged` is called when a majority of the voters agree on a pinset that differs from this peer's. */
   readonly majority?: {
     voters(): readonly PeerId[]
@@ -192,7 +194,8 @@ export class PinsetComparison implements Startable {
     const isNonVoter = (peer: PeerId) => voters.length > 0 && !voters.includes(peer)
     // Two non-voters that both agree with the voters also agree with each other.
     const isImplied = (peer: PeerId) => isNonVoter(self) && isNonVoter(peer) && !this.#found.has(peer)
-    const others = members().filter((peer) => peer !== self && !isImplied(peer))
+    const compared = new Set([...members(), ...(this.#deps.leftOut ?? [])])
+    const others = [...compared].filter((peer) => peer !== self && !isImplied(peer))
     const pending = new Set(voters.filter((peer) => peer !== self))
     const differing = new Map<PeerId, number>()
     const reportIfSettled = () => {

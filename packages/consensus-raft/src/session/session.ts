@@ -33,6 +33,8 @@ export interface RaftSessionDeps {
   admits?: (request: Request) => boolean
   stateStores: StateStores
   quarantine?: QuarantineStore
+  /** The peers that a recovery left out. Their pinsets are compared too. */
+  leftOut?: readonly PeerId[]
   remote: RaftRemote
   /** Without these, every member votes. */
   voterPorts?: VoterPolicyPorts | undefined

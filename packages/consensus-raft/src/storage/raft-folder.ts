@@ -73,6 +73,7 @@ export interface JoinIntent {
  * | `orphans.txt` | CIDs that a cluster once pinned in IPFS, but that are not in the current pinset |
  * | `cluster.json` | the cluster ID |
  * | `voters.json` | the cluster's `max_voters` (`VoterRecord`) |
+ * | `left-out` | the addresses of the peers that `state recover` left out |
  * | `joined.json` | the addresses through which the peer has joined |
  *
  * | next to it | |

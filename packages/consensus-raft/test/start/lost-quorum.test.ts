@@ -39,7 +39,8 @@ describe('without a leader', () => {
     const of = (log: LogStatus['log']) => ({ ...status(log), members: five })
     const text = advice('a', { a: of('member'), c: of('lost'), d: of('lost'), e: of('lost') })
     expect(text).toContain('b cannot be reached and may have pins that the others lack: start them first')
-    expect(text).toContain('on a `ipfs-cluster-service state recover --readmit c,d,e`')
+    // b may see the same with the roles reversed, and the two commands would make two clusters.
+    expect(text).not.toContain('state recover')
   })
 
   test('advises recovering from a non-voter that has the only log', () => {
@@ -61,6 +62,7 @@ describe('without a leader', () => {
     const text = advice('a', { a: status('member'), b: status('member', 'two'), c: status('lost') })
     expect(text).toContain('b now belongs to cluster two, but the local log belongs to cluster one')
     expect(text).toContain('start it with --bootstrap')
+    expect(text).not.toContain('state recover')
   })
 })
 

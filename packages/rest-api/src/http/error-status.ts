@@ -88,6 +88,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   DISK_FAILED: 500,
   WRONG_CLUSTER: 500,
   TWO_HISTORIES: 500,
+  RECOVERY_REFUSED: 500,
   NEWER_DATA: 500,
   GO_DATA: 500,
   FORMER_DATA: 500,
