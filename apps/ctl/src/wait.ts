@@ -7,7 +7,7 @@ import {
   type PinRequest,
   TrackerStatus,
 } from '@cluster/interface'
-import type { RestClient } from '@cluster/rest-api/client'
+import type { FullRestClient } from '@cluster/rest-api/client'
 import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
@@ -45,7 +45,7 @@ export interface WaitOptions {
   onProgress?: (reached: number, wanted: number) => void
 }
 
-type Status = Pick<RestClient, 'status'>
+type Status = Pick<FullRestClient, 'status'>
 
 const FAILED: ReadonlySet<TrackerStatus> = new Set([
   TrackerStatus.undefined,
@@ -69,7 +69,7 @@ export const waitForStatus = (client: Status, options: WaitOptions, watch = real
 
 /** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
 export const waitForRequest = (
-  client: Pick<RestClient, 'request'>,
+  client: Pick<FullRestClient, 'request'>,
   { id }: PinRequest,
   timeoutMs: number,
 ): Promise<PinRequest> =>

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { type FullRestClient, RestError } from '@cluster/rest-api/client'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
@@ -86,7 +86,7 @@ function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
 }
 
-async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {
+async function warnIfOtherCluster(client: FullRestClient, trailer: BackupTrailer): Promise<void> {
   const status = await client.ready().catch((err: unknown) => {
     if (isUnknownRoute(err)) return undefined
     throw err
@@ -102,7 +102,7 @@ async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): P
   )
 }
 
-async function keepsHistory(client: RestClient): Promise<boolean> {
+async function keepsHistory(client: FullRestClient): Promise<boolean> {
   try {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
@@ -115,7 +115,7 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
 }
 
 interface Request {
-  readonly client: RestClient
+  readonly client: FullRestClient
   readonly input: Rereadable
   readonly trailer: BackupTrailer
   readonly options: RestoreOptions

@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { createClient, type RestClient } from '@cluster/rest-api/client'
+import { createClient, type FullRestClient } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
 
 const TIMEOUT_MS = 5_000
@@ -12,7 +12,10 @@ export const ownHostOf = ({ api: { restapi } }: ServiceConfig): string | undefin
     .replace(/^\/ip6\/::\//, '/ip6/::1/')
 
 /** Creates a client for the REST API of the peer with this configuration. Throws BAD_REQUEST if the API is disabled. */
-export function clientOf(config: ServiceConfig, { timeoutMs = TIMEOUT_MS } = {}): { client: RestClient; host: string } {
+export function clientOf(
+  config: ServiceConfig,
+  { timeoutMs = TIMEOUT_MS } = {},
+): { client: FullRestClient; host: string } {
   const { restapi } = config.api
   const host = ownHostOf(config)
   if (restapi === undefined || host === undefined) {

@@ -7,13 +7,14 @@ export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'
 export { type Endpoint, parseHost } from './host.ts'
+export type { RestClient } from './mockable.ts'
 export {
   type Credentials,
   createRestClient,
   DEFAULT_HOST,
+  type FullRestClient,
   type LocalOptions,
   type PinSelection,
-  type RestClient,
   type SelectionOptions,
   type StatusOptions,
   type StatusSelection,

@@ -1,6 +1,6 @@
 import { rejectUnknown } from './known-options.ts'
 import { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
-import { CLIENT_OPTIONS, type ClientOptions, createRestClient, type RestClient } from './rest-client.ts'
+import { CLIENT_OPTIONS, type ClientOptions, createRestClient, type FullRestClient } from './rest-client.ts'
 
 export * from './common.ts'
 export { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
@@ -16,7 +16,7 @@ const OPTIONS = {
 } as const satisfies Record<keyof NodeClientOptions, true>
 
 /** Creates a REST API client for Node. Throws TypeError for an invalid host or an unknown option. */
-export const createClient = (options: NodeClientOptions = {}): RestClient => {
+export const createClient = (options: NodeClientOptions = {}): FullRestClient => {
   rejectUnknown(options, OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createNodeTransport(options) })
 }

@@ -136,7 +136,7 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
  * iterable sends its request when the iteration starts.
  */
-export interface RestClient
+export interface FullRestClient
   extends OperatorCalls,
     AdminCalls,
     BulkCalls,
@@ -282,7 +282,7 @@ const multipart = (sources: AsyncIterable<AddSource> | Iterable<AddSource>) => {
 
 /** Creates a client with the given transport. Throws TypeError for an invalid host. */
 // biome-ignore lint/complexity/noExcessiveLinesPerFunction: a table with one short entry per route
-export const createRestClient = (options: ClientOptions): RestClient => {
+export const createRestClient = (options: ClientOptions): FullRestClient => {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),
     transport: options.transport,
@@ -300,7 +300,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const { codec: pinsetCheck } = ROUTES.verify.answer
   const { codec: globalPinInfo } = ROUTES.statusAll.answer
   const names = (call: CallOptions | undefined) => new AllocationNames(exchange, call)
-  return withDryRunCheck<RestClient>({
+  return withDryRunCheck<FullRestClient>({
     ...operatorCalls(exchange),
     ...adminCalls(exchange),
     ...bulkCalls(exchange),
