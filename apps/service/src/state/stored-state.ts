@@ -1,3 +1,4 @@
+import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
 import type { Logger, PeerId, StateReader } from '@cluster/interface'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
@@ -13,8 +14,11 @@ type Records = AsyncIterable<readonly Uint8Array[]>
 
 /** The data of a stopped peer, in either consensus mode. Whatever is replaced or removed is kept as a backup. */
 export interface StoredState {
-  /** Yields the pinset as JSON lines. With `withoutLog`, a corrupt log, snapshot or DAG is skipped. */
-  lines(options?: { withoutLog?: boolean }): AsyncGenerator<string>
+  /**
+   * Yields the pinset as JSON lines. With `withoutLog`, a corrupt log, snapshot or DAG is skipped. With `old`, it is that of
+   * the backup with this number.
+   */
+  lines(options?: { withoutLog?: boolean; old?: number | undefined }): AsyncGenerator<string>
   /** Replaces the pinset. With raft, all peers in `init_peerset` must import the same pins before they start. */
   import(pins: Records): Promise<void>
   /** Replaces the pinset, regardless of `init_peerset`. Returns what the operator must do next. */
@@ -29,8 +33,17 @@ export function storedStateOf({ config, identity }: LoadedPeer, logger: Logger):
   return mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
 }
 
+function sourceOf<Folder extends { path: string; backups(): readonly Folder[] }>(folder: Folder, old?: number): Folder {
+  if (old === undefined) return folder
+  const backups = folder.backups()
+  const backup = backups.find(({ path }) => path.endsWith(`.old.${old}`))
+  if (backup !== undefined) return backup
+  const fix = backups.length === 0 ? 'omit --old' : `use the number of ${backups.map(({ path }) => path).join(' or ')}`
+  throw new UsageError(`--old ${old}: ${folder.path} has no such backup. Fix: ${fix}`)
+}
+
 const raftState = (mode: RaftMode, self: PeerId, logger: Logger): StoredState => ({
-  lines: (options) => raftLines(mode.folder, self, logger, options),
+  lines: (options) => raftLines(sourceOf(mode.folder, options?.old), self, logger, options),
   async import(pins) {
     const voters = initialVoters(mode.section.init_peerset, self)
     await replaceRaftState(mode, { self, voters }, pins, logger)
@@ -52,7 +65,7 @@ const MERGES =
   'Peers that keep their data merge it with these pins, so removed pins can return. To prevent that, stop all other peers and run `state cleanup` on them before you start this one'
 
 const crdtState = ({ folder }: CrdtMode, logger: Logger): StoredState => ({
-  lines: (options) => crdtLines(folder, logger, options?.withoutLog),
+  lines: (options) => crdtLines(sourceOf(folder, options?.old), logger, options?.withoutLog),
   async import(pins) {
     await replaceCrdtState(folder, pins, logger)
     logger.info(MERGES)

@@ -5,7 +5,8 @@ export class StateCleanup extends BaseCommand {
   static override summary = 'remove persistent data'
   static override description = `
 Removes the consensus data of this peer, including the pinset. The next start
-behaves like a first start. The old data is kept as raft.old.N or crdt.old.N.`
+behaves like a first start. The old data is kept as raft.old.N or crdt.old.N,
+from which "state export --old N" reads the pinset.`
 
   static override flags = { force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }) }
   static override strict = true

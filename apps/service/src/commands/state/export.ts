@@ -10,10 +10,14 @@ JSON object per line.
 If the peer cannot start because its log, snapshot or DAG is corrupt, and no other
 peer has the pins, --damaged exports the pins that are still in its pinset.
 Then run "state cleanup" and "state import" to create a new cluster from them.
-A crdt peer that has never been synced also needs --damaged.`
+A crdt peer that has never been synced also needs --damaged.
+
+A join, a removal, "state cleanup" and "state import" keep the former data as
+raft.old.N or crdt.old.N, where 0 is the newest. --old N exports its pinset.`
 
   static override flags = {
     file: Flags.string({ char: 'f', default: '', description: 'writes to an output file' }),
+    old: Flags.integer({ min: 0, helpValue: 'N', description: 'export the former data in raft.old.N or crdt.old.N' }),
     damaged: Flags.boolean({ description: 'skip a corrupt log, snapshot or DAG' }),
   }
 
@@ -32,7 +36,7 @@ A crdt peer that has never been synced also needs --damaged.`
     const { storedStateOf } = await import('../../state/stored-state.ts')
     const { withStoredPinset } = await import('../../state/with-peer.ts')
     await withStoredPinset(session, this.say, async (peer) => {
-      const lines = storedStateOf(peer, session.logger).lines({ withoutLog: flags.damaged })
+      const lines = storedStateOf(peer, session.logger).lines({ withoutLog: flags.damaged, old: flags.old })
       await during('exporting state', () => writeOutput(lines, flags.file))
     })
     session.logger.info('state successfully exported')
