@@ -14,8 +14,8 @@ export interface PeerNetwork {
     /** Sets the peers to stay connected to. */
     keep(peers: readonly PeerId[]): void
     isConnected(peer: PeerId): boolean
-    /** Calls `listener` for each new connection. Returns a function that removes the listener. */
-    onConnect(listener: () => void): () => void
+    /** Calls `listener` for each new connection, with the peer if known. Returns a function that removes it. */
+    onConnect(listener: (peer?: PeerId) => void): () => void
     /** The error for each address in the last failed dial, or undefined if no dial has failed. */
     lastFailure(peer: PeerId): readonly { readonly address: MultiaddrText; readonly error: string }[] | undefined
     /** Checks that a peer supports `protocol`, and returns its remote address. Throws PEER_UNREACHABLE. */

@@ -152,10 +152,11 @@ export class PeerConnections implements Startable {
   }
 
   /** Calls `listener` for each new connection. Returns a function that removes the listener. */
-  onConnect(listener: () => void): () => void {
+  onConnect(listener: (peer: PeerId) => void): () => void {
     const { libp2p } = this.#deps
-    libp2p.addEventListener('peer:connect', listener)
-    return () => libp2p.removeEventListener('peer:connect', listener)
+    const notify = ({ detail }: CustomEvent<Libp2pPeerId>) => listener(detail.toString())
+    libp2p.addEventListener('peer:connect', notify)
+    return () => libp2p.removeEventListener('peer:connect', notify)
   }
 
   /** The error for each address in the last failed dial. Empty if no address is known, undefined if no dial failed. */
