@@ -1,3 +1,5 @@
+import { join } from 'node:path'
+import { RaftFolder } from '@cluster/core'
 import { RAFT_PROTOCOL } from '@cluster/raft'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
@@ -41,6 +43,7 @@ it('a peer that moves to another cluster is not captured by its old leader, whic
   for (const initialPeer of [a, d]) await (await initialPeer.start()).ready
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
   await Promise.all([c.stop(), d.stop()])
+  await new RaftFolder(join(c.folder, 'raft')).replace(1)
   const before = c.logged.length
   const moving = c.start([d.address])
   // Wait until the old leader `a` has connected to `c`, and only then start `d`, the peer that `c` wants to join.

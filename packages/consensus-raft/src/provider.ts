@@ -19,11 +19,13 @@ import { decodeLogStatus, encodeLogStatus } from './start/log-status.ts'
 import { LogStatuses, logStatusOf } from './start/log-statuses.ts'
 import { LostQuorumWatch } from './start/lost-quorum.ts'
 import { type Entry, prepareEntry } from './start/prepare.ts'
+import { originOf, SecondClusterWatch } from './start/second-cluster.ts'
 import { unnotifiedRemoval } from './start/unnotified-removal.ts'
 import type { MemoryFolder } from './storage/memory-folder.ts'
+import type { Origin } from './storage/origin.ts'
 import { OwnLog } from './storage/own-log.ts'
 import { quarantineFiles } from './storage/quarantine-files.ts'
-import { RaftFolder } from './storage/raft-folder.ts'
+import { EXPORT_HINT, RaftFolder } from './storage/raft-folder.ts'
 
 /** Session dependencies that the provider derives from its folder and network, unless they are given. */
 type Derived = 'raftStorage' | 'stateStores' | 'isConnected' | 'clusterId'
@@ -132,12 +134,13 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       // The members' profiles travel by RPC, like the log check.
       voterPorts: options.skipsLogCheck ? undefined : await this.#voterPorts(entry),
     }
+    const origin = await originOf(this.#deps)
     const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
     const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
     this.#policy = session.policy
     entry.announce?.()
     this.#follow(session, entry)
-    return this.#supervised(session, entry)
+    return this.#supervised(session, entry, origin)
   }
 
   async stop(): Promise<void> {
@@ -154,7 +157,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     await folder.rememberRemoval()
     const kept = await folder.replace(backupsRotate)
     logger.info(
-      `this peer is no longer part of the cluster${kept === undefined ? '' : `; its old state is kept in ${kept}`}`,
+      `this peer is no longer part of the cluster${kept === undefined ? '' : `; its old state is kept in ${kept}. ${EXPORT_HINT}`}`,
     )
   }
 
@@ -206,13 +209,19 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       .catch((err: unknown) => logger.error(errorText(err)))
   }
 
-  /** Adds the steps that involve other peers: joining, and noticing a removal or a lost quorum. */
-  #supervised(session: RaftSession, entry: Entry): RaftSession {
+  /** Adds the steps that involve other peers: joining, and noticing a removal, a lost quorum or a second cluster. */
+  #supervised(session: RaftSession, entry: Entry, origin: Origin | undefined): RaftSession {
     const { raft, membership } = session
     const { folder, network, logStatuses } = this.#deps
-    const { admission, bootstrap } = entry
-    const own = () => logStatusOf(raft.status(), { isNew: bootstrap !== undefined, listedIn: admission?.lists })
+    const { admission, bootstrap, wasAlwaysAlone = false } = entry
+    const own = () => ({
+      ...logStatusOf(raft.status(), { isNew: bootstrap !== undefined, listedIn: admission?.lists }),
+      hasLeader: membership.leader() !== undefined,
+      startedEmpty: origin?.by === 'start',
+    })
     logStatuses.setOwn(own)
+    const second = new SecondClusterWatch(this.#deps, own, { origin, wasAlwaysAlone })
+    raft.onChange(({ configuration }) => configuration.servers.length > 1 && second.notAlone())
     logStatuses.decided()
     const isConnected = (peer: PeerId) => network.connections.isConnected(peer)
     const watch = new LostQuorumWatch({ ...this.#deps, own, leader: () => membership.leader(), isConnected })
@@ -220,9 +229,15 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const unnotified = Promise.withResolvers<void>()
     return {
       ...session,
+      status: () => ({ ...session.status(), ...(second.isFound && { ready: false }) }),
+      onFatal(listener) {
+        session.onFatal(listener)
+        void second.found.then(listener)
+      },
       whenReady: async (options = {}) => {
         const signal = AbortSignal.any([stopping.signal, ...(options.signal ? [options.signal] : [])])
         await becomeReady({ ...this.#deps, signal }, session, entry)
+        if (second.isFound) throw await second.found
         // Until the peerstore file is written, only the join record has the addresses of the cluster.
         await this.#savingMembers
         await folder.forgetJoin()
@@ -241,7 +256,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       async stop() {
         stopping.abort(new ClusterError('STOPPED', {}))
         watch.end()
-        await session.stop()
+        await Promise.all([second.end(), session.stop()])
       },
     }
   }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { expect } from 'vitest'
 import { join, joinedCluster } from './joined-cluster.ts'
 import type { Scenario } from './scenario.ts'
 import type { WatchedCluster } from './watched-cluster.ts'
@@ -25,6 +26,7 @@ export const twoClusters: Scenario = async (stage) => {
     ;[current, other] = [other, current]
     await moving.stop()
     other.leave(moving)
+    expect((await moving.service(['state', 'cleanup', '--force'])).code).toBe(0)
     const through = random.pick(current.members)
     current.enter(moving)
     await join(current, moving, through)

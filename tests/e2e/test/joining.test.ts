@@ -148,7 +148,7 @@ describe('the cluster id', () => {
     }
   })
 
-  it('identifies a cluster that the same peers bootstrapped again, so the old log is backed up', async () => {
+  it('identifies a cluster that the same peers bootstrapped again, which a former member joins only after `state cleanup`', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -165,6 +165,11 @@ describe('the cluster id', () => {
     await a.ready()
     const kept = cidOf('of the new cluster')
     await pin(a, kept)
+    b.start({ args: ['--bootstrap', a.address] })
+    await untilLogged(b, 'is no longer in the cluster of this peer')
+    await b.kill()
+    expect(await backupsOf(b)).toEqual([])
+    expect((await b.service(['state', 'cleanup', '--force'])).code).toBe(0)
     b.start({ args: ['--bootstrap', a.address] })
     await b.ready()
     expect(await backupsOf(b)).toEqual(['raft.old.0'])

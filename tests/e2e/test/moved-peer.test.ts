@@ -44,6 +44,7 @@ describe('a peer that moved to another cluster with the same secret, without the
     await found(old1, old2, moving)
     await pinAll(old1, ofOld)
     await moving.stop()
+    expect((await moving.service(['state', 'cleanup', '--force'])).code).toBe(0)
     await found(new1, new2, moving)
     await pinAll(new1, ofNew)
     // Give the old cluster a leader with a higher term and a longer log.

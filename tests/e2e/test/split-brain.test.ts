@@ -49,6 +49,9 @@ async function followRunbook(abandoned: readonly Peer[], kept: Peer): Promise<vo
   for (const lines of blocks) for (const peer of abandoned) for (const line of lines) await runLine(line, peer, kept)
 }
 
+/** The step of split-brain.md for a peer that has stopped as a second cluster. */
+const keepSideOf = ({ setup }: Peer) => rm(`${setup.folder}/raft/origin.json`)
+
 async function runLine(line: string, peer: Peer, kept: Peer): Promise<void> {
   const [program, ...words] = line.replace('pins.json', `${peer.setup.folder}/pins.json`).split(' ')
   if (program === 'ipfs-cluster-ctl') {
@@ -103,7 +106,7 @@ async function restoreOldCopy(cluster: TestCluster, logSettings: Record<string, 
   b.start()
   c.start()
   expect(await initial.exited()).toBe(7)
-  expect(initial.log).toMatch(/split brain: the logs of .* diverged at entry \d+.* Fix: .*split-brain\.md/)
+  expect(initial.log).toMatch(/split brain: .* Fix: .*split-brain\.md/)
   await Promise.all([b.ready(), c.ready()])
   return { initial, b, c, pins }
 }
@@ -121,6 +124,7 @@ it('it also stops when the others would send a snapshot, and their pins can be m
   // Each stop writes a snapshot, which truncates the whole log.
   const { initial, b, c, pins } = await restoreOldCopy(cluster, { 'consensus.raft.trailing_logs': 1 })
   await Promise.all([b.stop(), c.stop()])
+  await keepSideOf(initial)
   initial.start()
   await initial.ready()
   await followRunbook([b, c], initial)
@@ -184,9 +188,13 @@ it('a member started with --bootstrap keeps its pins when the initial peer was r
   // Write more entries than were lost, so that the restored peer has the longer log.
   pins.push(...(await pinSome(initial, 'alone')), ...(await pinSome(initial, 'still alone')))
   b.start({ args })
-  await b.exited()
-  expect(b.log).toMatch(/split brain: the logs of .* diverged at entry \d+.* Fix: .*split-brain\.md/)
+  expect(await initial.exited()).toBe(7)
+  expect(initial.log).toMatch(/split brain: .* Fix: .*split-brain\.md/)
 
+  await b.stop()
+  await keepSideOf(initial)
+  initial.start()
+  await initial.ready()
   await followRunbook([b], initial)
   await expectGoodStart([initial, b])
   for (const peer of [initial, b]) await expectNamed(peer, pins)

@@ -48,6 +48,8 @@ export interface Target {
   readonly clusterId: string | undefined
   /** All peers that `peer` has so far reported as members of its cluster. */
   readonly cluster: Set<PeerId>
+  /** The status of the log of `peer`, if it has reported one. */
+  readonly status?: LogStatus | undefined
 }
 
 /** Removes this peer's own address from a `--bootstrap` list. Operators often give all peers the same list. */

@@ -25,6 +25,8 @@ const logStatus = z.object({
     .transform((group) => group ?? undefined),
   members: z.array(z.object({ id: z.string().max(PEER_ID_MAX), suffrage: z.enum(['voter', 'non-voter']) })),
   isNew: z.boolean(),
+  hasLeader: z.boolean().optional(),
+  startedEmpty: z.boolean().optional(),
 })
 
 /** Encodes the status of a raft log as a JSON string, the format of the RPC methods that Go peers do not have. */

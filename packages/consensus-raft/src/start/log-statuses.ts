@@ -29,6 +29,8 @@ export interface LogStatusReply {
   readonly supportsLogStatus: boolean
 }
 
+type StatusListener = (from: PeerId, status: LogStatus) => void
+
 /**
  * Finds out which peers have a raft log. In each log status RPC, the caller and the callee both report the state of
  * their own log.
@@ -37,7 +39,7 @@ export class LogStatuses {
   /** The statuses received from other peers, used to decide how this peer starts. */
   readonly received = new Map<PeerId, LogStatus>()
   readonly #deps: LogStatusesDeps
-  readonly #listeners = new Set<() => void>()
+  readonly #listeners = new Set<StatusListener>()
   #isDecided = false
   #own: () => LogStatus = () => {
     throw new ClusterError('STARTING', {})
@@ -62,7 +64,7 @@ export class LogStatuses {
   }
 
   /** Calls the listener whenever another peer's status arrives. Returns a function that removes the listener. */
-  onStatus(listener: () => void): () => void {
+  onStatus(listener: StatusListener): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
@@ -89,6 +91,14 @@ export class LogStatuses {
     return reply
   }
 
+  /** Like `ask`, but infers nothing: resolves to undefined if the peer does not support the call. */
+  async exchange(peer: PeerId, signal: AbortSignal): Promise<LogStatus | undefined> {
+    const { clock } = this.#deps
+    const reply = await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => this.#requestStatus(peer, call.signal))
+    if (reply !== undefined) this.#record(peer, reply.status)
+    return reply?.status
+  }
+
   async #requestStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply | undefined> {
     try {
       return { status: await this.#deps.requestLogStatus(peer, this.#own(), { signal }), supportsLogStatus: true }
@@ -108,9 +118,9 @@ export class LogStatuses {
   }
 
   #record(from: PeerId, status: LogStatus): void {
-    if (this.#isDecided || (!this.received.has(from) && this.received.size >= STATUSES_MAX)) return
-    this.received.set(from, newerLogStatus(this.received.get(from), status))
-    for (const listener of this.#listeners) listener()
+    if (!this.#isDecided && (this.received.has(from) || this.received.size < STATUSES_MAX))
+      this.received.set(from, newerLogStatus(this.received.get(from), status))
+    for (const listener of this.#listeners) listener(from, status)
   }
 }
 

@@ -25,11 +25,6 @@ export interface StartInput {
   readonly reply?: Reply
   /** Whether a majority of the cluster at the `--bootstrap` addresses confirms that this peer was removed. */
   readonly wasRemoved?: boolean
-  /**
-   * The log index at which this peer's pinset differs from the pinset of the cluster that it was told to join. The
-   * pinsets can differ if a member was rolled back to an old copy of its data and then kept running without this peer.
-   */
-  readonly differsSince?: number | undefined
   /** For a peer without a log: the outcome of polling other peers for their log status. */
   readonly withoutLog?: WithoutLog
 }
@@ -40,6 +35,8 @@ export interface DiskFacts extends LogContent {
   readonly isGo: boolean
   /** The id of the cluster, as stored on disk. It is loaded only if this peer was told to join a cluster. */
   readonly group: string | undefined
+  /** Whether an operator has imported, restored or recovered the log. */
+  readonly isRestored?: boolean
 }
 
 export interface JoinOrder {
@@ -85,9 +82,9 @@ export type Decision =
   | { readonly type: 'wait' }
   /**
    * The peer was told to join a cluster, but resumes with its existing log instead. Either it is already a member, or
-   * no peer responded at the addresses in `unreachable`.
+   * no peer responded at the addresses in `unreachable`, or the peer `elsewhere` is no longer in its cluster.
    */
-  | { readonly type: 'stay'; readonly unreachable: readonly MultiaddrText[] }
+  | { readonly type: 'stay'; readonly unreachable: readonly MultiaddrText[]; readonly elsewhere?: Target }
   /** Retries a bootstrap that never elected a leader, with the same peers. */
   | { readonly type: 'bootstrap-again' }
   | WithoutLog
@@ -133,40 +130,65 @@ function matchesInitPeerset(members: readonly PeerId[], initPeerset: readonly st
   return members.length === listed.length && listed.every((id) => members.includes(id))
 }
 
-function withJoin(
-  facts: StartInput,
-  { addresses, isResumed, isRepeated, joinedThrough }: JoinOrder,
-): StartQuery | Decision {
-  const { self, disk, briefReply, reply, wasRemoved, differsSince } = facts
-  const { members, group } = disk
+/**
+ * Whether a log may be the only good one of its cluster. A start sets such a log aside only for a cluster that provably
+ * continues it. The log of a peer that was always alone is exempt, so that such a peer can be bootstrapped, as with Go.
+ */
+export const mustKeep = ({ log, wasAlwaysAlone, isRestored }: DiskFacts): boolean =>
+  log === 'member' && (!wasAlwaysAlone || isRestored === true)
+
+function withJoin(facts: StartInput, order: JoinOrder): StartQuery | Decision {
+  const { self, disk, briefReply } = facts
+  const { addresses, isResumed } = order
+  const { members } = disk
   if (addresses.length === 0) return refuse(new ClusterError('REMOVED', {}))
 
   // `--bootstrap` may stay in a systemd unit forever, so it must have no effect once the peer is a member.
   const isListedHere = members.includes(self)
-  const known = new Set([...members, ...joinedThrough.map(peerOf)])
-  if (isListedHere && addresses.some((address) => known.has(peerOf(address)))) {
+  let { reply } = facts
+  if (namesOwnCluster(facts, order)) {
     if (briefReply === undefined) return { type: 'ask-target-briefly', addresses }
     if (isSameCluster(briefReply, disk, self)) return STAY
+    if (mustKeep(disk)) reply ??= briefReply
+  } else if (mustKeep(disk) && isListedHere && members.length === 1) {
+    // Nobody can have removed the only member, so no reply would change this.
+    return isResumed ? STAY : otherCluster(addresses.join(', '))
   }
 
   if (reply === undefined) return { type: 'ask-target', addresses }
-  if (isClusterError(reply)) {
-    if (!isResumed) return refuse(reply)
-    // No peer responded at the saved join addresses. If the local log shows that this peer belongs to a cluster with
-    // other members, resume as a member of that cluster. This is safe, because `--bootstrap` was not given this time,
-    // and resuming creates no new cluster.
-    if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
-    return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
-  }
+  if (!isClusterError(reply)) return withReply(facts, order, reply)
+  if (!isResumed) return refuse(reply)
+  // No peer responded at the saved join addresses. If the local log shows that this peer belongs to a cluster with
+  // other members, resume as a member of that cluster. This is safe, because `--bootstrap` was not given this time,
+  // and resuming creates no new cluster.
+  if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
+  return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
+}
 
+function withReply(facts: StartInput, order: JoinOrder, reply: Target): StartQuery | Decision {
+  const { self, disk, wasRemoved } = facts
+  const { members, group } = disk
+  const isListedHere = members.includes(self)
   const hasSameId = isSameClusterId(group, reply.clusterId)
-  if (listEachOther(members, reply, self))
-    return hasSameId ? STAY : refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }))
-  if (hasSameId && isListedHere && members.some((id) => id !== self && reply.cluster.has(id))) {
+  const elsewhere: Decision = { type: 'stay', unreachable: [], elsewhere: reply }
+  if (listEachOther(members, reply, self)) {
+    if (hasSameId) return STAY
+    return awaitsEmpty(reply, self)
+      ? refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }))
+      : elsewhere
+  }
+  // Go peers report no ID, so a common member has to do.
+  const isRelated =
+    hasSameId &&
+    (members.some((id) => id !== self && reply.cluster.has(id)) ||
+      (mustKeep(disk) && group !== undefined && group === reply.clusterId))
+  if (isRelated && isListedHere) {
     if (wasRemoved === undefined) return { type: 'ask-whether-removed', target: reply }
     if (!wasRemoved) return STAY
-    if (differsSince !== undefined)
-      return refuse(new ClusterError('TWO_HISTORIES', { index: differsSince, leader: reply.peer }))
+  }
+  if (!isRelated && mustKeep(disk)) {
+    if (isListedHere && reply.info.clusterPeers.length === 0) return STAY
+    return namesOwnCluster(facts, order) || (isListedHere && order.isResumed) ? elsewhere : otherCluster(reply.address)
   }
   // If the local log was written by Go and the cluster still lists this peer, refuse to discard the log. The cluster
   // relies on the votes recorded in it. The error tells the operator to remove this peer from the cluster first. The
@@ -176,11 +198,25 @@ function withJoin(
   return {
     type: 'join',
     target: reply,
-    addresses,
+    addresses: order.addresses,
     keepsLog: hasSameId && isFromEarlierJoin(members, reply, self),
-    shouldReportLoss: isListedThere && members.length === 0 && !isRepeated,
+    shouldReportLoss: isListedThere && members.length === 0 && !order.isRepeated,
   }
 }
+
+/** Whether this peer is a member, and is told to join another member or the peer that it once joined through. */
+function namesOwnCluster({ self, disk: { members } }: StartInput, { addresses, joinedThrough }: JoinOrder): boolean {
+  const known = new Set([...members, ...joinedThrough.map(peerOf)])
+  return members.includes(self) && addresses.some((address) => known.has(peerOf(address)))
+}
+
+/**
+ * Whether a cluster with another ID is what `state recover --readmit` leaves: it works, and lists this peer without a
+ * vote. Otherwise it may be the responding peer that was left behind.
+ */
+const awaitsEmpty = ({ status }: Target, self: PeerId): boolean =>
+  status === undefined ||
+  (status.hasLeader !== false && status.members.some(({ id, suffrage }) => id === self && suffrage === 'non-voter'))
 
 /**
  * Whether the peer at the `--bootstrap` address, judging by its `reply`, belongs to the cluster recorded in the local
@@ -221,5 +257,6 @@ const RECOVERED =
 
 const STAY: Decision = { type: 'stay', unreachable: [] }
 const refuse = (error: ClusterError): Decision => ({ type: 'refuse', error })
+const otherCluster = (address: string): Decision => refuse(new ClusterError('OTHER_CLUSTER', { address }))
 const goData = ({ folder }: DiskFacts): Decision => refuse(new ClusterError('GO_DATA', { folder }))
 const peerOf = (address: MultiaddrText): PeerId => parsePeerAddress(address).peer

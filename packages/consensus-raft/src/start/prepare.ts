@@ -1,13 +1,16 @@
 import { isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import type { Configuration } from '@cluster/raft'
 import { initialVoters } from '../config/init-peerset.ts'
+import type { Origin } from '../storage/origin.ts'
 import { contentOf, type LogContent, type OwnLog } from '../storage/own-log.ts'
 import { Admission } from './admission.ts'
 import type { StartDeps } from './deps.ts'
 import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
-import { differenceFrom } from './missed-removal.ts'
-import { type Decision, nextStep, type Reply, type StartInput } from './next-step.ts'
+import { continuesLog } from './missed-removal.ts'
+import { type Decision, mustKeep, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
+import { leaveSecondCluster, originOf } from './second-cluster.ts'
+import { setLogAside } from './set-aside.ts'
 import { askWhoHasLog, configurationOf, REUSING_PEERSET } from './without-log.ts'
 
 /**
@@ -30,6 +33,8 @@ export interface Entry {
   readonly isFirstStart?: boolean
   /** Set if the cluster has yet to admit the peer. */
   readonly admission?: Admission
+  /** Whether this peer is, and always was, the only member of its cluster. */
+  readonly wasAlwaysAlone?: boolean
   /** Logs the decision. Call this once the log is open. */
   readonly announce?: () => void
 }
@@ -39,12 +44,16 @@ export interface Entry {
  * there is certainly no log, which reading would create.
  *
  * - Joining never deletes data: the old state is renamed, and only after a member of the cluster has responded.
+ * - A log that may be the only good one of its cluster is not even renamed: see `mustKeep`.
  * - A join request is persisted. A peer that restarts before it has joined retries instead of bootstrapping a cluster.
  * - A peer that was removed or has left does not bootstrap a cluster either. It throws REMOVED on every restart.
  */
 export async function prepareEntry(deps: StartDeps, log: OwnLog, hasLog: boolean): Promise<Entry> {
+  await leaveSecondCluster(deps, log)
   const facts = await localFacts(deps, log, hasLog)
-  return applyDecision(await decide(deps, log, facts), deps, log, facts)
+  const entry = await applyDecision(await decide(deps, log, facts), deps, log, facts)
+  const wasAlwaysAlone = entry.bootstrap ? entry.bootstrap.servers.length === 1 : facts.disk.wasAlwaysAlone
+  return { ...entry, wasAlwaysAlone: entry.admission === undefined && wasAlwaysAlone === true }
 }
 
 /** Collects the facts available locally, from disk and from the flags. */
@@ -81,7 +90,8 @@ async function localFacts(deps: StartDeps, log: OwnLog, hasLog: boolean): Promis
     clusterId: intent?.clusterId,
     joinedThrough: (content.members.includes(self) && (await folder.joinedThrough())) || [],
   }
-  return { self, disk: { ...disk, group }, order, initPeerset }
+  const isRestored = (await originOf(deps))?.by === 'operator'
+  return { self, disk: { ...disk, group, isRestored }, order, initPeerset }
 }
 
 /** Queries other peers until `nextStep` reaches a decision. */
@@ -95,20 +105,21 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
         break
       case 'ask-target': {
         // Contacting the cluster has no side effects, so it can run while the join addresses are still being saved to
-        // disk.
+        // disk. A peer that must keep its log saves them only once it may join, so that dropping the flag undoes it.
         const clusterId = facts.order?.clusterId
         const pendingReply = replyOf(deps, step.addresses, waitForLeaderMs, clusterId)
-        const [reply] = await Promise.all([pendingReply, folder.rememberJoin(step.addresses, clusterId)])
+        const saved = mustKeep(facts.disk) ? undefined : folder.rememberJoin(step.addresses, clusterId)
+        const [reply] = await Promise.all([pendingReply, saved])
         facts = { ...facts, reply }
         break
       }
       case 'ask-whether-removed': {
-        const { peer, cluster } = step.target
-        const { members, nonVoters } = facts.disk
-        const isRemoved = await wasRemoved(deps, cluster, { known: members, nonVoters, signal })
-        const pinset = isRemoved ? await pinsetOnDisk(deps) : undefined
-        const differsSince = await differenceFrom(deps, peer, { pinset, signal })
-        facts = { ...facts, wasRemoved: isRemoved, differsSince }
+        const { members, nonVoters = [], lastWrite } = facts.disk
+        const own = { members, nonVoters, lastWrite, pinset: await pinsetOnDisk(deps), signal }
+        const isRemoved =
+          (await continuesLog(deps, step.target, own)) &&
+          (await wasRemoved(deps, step.target.cluster, { known: members, nonVoters, signal }))
+        facts = { ...facts, wasRemoved: isRemoved }
         break
       }
       case 'ask-who-has-a-log':
@@ -122,8 +133,9 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
 }
 
 /** Prepares the raft directory according to the decision. */
-async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, { disk }: StartInput): Promise<Entry> {
+async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, facts: StartInput): Promise<Entry> {
   const { folder, logger } = deps
+  const { disk } = facts
   const raftLogger = logger.child('raft')
   switch (decision.type) {
     case 'refuse':
@@ -144,6 +156,7 @@ async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, {
     case 'stay':
       if (decision.unreachable.length > 0)
         logger.warn(`no response from ${decision.unreachable.join(', ')}: this peer stays in its current cluster`)
+      if (decision.elsewhere !== undefined) logger.warn(elsewhereText(decision.elsewhere))
       logger.info('this peer is already a member: keeping its state, --bootstrap is not needed')
       await folder.forgetJoin()
       return {}
@@ -160,12 +173,14 @@ async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, {
     case 'bootstrap': {
       const { voters } = decision
       await folder.disown()
+      await folder.keepOrigin(await firstOrigin(deps, voters))
       const announce = () => raftLogger.info(bootstrapText(voters))
       return { bootstrap: configurationOf(voters), isFirstStart: voters.length > 1, announce }
     }
 
     case 'rejoin': {
       await folder.disown()
+      await folder.keepOrigin(undefined)
       const admission = new Admission(deps, decision.target, { isToldToJoin: false })
       return { admission }
     }
@@ -174,32 +189,45 @@ async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, {
       const { target, addresses, keepsLog, shouldReportLoss } = decision
       const isEmpty = disk.members.length === 0
       if (shouldReportLoss) logger.warn(lossText(target))
+      if (mustKeep(disk)) await folder.rememberJoin(addresses, facts.order?.clusterId)
       // Do not back up an empty log. Such a backup is useless, and backup rotation could delete an older, useful backup
       // to make room for it.
-      if (!keepsLog && (!isEmpty || disk.isGo)) {
-        const replaced = await log.release(() => folder.replace(deps.backupsRotate))
-        if (replaced !== undefined)
-          logger.info(`cleaning and backing up Raft data folder (${folder.path}): the old state is in ${replaced}`)
-      }
+      if (!keepsLog && (!isEmpty || disk.isGo)) await setLogAside(deps, log)
       if (isEmpty) await folder.disown()
       await folder.markJoined(addresses)
+      await folder.keepOrigin(target.status?.startedEmpty ? { by: 'start' } : undefined)
       const admission = new Admission(deps, target, { isToldToJoin: true })
       return { admission, announce: () => logger.info('peer is ready to join a cluster') }
     }
   }
 }
 
+/** After `state cleanup`, a new cluster is what the operator wants, so it never yields to an older one. */
+async function firstOrigin(
+  { self, folder, logStatuses }: StartDeps,
+  voters: readonly PeerId[],
+): Promise<Origin | undefined> {
+  if ((await folder.startNote())?.isAnew) return undefined
+  return { by: 'start', unheard: voters.filter((id) => id !== self && !logStatuses.received.has(id)) }
+}
+
 /** Contacts the peers at these addresses until one responds. Returns the error if none does. */
-const replyOf = (
+async function replyOf(
   deps: StartDeps,
   addresses: readonly MultiaddrText[],
   timeoutMs: number,
   expected?: string,
-): Promise<Reply> =>
-  contactTarget(deps, addresses, { timeoutMs, expected, signal: deps.signal }).catch((err: unknown) => {
+): Promise<Reply> {
+  const { logStatuses, signal } = deps
+  try {
+    const target = await contactTarget(deps, addresses, { timeoutMs, expected, signal })
+    // A peer that does not answer is treated like one that lacks the call.
+    return { ...target, status: await logStatuses.exchange(target.peer, signal).catch(() => undefined) }
+  } catch (err) {
     if (isClusterError(err, 'PEER_UNREACHABLE')) return err
     throw err
-  })
+  }
+}
 
 /**
  * Moves a raft log that never held any data to a backup directory. This is needed because raft only bootstraps a
@@ -219,6 +247,11 @@ async function discardEmptyLog(
 
 const bootstrapText = (voters: readonly PeerId[]): string =>
   `initializing raft cluster with the following voters: ${voters.join(' ')}`
+
+const elsewhereText = ({ address }: Target): string =>
+  `${address} is no longer in the cluster of this peer, which keeps its own log. If that peer has lost its data, nothing needs to be done ` +
+  'here. If it was restored or recovered, and this peer is to follow it: stop this peer, save its pins with `state export`, run ' +
+  '`state cleanup`, and start it with --bootstrap again'
 
 const lossText = ({ address }: Target): string =>
   `${address} lists this peer as a member, but its log is missing. This peer will rejoin once enough peers that still have the raft log ` +

@@ -1,5 +1,6 @@
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
 import { type Configuration, decideStart, type LogStatus, type StartStep } from '@cluster/raft'
+import { Deadline } from '@cluster/runtime'
 import { initialVoters } from '../config/init-peerset.ts'
 import type { StartRecord } from '../storage/raft-folder.ts'
 import type { StartDeps } from './deps.ts'
@@ -17,6 +18,9 @@ const WAIT_FOR_ALL_FRACTION = 1 / 3
 /** Waits shorter than this are not logged. */
 const LOG_DELAY_MS = 1_000
 
+/** Running members dial a missing member at least every 5 seconds. */
+const LISTEN_MS = 6_000
+
 const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
 
 /**
@@ -25,7 +29,7 @@ const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
  * cluster. `former` holds the members of an earlier failed bootstrap. Throws PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
  */
 export async function askWhoHasLog(deps: StartDeps, former: readonly PeerId[]): Promise<WithoutLog> {
-  const plan = await planOf(deps, former)
+  const plan = await withCallers(deps, await planOf(deps, former))
   const isAlone = plan.list.length + plan.known.length === 1
   if (isAlone && plan.record.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
   const decided =
@@ -67,6 +71,32 @@ async function planOf(deps: StartDeps, former: readonly PeerId[]): Promise<Plan>
   const known = new Set([...(record.isAnew ? [] : network.knownPeers), ...record.members, ...former])
   for (const peer of list) known.delete(peer)
   return { startedMs: clock.monotonic(), record, list, known: [...known] }
+}
+
+/**
+ * A peer that knows no other peer, but has its own address in `--bootstrap`, shares its unit file with others. They may
+ * be running and have the log, so it gives them time to connect. Returns the plan with the first that lists this peer.
+ */
+async function withCallers(deps: StartDeps, plan: Plan): Promise<Plan> {
+  const { self, bootstrap, logStatuses, clock, logger, signal, waitForLeaderMs } = deps
+  if (bootstrap.length === 0 || plan.record.isAnew || plan.list.length + plan.known.length > 1) return plan
+  logger.info('this peer has no raft log: waiting briefly for members of an existing cluster to connect')
+  // New peers that wait to join this one give up after `waitForLeaderMs`.
+  using deadline = new Deadline(clock, Math.min(LISTEN_MS, waitForLeaderMs / 2 || LISTEN_MS), { signal })
+  const caller = Promise.withResolvers<readonly PeerId[]>()
+  deadline.signal.addEventListener('abort', () => caller.resolve([]))
+  const unsubscribe = logStatuses.onStatus((from, { log, members }) => {
+    if (log === 'member' && members.some(({ id }) => id === self)) caller.resolve([from])
+  })
+  logStatuses.setOwn(() => ({ log: 'none', group: undefined, members: [], isNew: false }))
+  try {
+    signal.throwIfAborted()
+    const known = await caller.promise
+    signal.throwIfAborted()
+    return { ...plan, known }
+  } finally {
+    unsubscribe()
+  }
 }
 
 /**

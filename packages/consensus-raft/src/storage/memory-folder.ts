@@ -1,6 +1,7 @@
 import type { MultiaddrText } from '@cluster/interface'
 import { memoryStores, type StateStores } from '@cluster/pinset'
 import { MemoryDisk } from '@cluster/raft'
+import type { Origin } from './origin.ts'
 import type { JoinIntent, StartRecord } from './raft-folder.ts'
 import type { VoterRecord } from './voter-record.ts'
 
@@ -17,6 +18,7 @@ export class MemoryFolder {
   #intent: JoinIntent | undefined
   #record: StartRecord | undefined
   #voters: VoterRecord | undefined
+  #origin: Origin | undefined
 
   readonly hasGoData = (): boolean => false
   readonly clusterId = async (): Promise<string | undefined> => this.#clusterId
@@ -24,6 +26,11 @@ export class MemoryFolder {
   readonly joinedThrough = async (): Promise<readonly MultiaddrText[] | undefined> => this.#joinedThrough
   readonly startNote = async (): Promise<StartRecord | undefined> => this.#record
   readonly voterRecord = async (): Promise<VoterRecord | undefined> => this.#voters
+  readonly origin = async (): Promise<Origin | undefined> => this.#origin
+
+  async keepOrigin(record: Origin | undefined): Promise<void> {
+    this.#origin = record
+  }
 
   async keepVoterRecord(record: VoterRecord): Promise<void> {
     this.#voters = record
@@ -67,6 +74,7 @@ export class MemoryFolder {
     this.disk = new MemoryDisk()
     this.stateStores = memoryStores()
     this.#voters = undefined
+    this.#origin = undefined
     await this.disown()
     return undefined
   }

@@ -1,5 +1,14 @@
 import type { PeerId } from '@cluster/interface'
-import type { HardState, Index, RaftInitialState, RaftStorage, SnapshotMeta, StorageWrite } from '@cluster/raft'
+import {
+  type Entry,
+  EntryType,
+  type HardState,
+  type Index,
+  type RaftInitialState,
+  type RaftStorage,
+  type SnapshotMeta,
+  type StorageWrite,
+} from '@cluster/raft'
 
 type StoredLog = Omit<RaftInitialState, 'applied'>
 
@@ -57,18 +66,28 @@ export interface LogContent {
   /** The latest peerset in the log. */
   readonly members: readonly PeerId[]
   readonly nonVoters?: readonly PeerId[]
+  readonly lastWrite?: Index
+  /** The log has one member, and its peerset has never changed. */
+  readonly wasAlwaysAlone?: boolean
   /** The log has a term but no entries. Raft refuses to bootstrap a cluster in that state. */
   readonly hasTermOnly: boolean
 }
 
+/** The index of the last entry that changes the pinset, or 0. */
+export const lastWriteIn = (entries: readonly Entry[]): Index =>
+  entries.findLast(({ type }) => type === EntryType.command)?.index ?? 0
+
 export function contentOf({ entries, snapshot, hardState }: StoredLog): LogContent {
-  const latest = entries.findLast((entry) => entry.configuration)?.configuration ?? snapshot?.configuration
+  const change = entries.findLast((entry) => entry.configuration)
+  const latest = change?.configuration ?? snapshot?.configuration
   const members = latest?.servers.map(({ id }) => id) ?? []
   const nonVoters = latest?.servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [] : id)) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
+  const wasAlwaysAlone = members.length === 1 && (change?.index ?? snapshot?.configurationIndex ?? 0) <= 1
   // A log with `hasTermOnly` gets discarded, so do not set that flag if `hardState.since` is set. `since` means that
   // this peer lost its log and was then readmitted to its cluster. Its log also has a term but no entries, and that
   // term must be kept.
-  return { log, members, nonVoters, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
+  const hasTermOnly = log === 'none' && hardState.term > 0 && hardState.since === undefined
+  return { log, members, nonVoters, lastWrite: lastWriteIn(entries), wasAlwaysAlone, hasTermOnly }
 }

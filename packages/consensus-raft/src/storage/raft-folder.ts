@@ -7,10 +7,15 @@ import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/fi
 import { FolderSwap } from '@cluster/runtime/folder-swap'
 import * as z from 'zod'
 import { initPeerOf } from '../config/init-peerset.ts'
+import { type Origin, origin } from './origin.ts'
 import { type VoterRecord, voterRecord } from './voter-record.ts'
 
 /** The file in which a Go peer keeps its log. */
 const GO_LOG = 'raft.db'
+
+/** Follows every log line that names a new `raft.old.0`. */
+export const EXPORT_HINT =
+  'To save its pins, stop the peer and run `ipfs-cluster-service state export --old 0 --file pins.json`'
 
 const Identity = z.strictObject({ format: z.literal(1), clusterId: z.string().min(1) })
 const Addresses = z.strictObject({
@@ -73,6 +78,7 @@ export interface JoinIntent {
  * | `orphans.txt` | CIDs that a cluster once pinned in IPFS, but that are not in the current pinset |
  * | `cluster.json` | the cluster ID |
  * | `voters.json` | the cluster's `max_voters` (`VoterRecord`) |
+ * | `origin.json` | how the cluster began (`Origin`) |
  * | `joined.json` | the addresses through which the peer has joined |
  *
  * | next to it | |
@@ -94,6 +100,7 @@ export class RaftFolder {
   readonly #identityFile: string
   readonly #joinedFile: string
   readonly #votersFile: string
+  readonly #originFile: string
   readonly #intentFile: string
   readonly #startFile: string
   readonly #swap: FolderSwap
@@ -107,6 +114,7 @@ export class RaftFolder {
     this.#identityFile = join(path, 'cluster.json')
     this.#joinedFile = join(path, 'joined.json')
     this.#votersFile = join(path, 'voters.json')
+    this.#originFile = join(path, 'origin.json')
     this.#intentFile = `${path}.join`
     this.#startFile = `${path}.start`
     this.#swap = new FolderSwap(path, 'raft')
@@ -146,8 +154,9 @@ export class RaftFolder {
     await this.#onDisk(this.#identityFile, () => writeDurably(this.#identityFile, `${text}\n`))
   }
 
-  /** Removes the stored cluster ID. Call this when the existing log becomes the start of a new cluster. */
+  /** Removes the stored cluster ID. Call this when an operator makes this log the start of a new cluster. */
   async forgetName(): Promise<void> {
+    await this.keepOrigin({ by: 'operator' })
     await this.#remove(this.#identityFile)
   }
 
@@ -156,8 +165,19 @@ export class RaftFolder {
    * addresses may be left over from an abandoned join.
    */
   async disown(): Promise<void> {
-    await this.forgetName()
+    await this.#remove(this.#identityFile)
     await this.#remove(this.#joinedFile)
+  }
+
+  /** Throws DATA_DAMAGED. */
+  origin(): Promise<Origin | undefined> {
+    return readJson(this.#originFile, origin)
+  }
+
+  /** Throws DISK_FAILED. */
+  keepOrigin(record: Origin | undefined): Promise<void> {
+    const file = this.#originFile
+    return record === undefined ? this.#remove(file) : this.#writeBeside(file, { format: 1, ...record })
   }
 
   /** Throws DATA_DAMAGED. */

@@ -11,6 +11,7 @@ const at = (peer: string) => `/ip4/127.0.0.1/tcp/9096/p2p/${peer}`
 
 const disk = (log: DiskFacts['log'], members: string[] = [], more: Partial<DiskFacts> = {}): DiskFacts => ({
   ...{ log, members, hasTermOnly: false, folder: '/raft', isGo: false, group: undefined },
+  wasAlwaysAlone: members.length === 1,
   ...more,
 })
 const EMPTY = disk('none')
@@ -97,9 +98,9 @@ describe('a new peer that is told to join', () => {
       { type: 'join', keepsLog: true },
     ],
     [
-      'does not use the log of another cluster',
+      'keeps the log that it has received from another cluster',
       { disk: disk('member', [B, C], { group: 'x' }), order: order([B]), reply: reply([B, C], 'y') },
-      { type: 'join', keepsLog: false },
+      refused('OTHER_CLUSTER'),
     ],
   ])
 })
@@ -113,14 +114,9 @@ describe('a member that is told to join its own cluster', () => {
     ['resumes without a reply', { ...facts, briefReply: noReply }, stay],
     ['resumes if it is listed', { ...facts, briefReply: reply([A, B]) }, stay],
     ['resumes if the other peer is also starting', { ...facts, briefReply: reply([]) }, stay],
-    ['asks again if it is not listed', later, { type: 'ask-target' }],
-    ['asks a majority before it discards its log', { ...later, reply: reply([B, C]) }, { type: 'ask-whether-removed' }],
+    ['resumes if the other peer has started a new cluster', { ...facts, briefReply: reply([B], 'y') }, stay],
+    ['asks a majority before it discards its log', later, { type: 'ask-whether-removed' }],
     ['resumes if a majority lists it', { ...later, reply: reply([B, C]), wasRemoved: false }, stay],
-    [
-      'keeps its log if the other peers were rolled back to an old copy and lack some of its pins',
-      { ...later, reply: reply([B, C]), wasRemoved: true, differsSince: 7 },
-      refused('TWO_HISTORIES'),
-    ],
     [
       'rejoins if it was removed',
       { ...later, reply: reply([B, C]), wasRemoved: true },
@@ -143,10 +139,26 @@ describe('a member that is told to join another cluster', () => {
   const facts = { disk: disk('member', [A, C]), order: order([B]) }
   check([
     ['asks that', facts, { type: 'ask-target' }],
+    ['keeps its log when that cluster replies', { ...facts, reply: reply([B]) }, refused('OTHER_CLUSTER')],
     [
-      'moves its log aside when that cluster replies',
-      { ...facts, reply: reply([B]) },
+      'moves its log aside if it was always alone',
+      { ...facts, disk: disk('member', [A]), reply: reply([B]) },
       { type: 'join', keepsLog: false },
+    ],
+    [
+      'keeps its log if it is the last member',
+      { ...facts, disk: disk('member', [A], { wasAlwaysAlone: false }) },
+      refused('OTHER_CLUSTER'),
+    ],
+    ['keeps a restored log', { ...facts, disk: disk('member', [A], { isRestored: true }) }, refused('OTHER_CLUSTER')],
+    [
+      'resumes after `state recover` if the flag names the peer that it joined through',
+      {
+        disk: disk('member', [A], { isRestored: true }),
+        order: order([B], { joinedThrough: [at(B)] }),
+        briefReply: reply([B], 'y'),
+      },
+      { type: 'stay' },
     ],
     ['does not start if no peer replies', { ...facts, reply: noReply }, refused('PEER_UNREACHABLE')],
     [

@@ -18,6 +18,10 @@ export interface LogStatus {
   readonly members: readonly Server[]
   /** The log was bootstrapped by the running process, so it holds nothing from an earlier run. */
   readonly isNew: boolean
+  /** Whether the server knows a leader. Undefined if it does not say. */
+  readonly hasLeader?: boolean | undefined
+  /** The group was bootstrapped without an operator's request, by a server that found no log. */
+  readonly startedEmpty?: boolean | undefined
 }
 
 /**

@@ -6,7 +6,7 @@ import { markData } from '../../upgrade/format-marker.ts'
 /**
  * Renames a peer's raft directory to a backup, and makes the peer forget its former cluster and any pending join. If
  * `successor` is given, that directory becomes the new raft directory. Otherwise the peer is free to bootstrap a new
- * cluster.
+ * cluster, unless it has stopped because it was running a second one: then it rejoins the first.
  */
 export async function cleanRaftFolder(
   { section, folder }: RaftMode,
@@ -14,12 +14,18 @@ export async function cleanRaftFolder(
   successor?: RaftFolder,
 ): Promise<void> {
   const keep = section.backups_rotate
+  // An unreadable file must not prevent the cleanup.
+  const members = (await folder.origin().catch(() => undefined))?.older?.members ?? []
   const backup = await (successor === undefined ? folder.replace(keep) : folder.replaceBy(successor, keep))
   await folder.forgetJoin()
-  if (successor === undefined) await folder.writeStartNote({ peerset: [], members: [], isAnew: true })
+  if (successor === undefined) await folder.writeStartNote({ peerset: [], members, isAnew: members.length === 0 })
   else await folder.forgetStart()
   await markData(folder)
   const raftLogger = logger.child('raft')
   if (backup === undefined) raftLogger.info(`cleaning empty Raft data folder (${folder.path})`)
-  else raftLogger.info(`cleaning and backing up Raft data folder (${folder.path})`, { backup })
+  else
+    raftLogger.info(`cleaning and backing up Raft data folder (${folder.path})`, {
+      backup,
+      export: 'state export --old 0',
+    })
 }

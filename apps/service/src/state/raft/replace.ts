@@ -25,6 +25,7 @@ export async function replaceRaftState(
   await rm(draft.path, { recursive: true, force: true })
   try {
     await draft.create()
+    await draft.keepOrigin({ by: 'operator' })
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
     const { hasAccounts } = await buildState(draft, { self, meta }, pins, logger)
     // Written first, so that no crash leaves accounts without their marker.

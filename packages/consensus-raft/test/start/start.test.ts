@@ -1,0 +1,82 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { addressOf, Machines, REDIAL_MS } from './machines.ts'
+import { ALL_CASES, checkCase, folderOf, PEERS, titleOf } from './start-cases.ts'
+
+const [A, B, C] = PEERS
+const SHARED_UNIT = { bootstrap: [addressOf(A)] }
+
+/** `every-start.sim.test.ts` runs all cases. */
+const SAMPLE = ALL_CASES.filter((_, n) => n % 61 === 0)
+
+it.each(SAMPLE.map((peers) => [titleOf(peers), peers] as const))('three peers keep their pins: %s', (_, peers) =>
+  checkCase(peers),
+)
+
+describe('a founder on a new volume', () => {
+  async function afterLoss() {
+    const world = new Machines()
+    onTestFinished(() => world.stop())
+    const [a, b, c] = [
+      world.add(A),
+      world.add(B, await folderOf(B, 'intact')),
+      world.add(C, await folderOf(C, 'intact')),
+    ]
+    const startOthers = async () => {
+      for (const machine of [b, c]) machine.start(SHARED_UNIT)
+      expect(await world.until(() => b.isReady && c.isReady)).toBe(true)
+    }
+    return { world, a, b, startOthers }
+  }
+
+  it('starts no cluster if its --bootstrap names itself and a member is running', async () => {
+    const { world, a, startOthers } = await afterLoss()
+    await startOthers()
+    world.redialMs = REDIAL_MS
+    a.start(SHARED_UNIT)
+    expect(await world.until(() => a.isReady)).toBe(true)
+    expect(await a.pinsAmong(['latest'])).toEqual(['latest'])
+    expect(a.logged).not.toContain('initializing raft cluster')
+  })
+
+  it('stops for good, and keeps its log, if it has taken writes before the members return', async () => {
+    const { world, a, b, startOthers } = await afterLoss()
+    a.start(SHARED_UNIT)
+    await world.until(() => a.isReady)
+    await a.pin('meanwhile')
+    const log = a.folder.disk
+    await startOthers()
+    expect(await b.pinsAmong(['latest'])).toEqual(['latest'])
+    await world.stop()
+    a.start(SHARED_UNIT)
+    await world.until(() => a.error !== undefined)
+    expect(a.error).toMatchObject({ code: 'SECOND_CLUSTER', data: { hasPins: true } })
+    expect(a.folder.disk).toBe(log)
+  })
+
+  it('keeps its new cluster if the operator has run `state cleanup`', async () => {
+    const { world, a, b, startOthers } = await afterLoss()
+    await a.folder.writeStartNote({ peerset: [], members: [], isAnew: true })
+    a.start(SHARED_UNIT)
+    await world.until(() => a.isReady)
+    await startOthers()
+    await world.clock.advance(10_000)
+    expect(a.session?.membership.peers()).toEqual([A])
+    expect(await b.pinsAmong(['latest'])).toEqual(['latest'])
+    expect(b.logged).toContain('state cleanup')
+  })
+})
+
+it('a member that is told to join another cluster stops, and resumes without the flag', async () => {
+  const OTHER = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
+  const world = new Machines()
+  onTestFinished(() => world.stop())
+  const [b, c] = [world.add(B, await folderOf(B, 'intact')), world.add(C, await folderOf(C, 'intact'))]
+  world.add(OTHER).start()
+  b.start({ bootstrap: [addressOf(OTHER)] })
+  await world.until(() => b.error !== undefined || b.isReady)
+  expect(b.error).toMatchObject({ code: 'OTHER_CLUSTER' })
+  await world.outcome(b.stop())
+  for (const machine of [b, c]) machine.start()
+  expect(await world.until(() => b.isReady)).toBe(true)
+  expect(await b.pinsAmong(['latest'])).toEqual(['latest'])
+})

@@ -1,0 +1,85 @@
+import { readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { expectGoodStart, within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import { PLAIN } from '../src/elections.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf, expectPins, pin } from '../src/pins.ts'
+
+const [BEFORE, MEANWHILE] = [cidOf('before the loss'), cidOf('on the new volume')]
+
+/** Builds a cluster whose joiners keep `--bootstrap` in their units, cuts the power, and restarts the founder empty. */
+async function afterLoss(test: TestCluster) {
+  const [a, b, c] = await test.addPeers(3, PLAIN)
+  if (!a || !b || !c) throw new Error('three peers')
+  const unit = { args: ['--bootstrap', a.address] }
+  const start = async (...peers: readonly Peer[]) => {
+    for (const peer of peers) peer.start(unit)
+    await Promise.all(peers.map((peer) => peer.ready()))
+  }
+  a.start()
+  await a.ready()
+  await start(b, c)
+  await pin(a, BEFORE)
+  await Promise.all([a, b, c].map((peer) => peer.kill()))
+  for (const name of ['raft', 'raft.start', 'raft.format', 'peerstore'])
+    await rm(join(a.setup.folder, name), { recursive: true })
+  return { a, b, c, start }
+}
+
+async function state(peer: Peer, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await peer.service(['state', ...args])
+  expect(code, stderr).toBe(0)
+  return stdout
+}
+
+it('members with --bootstrap in their units keep their pins when the founder loses its volume, and it rejoins them', async () => {
+  await using test = await TestCluster.create()
+  const { a, b, c, start } = await afterLoss(test)
+  await start(a)
+  await start(b, c)
+  for (const peer of [b, c]) await expectPins(peer, [BEFORE])
+  await within(30_000, [a, b, c], async () => {
+    await expectPins(a, [BEFORE])
+    await expectGoodStart([a, b, c])
+  })
+})
+
+it('a founder that has taken writes on its new volume stops, and its pins can be merged from the old log', async () => {
+  await using test = await TestCluster.create()
+  const { a, b, c, start } = await afterLoss(test)
+  a.start()
+  await a.ready()
+  await pin(a, MEANWHILE)
+  await start(b, c)
+  await expectPins(b, [BEFORE])
+  expect(await a.exited()).toBe(7)
+  expect(a.log).toMatch(/split brain: .*state export/)
+
+  await state(a, 'cleanup', '--force')
+  const file = join(test.folder, 'pins.json')
+  await state(a, 'export', '--old', '0', '--file', file)
+  expect(await readFile(file, 'utf8')).toContain(MEANWHILE)
+  a.start()
+  await a.ready()
+  await a.ctlOk('pin', 'import', file)
+  await within(10_000, [a, b, c], async () => {
+    for (const peer of [a, b, c]) await expectPins(peer, [BEFORE, MEANWHILE])
+  })
+})
+
+it('a peer with a restored pinset does not give it up for the peer that its --bootstrap names', async () => {
+  await using test = await TestCluster.create()
+  const [named, restored] = await test.addPeers(2, PLAIN)
+  if (!named || !restored) throw new Error('two peers')
+  const pins = JSON.stringify({ cid: BEFORE, type: 'pin', max_depth: -1 })
+  expect((await restored.service(['state', 'import', '--force'], {}, pins)).code).toBe(0)
+  expect(await restored.service(['state', 'export', '--old', '0'])).toMatchObject({ code: 2, stdout: '' })
+  restored.start({ args: ['--bootstrap', named.address] })
+  expect(await restored.exited()).not.toBe(0)
+  expect(restored.log).toContain('start this peer without --bootstrap')
+  restored.start()
+  await restored.ready()
+  await expectPins(restored, [BEFORE])
+})
