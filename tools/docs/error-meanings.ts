@@ -55,6 +55,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   INVITER_UNREACHABLE: 'the peer that created the join token cannot be reached',
   INVITATION_NOT_FOUND: 'no member has an invitation with this ID',
   REVOCATION_UNCONFIRMED: 'the invitation may still be valid, because the peer that created it did not answer',
+  OTHER_CLUSTER: '`--bootstrap` names another cluster, and this peer has a log that it must keep',
   JOIN_INTENT: 'a join that began on an earlier start has not completed yet',
   REMOVED: 'this peer was removed from its cluster, or has left it',
   LOG_MISSING: 'this peer has no raft log, but its known peers may already form a cluster',
@@ -88,6 +89,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   PEER_FULL: 'a disk of the peer is down to its reserve',
   DISK_FAILED: 'a file could not be read or written',
   WRONG_CLUSTER: 'the data directory belongs to another cluster or peer',
+  SECOND_CLUSTER: 'split brain: this peer has been running a second cluster since it lost its log',
   TWO_HISTORIES: 'split brain: this peer and its leader have committed different log entries',
   NEWER_DATA: 'the data was written by a newer version, in a format that this version cannot read',
   FORMER_DATA:

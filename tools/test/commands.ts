@@ -37,6 +37,7 @@ export const QUICK_FILES: readonly string[] = [
 /** The files of `pnpm test:long`. They repeat what other tests check, over many rounds, injected bugs, peers or networks. */
 export const LONG_FILES: readonly string[] = [
   'packages/consensus-raft/test/session/chaos.sim.test.ts',
+  'packages/consensus-raft/test/start/every-start.sim.test.ts',
   'packages/core/test/sim/mutants.sim.test.ts',
   'packages/raft/test/node/chaos.sim.test.ts',
   'packages/raft/test/sim/planted-bugs.sim.test.ts',

@@ -247,6 +247,11 @@ export const ERRORS: ErrorTable = {
       `the invitation ${id} may still be valid: no peer has confirmed its revocation, and ${peers.join(', ')} did not answer`,
     fix: 'repeat the command when the peer that created the invitation is reachable, or keep that peer stopped until the token has expired',
   },
+  OTHER_CLUSTER: {
+    text: ({ address }) =>
+      `${address} is not in the cluster of this peer. Joining it would replace this peer's raft log, which may be the only copy of its pinset`,
+    fix: 'to keep the pinset, start this peer without --bootstrap. To join the other cluster instead, save the pins with `state export`, and run `state cleanup` first',
+  },
   JOIN_INTENT: {
     text: ({ addresses }) =>
       `this peer has not finished joining the cluster at ${addresses.join(', ')}, so it will not start a new cluster`,
@@ -394,6 +399,15 @@ export const ERRORS: ErrorTable = {
   WRONG_CLUSTER: {
     text: ({ folder, why, writtenBy }) => `${folder} belongs to another ${writtenBy ? 'peer' : 'cluster'}: ${why}`,
     fix: 'if the peer ID has changed, restore the identity that wrote the log (identity.json, or CLUSTER_ID and CLUSTER_PRIVATEKEY). Otherwise use another directory, or run `state cleanup` (the old state is renamed, not deleted)',
+  },
+  SECOND_CLUSTER: {
+    text: ({ peer, hasPins }) =>
+      `split brain: ${peer} lists this peer as a member of its cluster, but this peer has lost or rolled back its raft log and has been running a second cluster` +
+      (hasPins
+        ? ', which has pins or accounts. To merge them: run `ipfs-cluster-service state export --file pins.json` and `ipfs-cluster-service state cleanup`, ' +
+          'start this peer, and run `ipfs-cluster-ctl pin import pins.json`'
+        : '. If that cluster is empty, this peer gives it up at its next start'),
+    fix: 'docs/operations/split-brain.md explains how to merge the two clusters',
   },
   TWO_HISTORIES: {
     text: ({ index, leader }) =>

@@ -148,6 +148,7 @@ function restartReasons(config: ServiceConfig): RestartReason {
   let fullAt = Number.NEGATIVE_INFINITY
   return async (err) => {
     if (isClusterError(err, 'DATA_DAMAGED')) return 'corrupt data found'
+    if (isClusterError(err, 'SECOND_CLUSTER')) return 'an older cluster lists this peer'
     if (!isClusterError(err, 'DISK_FAILED') || systemClock.monotonic() - fullAt < FULL_RESTART_PAUSE_MS)
       return undefined
     const space = await diskSpaceOf(modeOf(config).folder.path).catch(() => undefined)
@@ -185,7 +186,9 @@ async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions, reas
     await runPeerUntil(stop, peer, session)
     return false
   } catch (err) {
-    const reason = isReady && !stop.aborted ? await reasonOf(rootCauseOf(err)) : undefined
+    // The next start gives up a second cluster or fails, so that restart cannot repeat.
+    const mayRestart = isReady || isClusterError(rootCauseOf(err), 'SECOND_CLUSTER')
+    const reason = mayRestart && !stop.aborted ? await reasonOf(rootCauseOf(err)) : undefined
     if (reason === undefined) throw err
     session.logger.child('cluster').error(`${reason}, restarting the peer`, { err: rootCauseOf(err) })
     return true
