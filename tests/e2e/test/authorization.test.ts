@@ -115,7 +115,7 @@ function proxyAttempt(command: string, { cid }: Target): Attempt {
 }
 
 const CASES: readonly Case[] = [
-  ...Object.values<Route>(ROUTES).map(
+  ...Object.values(ROUTES).map(
     (route): Case => ({
       ...{
         title: `REST ${route.method} ${route.path}`,
