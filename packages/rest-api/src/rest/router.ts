@@ -139,7 +139,7 @@ const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): R
   const ignoresBody = route.body === undefined && !READ_OPTIONS.has(route)
   return async (request, reply) => {
     request.checkQuery(parameters)
-    if (api.isDistrusted) request.setHeader('X-Cluster-Untrusted', 'true')
+    if (api.isDistrusted === true) request.setHeader('X-Cluster-Untrusted', 'true')
     if (ignoresBody && request.hasBody)
       parameters.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
     return respond(request, reply)
