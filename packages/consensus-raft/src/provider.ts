@@ -13,6 +13,7 @@ import { DEFAULT_BACKUPS_ROTATE, DEFAULT_MAX_VOTERS } from './config/section.ts'
 import { openRaftSession, type RaftSession, type RaftSessionDeps, type RaftSessionSettings } from './session/session.ts'
 import { isVoterRequest, type VoterPolicy, type VoterPolicyPorts } from './session/voter-policy.ts'
 import { becomeReady } from './start/become-ready.ts'
+import { credentialsGuard } from './start/credentials-guard.ts'
 import type { EntryOptions, StartDeps } from './start/deps.ts'
 import { LastIndexes } from './start/last-index.ts'
 import { checkLeftOut } from './start/left-out.ts'
@@ -60,6 +61,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   #savingMembers = Promise.resolve()
   /** The latest peerset in the log. Still valid after raft has stopped. */
   #members: readonly PeerId[] = []
+  #requireCredentials: ReturnType<typeof credentialsGuard> | undefined
 
   constructor(options: RaftProviderOptions) {
     const { self, folder, raftTransport, remote, settings, clock, logger } = options
@@ -83,8 +85,10 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       logStatuses: new LogStatuses({
         remote,
         clock,
-        requestLogStatus: async (peer, own, call) =>
-          decodeLogStatus(await options.handshake(peer, encodeLogStatus(own), call)),
+        requestLogStatus: async (peer, own, call) => {
+          await this.#requireCredentials?.(peer, call)
+          return decodeLogStatus(await options.handshake(peer, encodeLogStatus(own), call))
+        },
         lastIndexOf: (peer) => this.#lastIndexes.ask(peer),
       }),
     }
@@ -142,6 +146,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
     const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
     this.#policy = session.policy
+    this.#requireCredentials = credentialsGuard(session, hooks)
     entry.announce?.()
     this.#follow(session, entry)
     return this.#supervised(session, entry, origin)

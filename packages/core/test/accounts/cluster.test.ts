@@ -100,6 +100,19 @@ it('a peer that has lost its disk gets no reply from the members until it requir
   expect((await starting).cluster.accounts.requiresCredentials).toBe(true)
 })
 
+it('a second cluster yields to members with accounts', async () => {
+  const [first, second, last] = await LibraryPeer.three()
+  await account(first.running.cluster, 'alice')
+  await second.names()
+  await Promise.all([first, second, last].map((peer) => peer.stop()))
+  last.wipe()
+  const { stopped } = await last.start({ initPeerset: [last.id] })
+  const yielded = expect(stopped).rejects.toMatchObject({ code: 'SECOND_CLUSTER' })
+  await Promise.all([first.start(), second.start()])
+  await yielded
+  await expect(last.stop()).rejects.toMatchObject({ code: 'SECOND_CLUSTER' })
+})
+
 it('a peer requires credentials before it becomes a member', async () => {
   const [first, joiner] = [await LibraryPeer.create(), await LibraryPeer.create()]
   const { cluster, session } = await first.start()
