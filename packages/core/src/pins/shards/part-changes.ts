@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { needsOf } from '@cluster/pinset'
-import { catchUp, missingCapability, readModifyWrite } from '../../common/consensus.ts'
+import { catchUp, isLeaderless, missingCapability, readModifyWrite } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 
 /** The names of the add operations (uploads) that are running in this process. */
@@ -11,8 +11,12 @@ let count = 0
 /**
  * Roots share shards, so a shard may only be unpinned by a peer that sees every concurrent change. Adding is refused
  * too, since the content could never be removed. Throws CONSENSUS_UNSUPPORTED.
+ *
+ * Without a leader, the content of Go peers can be unpinned all the same. Whoever adds or restores a root writes all of
+ * its shards, and such a write wins over a concurrent unpin.
  */
 export function assertCanShard({ consensus }: WriteDeps, verb: 'add' | 'unpin'): void {
+  if (verb === 'unpin' && isLeaderless({ consensus })) return
   const capability = missingCapability(consensus)
   if (capability !== undefined)
     throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: `${verb} sharded content`, capability })
