@@ -40,6 +40,7 @@ export {
 } from './accounts.ts'
 export { addressTypoHint, isLoopback } from './address-text.ts'
 export type { AdminApi, DrainOptions } from './admin.ts'
+export { asAdopted, isAdopted } from './adopted-pin.ts'
 export {
   BACKUP_FORMAT,
   BACKUP_FORMAT_WITH_ACCOUNTS,

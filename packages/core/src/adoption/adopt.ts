@@ -9,6 +9,7 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
 import { isPinMark, isUnnamedMark, type PinLedger } from '../tracker/ledger.ts'
 import { OwnPins } from '../tracker/own-pins.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
@@ -16,7 +17,7 @@ import type { FormerState } from './store.ts'
 
 const PINS_PER_YIELD = 200
 
-export interface AdoptDeps {
+export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: PinLedger
@@ -30,6 +31,8 @@ export interface AdoptOptions {
    * `state cleanup`. If so, a pin that has disappeared from the pinset since then was unpinned on purpose, not lost.
    */
   readonly isSameHistory: boolean
+  /** Whether this is the first scan for the current ledger. */
+  readonly isFirst: boolean
   readonly signal: AbortSignal
 }
 
@@ -89,7 +92,7 @@ const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
  * by an entry in this peer's old ledger. That ledger lists the IPFS pins that the peer had created before it was
  * removed or reset with `state cleanup`.
  */
-async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
+async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { ipfs } = deps
   const named = new CidSet()
   let seen = 0
@@ -102,8 +105,22 @@ async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): A
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
     if (former !== undefined && ipfs.ownerOf !== undefined) yield* formerCandidates(deps, former, named, signal)
+    if (isFirst && deps.goStoppedAt !== undefined) yield* goCandidates(deps, named, signal)
   } finally {
     named.clear()
+  }
+}
+
+/**
+ * Yields the IPFS pins of CIDs from Go's pinset. Some may have been allocated to other peers when the Go peer was
+ * removed, too late for it to unpin them. The tracker checks that a pin has no name before it removes it.
+ */
+async function* goCandidates(deps: AdoptDeps, named: CidSet, signal: AbortSignal): AsyncIterable<Candidate> {
+  let seen = 0
+  for await (const { cid, status } of deps.ipfs.pinLs({ signal })) {
+    const pin = named.has(cid) ? undefined : await deps.state.get(cid)
+    if (pin !== undefined && accountsFor(pin, status) && isGoPin(pin, deps)) yield { cid, status, mark: 'adopted' }
+    if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
   }
 }
 

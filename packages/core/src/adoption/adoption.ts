@@ -3,9 +3,11 @@ import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import { hasEntries } from '../tracker/ledger.ts'
+import { hasEntries, isUnused } from '../tracker/ledger.ts'
+import { OwnPins } from '../tracker/own-pins.ts'
+import { claimWanted } from '../tracker/sweep.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
-import { claimLate, withdrawClaims } from './claims.ts'
+import { withdrawClaims } from './claims.ts'
 import { doubtAbout, type HistoryDeps } from './history.ts'
 import type { AdoptionStage, AdoptionStore } from './store.ts'
 
@@ -24,7 +26,6 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
   readonly ipfs: AdoptDeps['ipfs'] & { id(options?: AbortOptions): Promise<{ id: PeerId | undefined }> }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
   readonly tracker: { readonly hasCompared: boolean; verify(options: AbortOptions): Promise<void> }
-  readonly keepsUnnamedPins?: boolean | undefined
   readonly logger: Logger
 }
 
@@ -60,7 +61,7 @@ export class Adoption implements Startable {
     try {
       let stage = await store.stage()
       if (stage === undefined) {
-        stage = ledger.hasLost || (await hasEntries(ledger)) ? 'named' : 'former'
+        stage = ledger.hasLost || !(await isUnused(ledger)) ? 'named' : 'former'
         await store.setStage(stage)
       }
       if (stage !== 'done') this.#running = this.#run(stage)
@@ -112,9 +113,11 @@ export class Adoption implements Startable {
    * interrupted scan can safely be repeated.
    */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
-    const { store, state, ledger, sync, keepsUnnamedPins } = this.#deps
+    const { store, state, ledger, sync, keepsUnnamedPins, goStoppedAt } = this.#deps
     this.#orphans.clear()
-    if (sync !== undefined && stage === 'former' && !keepsUnnamedPins) await claimLate(this.#deps, { signal })
+    // Without a leader, the tracker can start before the pinset has arrived, and then has nothing to claim.
+    if (sync !== undefined && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
+      await claimWanted({ ...this.#deps, own: new OwnPins(this.#deps), config: {} }, { signal })
     await withdrawClaims(this.#deps, { signal })
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {
@@ -123,7 +126,7 @@ export class Adoption implements Startable {
         ? await doubtAbout(former, this.#deps, signal)
         : 'this peer has no former pinset (from before it rejoined) to compare with'
       isSameHistory = doubt === undefined
-      const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, signal }))
+      const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, isFirst: stage === 'former', signal }))
       if (list !== undefined)
         this.#warn(list, doubt ?? 'they are also missing from the pinset that this peer had before it rejoined')
     }

@@ -8,6 +8,11 @@ export interface TrackerConfig extends QueueConfig {
   concurrentPins: number
   /** Set if no Go peer can have run here, so that all unnamed IPFS pins are the user's, even at the first start. */
   keepsUnnamedPins?: boolean
+  /**
+   * When a Go peer last ran with this IPFS node, in Unix milliseconds. Pins up to that time were in Go's pinset. If it is
+   * unknown, that is assumed of the pins that this peer finds at its first start.
+   */
+  goStoppedAt?: number | undefined
 }
 
 export const defaultTrackerConfig: TrackerConfig = {

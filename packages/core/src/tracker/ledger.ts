@@ -66,11 +66,15 @@ export interface PinLedger {
   list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
 }
 
+/** Whether the peer has yet to pin anything. Claims do not count, since they can precede the tracker's start. */
+export const isUnused = async (ledger: PinLedger): Promise<boolean> =>
+  !(await hasEntries(ledger, (mark) => isPinMark(mark) && mark !== 'claimed'))
+
 /**
  * Whether the ledger has at least one entry for an IPFS pin that was made for the pinset. The temporary pins that
  * protect an upload do not count.
  */
-export async function hasEntries(ledger: PinLedger): Promise<boolean> {
-  for await (const entries of ledger.list()) if (entries.some(([, mark]) => isPinMark(mark))) return true
+export async function hasEntries(ledger: PinLedger, counts = isPinMark): Promise<boolean> {
+  for await (const entries of ledger.list()) if (entries.some(([, mark]) => counts(mark))) return true
   return false
 }

@@ -2,6 +2,14 @@ import type { AbortOptions, CidText, IpfsConnector, Pin } from '@cluster/interfa
 import type { TrackerConfig } from './config.ts'
 import { isDamagedMark, isHeldMark, isUnnamedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
+const WITH_NAME = new Map<LedgerMark, LedgerMark>([
+  ['claimed', 'started'],
+  ['adopted', 'held'],
+  ['adopted-direct', 'held-direct'],
+  ['adopted-damaged', 'damaged'],
+])
+const WITHOUT_NAME = new Map([...WITH_NAME].map(([unnamed, named]) => [named, unnamed]))
+
 /**
  * Tracks which IPFS pins were created by the cluster. The cluster may remove only those
  * (docs/content.md#which-pins-the-cluster-removes). A ledger on disk lists the pins that the cluster has requested, and
@@ -29,7 +37,7 @@ export class OwnPins {
     await this.#record(cid, await this.#ledger.get(cid), startedMark)
   }
 
-  /** Records that IPFS has confirmed the pin. `adoption/claims.ts` may have changed the entry during the request. */
+  /** Records that IPFS has confirmed the pin. A claim may have changed the entry during the request. */
   async held({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>): Promise<void> {
     await this.#record(cid, await this.#ledger.get(cid), maxDepth === 0 ? directMark : heldMark)
   }
@@ -76,10 +84,27 @@ export class OwnPins {
   /**
    * Records that an IPFS pin of this CID belongs to the cluster, even if it lacks the cluster's pin name. A Go peer
    * that ran here before may have created the pin. If ledger entries were lost to corruption, the name is still
-   * required, because the cluster's unnamed pins can then no longer be told apart from users' pins.
+   * required, because the cluster's unnamed pins can then no longer be told apart from users' pins. `onNew` is called
+   * unless the CID was claimed before.
    */
-  claim(cid: CidText, { keepsUnnamedPins }: Pick<TrackerConfig, 'keepsUnnamedPins'> = {}): Promise<void> {
-    return this.#ledger.set(cid, this.#ledger.hasLost || keepsUnnamedPins ? 'started' : 'claimed')
+  async claim(
+    cid: CidText,
+    { keepsUnnamedPins }: Pick<TrackerConfig, 'keepsUnnamedPins'> = {},
+    onNew?: () => void,
+  ): Promise<void> {
+    const before = await this.#ledger.get(cid)
+    const named = before ?? 'started'
+    const mark = this.#ledger.hasLost || keepsUnnamedPins ? named : (WITHOUT_NAME.get(named) ?? named)
+    if (mark === before) return
+    onNew?.()
+    await this.#ledger.set(cid, mark)
+  }
+
+  /** Reverts `claim`, if `isDue` still holds once the entry has been read. */
+  async withdrawClaim(cid: CidText, isDue = () => true): Promise<void> {
+    const mark = await this.#ledger.get(cid)
+    const named = mark && WITH_NAME.get(mark)
+    if (named !== undefined && isDue()) await this.#ledger.set(cid, named)
   }
 
   async forget(cid: CidText): Promise<void> {

@@ -19,8 +19,9 @@ import { CidSet } from '@cluster/pinset'
 import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
+import { ArrivingGoPins } from './go-pins.ts'
 import type { Holding } from './holders.ts'
-import { confirms } from './ledger.ts'
+import { confirms, isUnused } from './ledger.ts'
 import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
 import { Operations } from './operations.ts'
@@ -28,7 +29,7 @@ import { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { ReleasedPins } from './released-pins.ts'
 import { hasRoot } from './root-checks.ts'
-import { compare, type Difference } from './sweep.ts'
+import { claimWanted, compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
@@ -51,6 +52,8 @@ export class StatePinTracker implements PinTracker, Startable {
   #pinsCompleted = 0
   readonly #finished = new Set<(cid: CidText) => void>()
   readonly #own: OwnPins
+  readonly #goPins: ArrivingGoPins
+  #isFirst = false
   #resync: AbortController | undefined
   #started = false
   /**
@@ -64,6 +67,7 @@ export class StatePinTracker implements PinTracker, Startable {
   constructor(deps: TrackerDeps) {
     this.#deps = deps
     this.#own = new OwnPins(deps)
+    this.#goPins = new ArrivingGoPins(deps, this.#own)
     this.#operations = new Operations(deps, {
       wake: () => this.#workers.wake(),
       onPinned: (cid) => {
@@ -88,7 +92,10 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Starts the workers, and resumes any work left unfinished at the last stop. */
   async start(): Promise<void> {
     this.#started = true
-    const { ipfs, logger } = this.#deps
+    const { ipfs, logger, config, ledger } = this.#deps
+    // Claim Go's pins before the peer is ready, since a pin that has left the pinset can no longer be recognized.
+    if (config.goStoppedAt !== undefined && (await isUnused(ledger)))
+      this.#isFirst = await claimWanted(this.#listing(), {})
     if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()
     this.#compareAll({ verify: false })
@@ -104,6 +111,8 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Applies pinset changes, in log order. Does not wait for IPFS. */
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
+      // Before the start, a peer with a log replays pins that were removed long ago.
+      if (this.#started || this.#deps.sync !== undefined) this.#goPins.apply(change)
       if (change.type === 'pin') {
         if (this.#concerns(change.pin)) this.#operations.want(change.pin.cid, change.pin)
       } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
@@ -353,7 +362,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     this.#finished.add(onPinned)
     try {
-      for await (const difference of compare({ ...this.#listing(), verify }, options)) {
+      for await (const difference of compare({ ...this.#listing(), verify, isFirst: this.#isFirst }, options)) {
         const { cid, pin, isDamaged } = difference
         // Skip CIDs that already have a running or pending operation.
         if ((verify || isDamaged) && this.#operations.has(cid)) continue
@@ -369,6 +378,7 @@ export class StatePinTracker implements PinTracker, Startable {
     }
     options.signal?.throwIfAborted()
     this.#knowsDamage = true
+    this.#isFirst = false
     // Mark the comparison as done, unless a snapshot or an IPFS outage has started a newer one meanwhile.
     if (resync === this.#resync) this.#toCompare = undefined
   }

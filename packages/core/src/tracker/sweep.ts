@@ -1,6 +1,6 @@
-import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { AbortOptions, CidText, Pin, StateReader } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import type { TrackerConfig } from './config.ts'
+import { type GoConfig, isGoPin } from './go-pins.ts'
 import {
   confirms,
   isDamagedMark,
@@ -24,9 +24,11 @@ export interface Difference {
 
 export interface CompareDeps extends ListingDeps {
   own: OwnPins
-  config: Pick<TrackerConfig, 'keepsUnnamedPins'>
+  config: GoConfig
   /** Whether to ask IPFS for its actual pins, instead of trusting the ledger of cluster-made pins. */
   verify: boolean
+  /** Set if `claimWanted` has just filled the ledger. */
+  isFirst?: boolean
 }
 
 /**
@@ -35,9 +37,14 @@ export interface CompareDeps extends ListingDeps {
  * operation rereads the pinset before it acts.
  */
 export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncIterable<Difference> {
-  const marks = new Marks(deps.ledger, options)
-  const listsIpfs =
-    deps.verify || ((await marks.more()) ? deps.ipfs.listsAtOnce === true : await claimWanted(deps, options))
+  let marks = new Marks(deps.ledger, options)
+  let listsIpfs = deps.verify || deps.isFirst === true
+  if (!listsIpfs && (await marks.more())) listsIpfs = deps.ipfs.listsAtOnce === true
+  else if (!listsIpfs) {
+    listsIpfs = await claimWanted(deps, options)
+    // Read the claims, to find the CIDs that were unpinned while they were being claimed.
+    marks = new Marks(deps.ledger, options)
+  }
   const held = listsIpfs ? await heldByIpfs(deps, options) : undefined
   try {
     // Fail if IPFS could not list its pins, since without that list there is no way to verify which pins are missing.
@@ -53,13 +60,18 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
  * Records every pin that is allocated to this peer as cluster-made. Returns false if there is no such pin. This is
  * called when the ledger of cluster-made pins is empty. IPFS may have the pins anyway, if this peer replaced another or
  * the pinset was imported. Without ledger entries, a pin that leaves the pinset during the following comparison would
- * never be unpinned.
+ * never be unpinned. Unless it is known when Go last ran here, all of these pins count as Go's.
  */
-async function claimWanted({ state, self, own, config }: CompareDeps, options: AbortOptions): Promise<boolean> {
+export async function claimWanted(
+  { state, self, own, config }: Pick<CompareDeps, 'self' | 'own' | 'config'> & { state: Pick<StateReader, 'list'> },
+  options: AbortOptions,
+): Promise<boolean> {
+  const record = (pin: Pin) =>
+    own.claim(pin.cid, config.goStoppedAt === undefined ? config : { keepsUnnamedPins: !isGoPin(pin, config) })
   let wantsAny = false
   for await (const chunk of state.list(options)) {
     const wanted = chunk.filter((pin) => pinnedHere(pin, self))
-    await Promise.all(wanted.map(({ cid }) => own.claim(cid, config)))
+    await Promise.all(wanted.map(record))
     wantsAny ||= wanted.length > 0
   }
   return wantsAny
@@ -129,7 +141,11 @@ async function* differenceOf(
   const { self, own, operations } = deps
   const { cid } = pin
   if (!pinnedHere(pin, self)) yield* leftOver(deps, cid)
-  else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
+  else if (mark === undefined && isGoPin(pin, deps.config)) {
+    // The pin has come in a snapshot, or before the tracker's start. Its operation reads the pinset again.
+    await own.claim(cid, deps.config)
+    yield { cid, pin }
+  } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
   else if (held === undefined ? !confirms(mark, pin) : !held.has(pin)) yield { cid, pin }
   else if (!operations.has(cid)) {
     if (held !== undefined) operations.lost.delete(cid)

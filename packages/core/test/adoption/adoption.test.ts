@@ -7,10 +7,12 @@ import {
   type CidText,
   ClusterError,
   IpfsPinStatus,
+  nanosOf,
   type PeerInfo,
   type Pin,
   type PinCallOptions,
   type PinOwner,
+  type PinsetSync,
   PinType,
   pinOf,
 } from '@cluster/interface'
@@ -67,8 +69,9 @@ interface Start {
   /** If set, the peer catches up from a snapshot, and so has no pinset digests for earlier log entries. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
-  readonly sync?: AdoptionDeps['sync']
+  readonly sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'>
   readonly keepsUnnamedPins?: boolean
+  readonly goStoppedAt?: number
   readonly remote?: Partial<AdoptionDeps['remote']>
 }
 
@@ -94,7 +97,8 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
 
   async function start(log: Log, options: Start = {}): Promise<void> {
     await stop()
-    const { clusterId, sync, keepsUnnamedPins = false } = { clusterId: 'ours', ...options }
+    const { clusterId, sync, keepsUnnamedPins = false, goStoppedAt } = { clusterId: 'ours', ...options }
+    const config = { ...defaultTrackerConfig, keepsUnnamedPins, goStoppedAt }
     await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
     const state = await PinState.open({ stores: levelStores(folder.statePath), ...adapters })
     await state.apply(entriesOf(log))
@@ -102,7 +106,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = new StatePinTracker({
-      ...{ self: SELF, state, ipfs, ledger, config: { ...defaultTrackerConfig, keepsUnnamedPins }, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, config, sync, ...adapters },
       identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
       copiesOf: () => async function* () {},
       handover: async () => ({ held: others.confirmed, needed: 1 }),
@@ -111,7 +115,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger, tracker, sync, keepsUnnamedPins, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, tracker, sync, ...config, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -372,7 +376,7 @@ describe('an unnamed IPFS pin that a peer without a leader finds at its first st
     const synced = Promise.withResolvers<void>()
     const whenSynced = vi.fn(() => synced.promise)
     peer.ipfs.put(a, 'unnamed')
-    await peer.start(isLate ? [] : [pinOf(a), pinOf(b)], { sync: { whenSynced }, keepsUnnamedPins })
+    await peer.start(isLate ? [] : [pinOf(a), pinOf(b)], { sync: { whenSynced, isSynced: true }, keepsUnnamedPins })
     await peer.until(() => expect(whenSynced).toHaveBeenCalled())
     if (isLate) await peer.commit([pinOf(a), pinOf(b)])
     await peer.until(() => expect(peer.held()).toEqual([a, b]))
@@ -380,5 +384,87 @@ describe('an unnamed IPFS pin that a peer without a leader finds at its first st
     await peer.settled()
     await peer.commit([a, b])
     expect(await peer.settled()).toEqual(kept)
+  })
+})
+
+describe("Go's unnamed IPFS pins", () => {
+  const at = (cid: CidText, ms: number): Pin => ({ ...pinOf(cid), timestamp: nanosOf(ms) })
+  const sync = { isSynced: true, whenSynced: async () => {} }
+  async function withUnnamedPins() {
+    const peer = await machine(new NamingIpfs())
+    for (const cid of [a, b, c]) peer.ipfs.put(cid, 'unnamed')
+    return peer
+  }
+  async function leftAfter(peer: Awaited<ReturnType<typeof withUnnamedPins>>, pins: readonly Pin[]) {
+    await peer.settled()
+    await peer.commit(pins)
+    await peer.settled()
+    await peer.commit([a, b, c])
+    return peer.settled()
+  }
+
+  it('are removed even if the pinset was empty at first, unlike a pin of the user that is pinned later', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [at(a, 4_000), pinOf(b), at(c, 6_000)])).toEqual([c])
+  })
+
+  it('are told from a pin of the user that was pinned before the first start', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([at(a, 4_000), at(c, 6_000)], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [])).toEqual([b, c])
+  })
+
+  it('are removed if Go made them, or made them anew, during a rollback', async () => {
+    const peer = await machine(new NamingIpfs())
+    await peer.start([at(b, 2_000)], { sync, goStoppedAt: 1_000 })
+    await peer.settled()
+    await peer.stop()
+    for (const cid of [a, b, c]) peer.ipfs.put(cid, 'unnamed')
+    await peer.start([], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [at(a, 4_000), at(b, 4_000), at(c, 6_000)])).toEqual([c])
+  })
+
+  it('are removed by an unpin that follows the start or the first sync at once', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([at(a, 4_000)], { goStoppedAt: 5_000 })
+    await peer.commit([a])
+    await peer.commit([at(b, 4_000)])
+    await peer.commit([b])
+    expect(await peer.settled()).toEqual([c])
+  })
+
+  it('are removed once the peers that they have moved to confirm their replicas', async () => {
+    const peer = await withUnnamedPins()
+    peer.ipfs.put(b, 'user')
+    peer.others.confirmed = 0
+    const moved = [at(a, 4_000), at(b, 4_000), at(c, 6_000)].map((pin) => ({ ...pin, allocations: [OTHER] }))
+    await peer.start(moved, { goStoppedAt: 5_000 })
+    await peer.passed()
+    expect(peer.held()).toEqual([a, b, c])
+    peer.others.confirmed = 1
+    expect(await peer.settled()).toEqual([b, c])
+  })
+
+  it('do not include a pin of the user whose CID only passes through the pinset during a sync', async () => {
+    const peer = await withUnnamedPins()
+    const synced = Promise.withResolvers<void>()
+    const syncing = { isSynced: false, whenSynced: () => synced.promise }
+    await peer.start([], { sync: syncing, goStoppedAt: 5_000 })
+    await peer.commit([at(a, 4_000), at(b, 4_000)])
+    await peer.commit([b])
+    syncing.isSynced = true
+    synced.resolve()
+    expect(await leftAfter(peer, [])).toEqual([b, c])
+  })
+
+  it.each([
+    [false, [b, c]],
+    [true, [a, b, c]],
+  ])('are recognized by the mark of an import, but not by a copy of it (follower: %s)', async (isFollower, kept) => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { keepsUnnamedPins: isFollower })
+    const metadata = { 'pin-adopted': a }
+    expect(await leftAfter(peer, [pinOf(a, { metadata }), pinOf(b, { metadata }), pinOf(c)])).toEqual(kept)
   })
 })
