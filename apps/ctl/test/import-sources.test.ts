@@ -111,6 +111,31 @@ describe('pin import --from cluster', () => {
       expect(api.pinset.get(cid)).toMatchObject({ name, mode, maxDepth: max_depth })
   })
 
+  it.each([
+    ['a Go cluster on the same IPFS daemons', { ready: 404, daemon: OTHER }, [], { 'pin-adopted': A }],
+    ['a Go cluster on other daemons', { ready: 404, daemon: FAKE_PEER_ID }, [], {}],
+    ['a cluster that names its pins', { ready: 200, daemon: OTHER }, [], {}],
+    ['such a cluster with --adopt', { ready: 200, daemon: OTHER }, ['--adopt'], { 'pin-adopted': A }],
+  ])('marks pins for adoption only if they have unnamed IPFS pins: %s', async (_, source, flags, metadata) => {
+    const bodies = new Map<string, object>([
+      ['/peers', { id: FAKE_PEER_ID, ipfs: { id: source.daemon } }],
+      ['/allocations?filter=all', { cid: A }],
+    ])
+    const server = createServer(({ url = '' }, response) => {
+      const status = bodies.has(url) ? 200 : source.ready
+      response.writeHead(status).end(`${JSON.stringify(bodies.get(url) ?? { code: status })}\n`)
+    }).listen(0, '127.0.0.1')
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const { api, run } = await startTarget()
+    const peer = fakePeer(OTHER, 'new')
+    api.members = [{ ...peer, ipfs: { ...peer.ipfs, id: OTHER } }]
+    const words = ['--from=cluster', ...flags, `http://127.0.0.1:${(server.address() as AddressInfo).port}`]
+    expect(await run(...words)).toMatchObject({ code: 0, stderr: '' })
+    expect(api.pinset.get(A)?.metadata).toEqual(metadata)
+    expect((await run('--mirror', ...words)).stdout).toContain('1 unchanged')
+  })
+
   it('--mirror makes the pinset the same', async () => {
     const source = await startCluster()
     source.api.pinset.set(A, { ...pinOf(A), ...ONE, name: 'new name' })

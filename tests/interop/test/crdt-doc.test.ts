@@ -17,9 +17,14 @@ const PINS = 10_000
 const PARALLEL = 50
 const run = promisify(execFile)
 
-/** Blanks the fields that differ by design: the new cluster has other peer IDs, and sets its own timestamps. */
+/** Blanks the fields that differ by design: the new cluster has other peer IDs, timestamps and marks of adoption. */
 const comparable = (pins: ReadonlyMap<string, PinFields>) =>
-  new Map([...pins].map(([cid, fields]) => [cid, { ...fields, allocations: [], timestamp: 0 }]))
+  new Map(
+    [...pins].map(([cid, fields]) => [
+      cid,
+      { ...fields, allocations: [], timestamp: 0, metadata: { ...fields.metadata, 'pin-adopted': cid } },
+    ]),
+  )
 
 async function pinMany(go: RestPeer): Promise<void> {
   let next = 0

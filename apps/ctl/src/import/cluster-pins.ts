@@ -15,12 +15,24 @@ export async function clusterHas(cluster: RemoteSource, cid: CidText, query = '?
     if (!(err instanceof HttpStatusError)) throw err
     // A Go leader does not support consistent reads, so retry with an ordinary read.
     if (err.status === 501 && query !== '') return clusterHas(cluster, cid, '')
-    // Trust a 404 only if its body is a cluster API error. A reverse proxy may also return 404 when its backend is
-    // down.
-    if (err.status === 404 && /"code": ?404/.test(err.message)) return false
+    if (isNotFound(err)) return false
     throw err
   }
 }
+
+/** Whether a cluster's API is served by a Go peer. Go's version numbers overlap with ours, but it lacks this route. */
+export async function isGoCluster(cluster: RemoteSource): Promise<boolean> {
+  try {
+    await Array.fromAsync(cluster.read('GET', '/health/ready'))
+    return false
+  } catch (err) {
+    if (!(err instanceof HttpStatusError)) throw err
+    return isNotFound(err)
+  }
+}
+
+/** Trusts a 404 only if its body is a cluster API error. A reverse proxy may also return 404 when its backend is down. */
+const isNotFound = ({ status, message }: HttpStatusError): boolean => status === 404 && /"code": ?404/.test(message)
 
 /** Maps the ID of each cluster peer to the ID of its IPFS daemon. */
 export async function daemonsOf(cluster: RemoteSource): Promise<ReadonlyMap<PeerId, PeerId>> {

@@ -1,5 +1,5 @@
-import type { CidText, PeerId, PeerInfo, Pin } from '@cluster/interface'
-import { clusterHas, clusterPins, daemonsOf } from './cluster-pins.ts'
+import { asAdopted, type CidText, type PeerId, type PeerInfo, type Pin, PinType } from '@cluster/interface'
+import { clusterHas, clusterPins, daemonsOf, isGoCluster } from './cluster-pins.ts'
 import type { Read } from './exported-pins.ts'
 import { filePins } from './file-pins.ts'
 import { kuboHas, kuboId, kuboPins } from './kubo-pins.ts'
@@ -15,6 +15,8 @@ export interface PinSource {
   /** How a file was understood. Complete once its pins have been read. */
   readonly layout?: Layout
   readonly isKubo?: boolean
+  /** Whether the source is a Go cluster, whose IPFS pins have no name. */
+  isGo?(): Promise<boolean>
   /** Maps the peer IDs in the pins' allocations to the IDs of the IPFS daemons that hold the content. */
   daemons?(): Promise<ReadonlyMap<PeerId, PeerId>>
 }
@@ -41,6 +43,7 @@ const KINDS: Readonly<Record<string, Open>> = {
       pins: () => clusterPins(cluster),
       has: (cid) => clusterHas(cluster, cid),
       daemons: () => daemonsOf(cluster),
+      isGo: () => isGoCluster(cluster),
     }
   },
   kubo: ({ location, credentials, warn }) => {
@@ -76,11 +79,13 @@ function ownership([kubo]: readonly PeerId[], members: readonly PeerInfo[], warn
 /**
  * Yields the pins of a source, with their allocations rewritten for the target cluster. Each peer in the allocations is
  * replaced by the peer of the target cluster that uses the same IPFS daemon. That daemon already has the content.
+ * If a Go cluster has made the pins in these daemons, or with `adopts`, the target cluster takes those pins over.
  */
 export async function* withLocalAllocations(
   source: PinSource,
   peers: AsyncIterable<PeerInfo>,
   warn: (text: string) => void,
+  adopts = false,
 ): AsyncGenerator<Read<Pin>> {
   const daemons = await source.daemons?.()
   if (daemons === undefined) return yield* source.pins()
@@ -90,9 +95,12 @@ export async function* withLocalAllocations(
   // Not every pin of the cluster carries its mark: Go peers and old Kubo versions set no names.
   const whyPartial = source.isKubo ? ownership([...daemons.keys()], members, warn) : undefined
   const own = whyPartial === undefined ? {} : { keepsExisting: true, whyPartial }
+  const sharesDaemons = placed([...daemons.keys()]).length > 0
+  const isAdopting = sharesDaemons && (adopts || (await source.isGo?.()))
   for await (const next of source.pins()) {
     if ('value' in next) {
-      const { value: pin } = next
+      // Go makes no IPFS pin for the root of sharded content.
+      const pin = isAdopting && next.value.type === PinType.data ? asAdopted(next.value) : next.value
       const [allocations, userAllocations] = [placed(pin.allocations), placed(pin.userAllocations)]
       yield { ...next, ...own, value: { ...pin, allocations, userAllocations } }
     } else yield next

@@ -71,6 +71,11 @@ is safe to interrupt: run it again to resume.`
     purge: Flags.boolean({
       description: 'With --mirror: allow garbage collection of the unpinned content now, without a grace period',
     }),
+    adopt: Flags.boolean({
+      description:
+        'With --from cluster: let unpins remove the unnamed IPFS pins of the imported CIDs, even if you made them. ' +
+        'For a source whose Go peers were replaced; implied if the source is a Go peer',
+    }),
     follow: Flags.boolean({ description: 'Keep importing changes from the source until interrupted' }),
   }
   static override strict = true
@@ -87,6 +92,7 @@ is safe to interrupt: run it again to resume.`
       throw new ClientError('', `--follow cannot be used with ${dryRun ? '--dry-run' : 'a file'}`)
     if (flags.purge && !flags.mirror)
       throw new ClientError('', '--purge needs --mirror, because an import without --mirror unpins nothing')
+    if (flags.adopt && from !== 'cluster') throw new ClientError('', '--adopt needs --from cluster')
     const { hidingFailed, Importer, Mirror, openSource, Progress, withLocalAllocations, withoutAllocations, Report } =
       await import('../../import/index.ts')
     const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
@@ -106,7 +112,8 @@ is safe to interrupt: run it again to resume.`
       ...{ dryRun, isAccount, isFollowing: follow, now: () => this.now() },
       client: isAccount ? await hidingFailed(client) : client,
       source: {
-        pins: () => (isAccount ? withoutAllocations(source) : withLocalAllocations(source, client.peers(), warnOnce)),
+        pins: () =>
+          isAccount ? withoutAllocations(source) : withLocalAllocations(source, client.peers(), warnOnce, flags.adopt),
         has: source.has,
       },
     }
