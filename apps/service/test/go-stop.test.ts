@@ -41,9 +41,9 @@ it("Go stopped at its datastore's last write; a rollback moves that time, but a 
 
 it('a Go raft peer stopped at the last write to the log that it has set aside', async () => {
   const { write, stoppedAt } = await directory()
-  await write('raft.old.0/cluster', 'ours', 3_000)
+  await write('raft.old.1/raft.db', 'before a rollback', 1_000)
+  await write('raft.old.0/cluster', 'ours', 2_000)
   expect(await stoppedAt()).toBeUndefined()
-  await write('raft.old.1/raft.db', 'second run', 2_000)
-  await write('raft.old.2/raft.db', 'first run', 1_000)
-  expect(await stoppedAt()).toBe(2_000_000)
+  await write('raft.old.0/raft.db', 'latest run', 3_000)
+  expect(await stoppedAt()).toBe(3_000_000)
 })

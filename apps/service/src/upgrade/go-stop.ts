@@ -1,5 +1,4 @@
 import { hash } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ErrorData, Logger } from '@cluster/interface'
@@ -43,8 +42,7 @@ export async function goStoppedAt(options: GoStopOptions): Promise<number | unde
 async function goFiles({ config, formerData }: GoStopOptions) {
   if (formerData?.kind === 'go')
     return { folder: formerData.folder, names: (await readdir(formerData.folder).catch(() => [])).sort() }
-  const backup = modeOf(config)
-    .folder.backups()
-    .find(({ path }) => existsSync(join(path, GO_RAFT_LOG)))
+  // Go keeps its log only if it has a snapshot. A log in an older backup may therefore be from before a rollback.
+  const [backup] = modeOf(config).folder.backups()
   return backup && { folder: backup.path, names: [GO_RAFT_LOG] }
 }

@@ -92,10 +92,11 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Starts the workers, and resumes any work left unfinished at the last stop. */
   async start(): Promise<void> {
     this.#started = true
-    const { ipfs, logger, config, ledger } = this.#deps
-    // Claim Go's pins before the peer is ready, since a pin that has left the pinset can no longer be recognized.
-    if (config.goStoppedAt !== undefined && (await isUnused(ledger)))
-      this.#isFirst = await claimWanted(this.#listing(), {})
+    const { ipfs, logger, ledger } = this.#deps
+    // Claim Go's pins before the workers use the ledger, and before the peer is ready: a pin that has left the pinset
+    // can no longer be recognized. The comparison below reports a failure.
+    const claim = async () => (await isUnused(ledger)) && claimWanted(this.#listing(), {})
+    this.#isFirst = await claim().catch(() => false)
     if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()
     this.#compareAll({ verify: false })

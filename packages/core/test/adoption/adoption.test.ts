@@ -72,6 +72,8 @@ interface Start {
   readonly sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'>
   readonly keepsUnnamedPins?: boolean
   readonly goStoppedAt?: number
+  /** Entries that the tracker sees before it starts. */
+  readonly replayed?: Log
   readonly remote?: Partial<AdoptionDeps['remote']>
 }
 
@@ -125,6 +127,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
         ...options.remote,
       },
     })
+    await state.apply(entriesOf(options.replayed ?? [], state.appliedIndex() + 1))
     await adoption.start()
     await tracker.start()
     commit = async (more) => void (await state.apply(entriesOf(more, state.appliedIndex() + 1)))
@@ -432,6 +435,12 @@ describe("Go's unnamed IPFS pins", () => {
     await peer.commit([at(b, 4_000)])
     await peer.commit([b])
     expect(await peer.settled()).toEqual([c])
+  })
+
+  it.each([undefined, 5_000])('are those that remain after the log was replayed (Go stopped at %s)', async (time) => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { replayed: [...BEFORE, c], ...(time && { goStoppedAt: time }) })
+    expect(await leftAfter(peer, [])).toEqual([c])
   })
 
   it('are removed once the peers that they have moved to confirm their replicas', async () => {
