@@ -46,4 +46,7 @@ it('a Go raft peer stopped at the last write to the log that it has set aside', 
   expect(await stoppedAt()).toBeUndefined()
   await write('raft.old.0/raft.db', 'latest run', 3_000)
   expect(await stoppedAt()).toBe(3_000_000)
+  await write('raft.old.0/raft.db', 'second run', 5_000)
+  await write('raft.old.0/snapshots/2-20-4000000/meta.json', '{}', 4_000)
+  expect(await stoppedAt()).toBe(5_000_000)
 })

@@ -38,11 +38,13 @@ export async function goStoppedAt(options: GoStopOptions): Promise<number | unde
   return stoppedAt
 }
 
-/** Go's crdt datastore, or the raft log that a removed Go peer has set aside. */
+/** Lists Go's crdt datastore, or the raft directory that a removed Go peer has set aside. */
 async function goFiles({ config, formerData }: GoStopOptions) {
-  if (formerData?.kind === 'go')
-    return { folder: formerData.folder, names: (await readdir(formerData.folder).catch(() => [])).sort() }
+  const isCrdt = formerData?.kind === 'go'
   // Go keeps its log only if it has a snapshot. A log in an older backup may therefore be from before a rollback.
-  const [backup] = modeOf(config).folder.backups()
-  return backup && { folder: backup.path, names: [GO_RAFT_LOG] }
+  const folder = isCrdt ? formerData.folder : modeOf(config).folder.backups()[0]?.path
+  if (folder === undefined) return undefined
+  // The log grows in large steps, so only the names of the snapshots tell two runs apart.
+  const names = await readdir(folder, { recursive: true }).catch((): string[] => [])
+  return isCrdt || names.includes(GO_RAFT_LOG) ? { folder, names: names.sort() } : undefined
 }
