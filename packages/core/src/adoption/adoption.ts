@@ -65,6 +65,7 @@ export class Adoption implements Startable {
         await store.setStage(stage)
       }
       if (stage !== 'done') this.#running = this.#run(stage)
+      if (stage === 'former') await this.#inheritHolds()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
@@ -74,6 +75,14 @@ export class Adoption implements Startable {
     this.#stopped.abort()
     this.#due.resolve()
     await this.#running
+  }
+
+  /** Copies the temporary pins of adds from the former ledger. `AddHolds`, which starts later, then removes them. */
+  async #inheritHolds(): Promise<void> {
+    const { store, ledger } = this.#deps
+    await using former = await store.openFormer()
+    for await (const entries of former?.ledger.list() ?? [])
+      await Promise.all(entries.filter(([, mark]) => mark === 'adding').map(([cid]) => ledger.set(cid, 'adding')))
   }
 
   async #run(first: AdoptionStage): Promise<void> {

@@ -358,6 +358,20 @@ it('an interrupted pass is resumed at the next start, and later starts list no p
   expect(peer.ipfs.lists).toBe(lists)
 })
 
+it('the temporary pins of adds pass to the new ledger, so that they are still removed', async () => {
+  const peer = await machine(new NamingIpfs())
+  const withLedger = async <T>({ ledgerPath }: RaftFolder, use: (ledger: LevelLedger) => Promise<T>) => {
+    const ledger = new LevelLedger(ledgerPath, { clock: new VirtualClock(), logger: new MemoryLogger() })
+    await ledger.start()
+    return use(ledger).finally(() => ledger.stop())
+  }
+  await peer.leaveAfter([pinOf(a)])
+  for (const backup of peer.folder.backups()) await withLedger(backup, (ledger) => ledger.set(b, 'adding'))
+  await peer.start([pinOf(a)])
+  await peer.stop()
+  expect(await withLedger(peer.folder, (ledger) => ledger.get(b))).toBe('adding')
+})
+
 it('a peer waits for IPFS', async () => {
   const peer = await machine(new NamingIpfs())
   await peer.leaveAfter(BEFORE)

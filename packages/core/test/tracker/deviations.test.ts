@@ -54,8 +54,10 @@ describe('known damage', () => {
   it('is never reported as pinned while the ledger is still being read', async () => {
     const list = site.ledger.list.bind(site.ledger)
     const read = Promise.withResolvers<void>()
+    let lists = 0
     site.ledger.list = async function* () {
-      await read.promise
+      // The start itself only looks whether the ledger is new.
+      if (++lists > 1) await read.promise
       yield* list()
     }
     await site.restart()
