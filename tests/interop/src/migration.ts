@@ -17,7 +17,8 @@ const GUIDE = readFileSync(join(ROOT, 'docs/operations/replacing-go.md'), 'utf8'
 const GO_READY = 'IPFS Cluster is READY'
 const run = promisify(execFile)
 
-export const until = <T>(check: () => T | Promise<T>) => eventually(check, { timeoutMs: 90_000, intervalMs: 250 })
+/** Waits long enough for a temporary pin to expire, which takes a minute. */
+export const until = <T>(check: () => T | Promise<T>) => eventually(check, { timeoutMs: 120_000, intervalMs: 250 })
 
 /** Returns a command, after checking that the guide still has it. */
 export function fromGuide(command: string): string {

@@ -61,7 +61,16 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
       await member.ctlOk('peers', 'rm', peer.id)
       await peer.exited(90_000)
     }
-    await remove(b.go, a.go)
+    const removeGo = async (machine: Machine, member: Peer) => {
+      fromGuide('restart that peer first')
+      // Go takes no snapshot if its last log entry changes the members.
+      await add(machine.go)
+      await machine.go.stop()
+      await machine.startGo()
+      await add(member)
+      await remove(machine.go, member)
+    }
+    await removeGo(b, a.go)
     await b.startOurs('--bootstrap', a.go.address)
     await add(b.ours)
     await site.settled([a.go, b.ours], 8)
@@ -70,9 +79,9 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     await b.startGo('--bootstrap', a.go.address)
     await add(a.go)
     await site.settled([a.go, b.go], 9)
-    await remove(b.go, a.go)
+    await removeGo(b, a.go)
     await b.startOurs('--bootstrap', a.go.address)
-    await remove(a.go, b.ours)
+    await removeGo(a, b.ours)
     await a.startOurs('--bootstrap', b.ours.address)
     await site.expectWorkingUnpins(a.ours, [b.ours])
   })
@@ -143,6 +152,7 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     fromGuide('xargs -n 1 ipfs pin rm < shards.txt')
     for (const { kubo } of [a, b])
       for (const cid of site.readLines('shards.txt')) await kubo.ipfs('pin', 'rm', cid).catch(() => undefined)
+    await first.ctlOk(...fromGuide('history --purge').split(' '))
     await site.expectWorkingUnpins(first, [second])
   })
 })
