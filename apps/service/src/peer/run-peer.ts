@@ -16,6 +16,7 @@ import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
+import { goStoppedAt } from '../upgrade/go-stop.ts'
 import { Webhooks } from '../webhooks/webhooks.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
@@ -128,7 +129,7 @@ async function startDaemonPeer(
   })
   peer = await consensus.start({
     version: pjson.version,
-    settings: peerSettings(config, options.leaveOnShutdown, options.formerData),
+    settings: peerSettings(config, options.leaveOnShutdown, options.formerData, await goStoppedAt(options)),
     clock,
     logger,
     network,

@@ -14,6 +14,7 @@ export function peerSettings(
   config: ServiceConfig,
   leaveOnShutdown: boolean,
   former?: ErrorData<'FORMER_DATA'>,
+  goStoppedAt?: number,
 ): PeerSettings {
   const { cluster, consensus, pin_tracker, monitor, allocator, informer } = config
   const { ipfshttp, embedded } = config.ipfs_connector
@@ -24,6 +25,7 @@ export function peerSettings(
     ...(consensus.raft && consensusSettingsOf(consensus.raft)),
     tracker: {
       ...trackerConfigOf(pin_tracker.stateless),
+      goStoppedAt,
       // The strangers whom a follower trusts must not be able to remove what its owner has pinned.
       ...(cluster.follower_mode && consensus.crdt && former?.kind !== 'go' && { keepsUnnamedPins: true }),
     },

@@ -68,6 +68,7 @@ export class Cluster implements ClusterApi, Startable {
   readonly accounts: AccountsApi
   readonly #services: Services
   readonly #tasks: Tasks
+  #hasStarted = false
 
   constructor(services: Services, tasks: Tasks) {
     this.accounts = services.accounts.api
@@ -77,6 +78,7 @@ export class Cluster implements ClusterApi, Startable {
 
   /** Starts the background tasks. A failing task does not make this reject. */
   start(): Promise<void> {
+    this.#hasStarted = true
     return this.#tasks.start()
   }
 
@@ -107,7 +109,9 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   peerStatus(): PeerStatus {
-    return this.#services.status.ofPeer()
+    const status = this.#services.status.ofPeer()
+    // The tracker starts first. An unpin that precedes its claim of Go's pins would leave the content in IPFS.
+    return this.#hasStarted ? status : { ...status, ready: false }
   }
 
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
