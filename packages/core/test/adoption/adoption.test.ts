@@ -7,10 +7,12 @@ import {
   type CidText,
   ClusterError,
   IpfsPinStatus,
+  nanosOf,
   type PeerInfo,
   type Pin,
   type PinCallOptions,
   type PinOwner,
+  type PinsetSync,
   PinType,
   pinOf,
 } from '@cluster/interface'
@@ -67,8 +69,11 @@ interface Start {
   /** If set, the peer catches up from a snapshot, and so has no pinset digests for earlier log entries. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
-  readonly sync?: AdoptionDeps['sync']
+  readonly sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'>
   readonly keepsUnnamedPins?: boolean
+  readonly goStoppedAt?: number
+  /** Entries that the tracker sees before it starts. */
+  readonly replayed?: Log
   readonly remote?: Partial<AdoptionDeps['remote']>
 }
 
@@ -94,7 +99,8 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
 
   async function start(log: Log, options: Start = {}): Promise<void> {
     await stop()
-    const { clusterId, sync, keepsUnnamedPins = false } = { clusterId: 'ours', ...options }
+    const { clusterId, sync, keepsUnnamedPins = false, goStoppedAt } = { clusterId: 'ours', ...options }
+    const config = { ...defaultTrackerConfig, keepsUnnamedPins, goStoppedAt }
     await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
     const state = await PinState.open({ stores: levelStores(folder.statePath), ...adapters })
     await state.apply(entriesOf(log))
@@ -102,7 +108,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = new StatePinTracker({
-      ...{ self: SELF, state, ipfs, ledger, config: { ...defaultTrackerConfig, keepsUnnamedPins }, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, config, sync, ...adapters },
       identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
       copiesOf: () => async function* () {},
       handover: async () => ({ held: others.confirmed, needed: 1 }),
@@ -111,7 +117,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger, tracker, sync, keepsUnnamedPins, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, tracker, sync, ...config, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -121,6 +127,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
         ...options.remote,
       },
     })
+    await state.apply(entriesOf(options.replayed ?? [], state.appliedIndex() + 1))
     await adoption.start()
     await tracker.start()
     commit = async (more) => void (await state.apply(entriesOf(more, state.appliedIndex() + 1)))
@@ -351,6 +358,20 @@ it('an interrupted pass is resumed at the next start, and later starts list no p
   expect(peer.ipfs.lists).toBe(lists)
 })
 
+it('the temporary pins of adds pass to the new ledger, so that they are still removed', async () => {
+  const peer = await machine(new NamingIpfs())
+  const withLedger = async <T>({ ledgerPath }: RaftFolder, use: (ledger: LevelLedger) => Promise<T>) => {
+    const ledger = new LevelLedger(ledgerPath, { clock: new VirtualClock(), logger: new MemoryLogger() })
+    await ledger.start()
+    return use(ledger).finally(() => ledger.stop())
+  }
+  await peer.leaveAfter([pinOf(a)])
+  for (const backup of peer.folder.backups()) await withLedger(backup, (ledger) => ledger.set(b, 'adding'))
+  await peer.start([pinOf(a)])
+  await peer.stop()
+  expect(await withLedger(peer.folder, (ledger) => ledger.get(b))).toBe('adding')
+})
+
 it('a peer waits for IPFS', async () => {
   const peer = await machine(new NamingIpfs())
   await peer.leaveAfter(BEFORE)
@@ -372,7 +393,7 @@ describe('an unnamed IPFS pin that a peer without a leader finds at its first st
     const synced = Promise.withResolvers<void>()
     const whenSynced = vi.fn(() => synced.promise)
     peer.ipfs.put(a, 'unnamed')
-    await peer.start(isLate ? [] : [pinOf(a), pinOf(b)], { sync: { whenSynced }, keepsUnnamedPins })
+    await peer.start(isLate ? [] : [pinOf(a), pinOf(b)], { sync: { whenSynced, isSynced: true }, keepsUnnamedPins })
     await peer.until(() => expect(whenSynced).toHaveBeenCalled())
     if (isLate) await peer.commit([pinOf(a), pinOf(b)])
     await peer.until(() => expect(peer.held()).toEqual([a, b]))
@@ -380,5 +401,93 @@ describe('an unnamed IPFS pin that a peer without a leader finds at its first st
     await peer.settled()
     await peer.commit([a, b])
     expect(await peer.settled()).toEqual(kept)
+  })
+})
+
+describe("Go's unnamed IPFS pins", () => {
+  const at = (cid: CidText, ms: number): Pin => ({ ...pinOf(cid), timestamp: nanosOf(ms) })
+  const sync = { isSynced: true, whenSynced: async () => {} }
+  async function withUnnamedPins() {
+    const peer = await machine(new NamingIpfs())
+    for (const cid of [a, b, c]) peer.ipfs.put(cid, 'unnamed')
+    return peer
+  }
+  async function leftAfter(peer: Awaited<ReturnType<typeof withUnnamedPins>>, pins: readonly Pin[]) {
+    await peer.settled()
+    await peer.commit(pins)
+    await peer.settled()
+    await peer.commit([a, b, c])
+    return peer.settled()
+  }
+
+  it('are removed even if the pinset was empty at first, unlike a pin of the user that is pinned later', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [at(a, 4_000), pinOf(b), at(c, 6_000)])).toEqual([c])
+  })
+
+  it('are told from a pin of the user that was pinned before the first start', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([at(a, 4_000), at(c, 6_000)], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [])).toEqual([b, c])
+  })
+
+  it('are removed if Go made them, or made them anew, during a rollback', async () => {
+    const peer = await machine(new NamingIpfs())
+    await peer.start([at(b, 2_000)], { sync, goStoppedAt: 1_000 })
+    await peer.settled()
+    await peer.stop()
+    for (const cid of [a, b, c]) peer.ipfs.put(cid, 'unnamed')
+    await peer.start([], { sync, goStoppedAt: 5_000 })
+    expect(await leftAfter(peer, [at(a, 4_000), at(b, 4_000), at(c, 6_000)])).toEqual([c])
+  })
+
+  it('are removed by an unpin that follows the start or the first sync at once', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([at(a, 4_000)], { goStoppedAt: 5_000 })
+    await peer.commit([a])
+    await peer.commit([at(b, 4_000)])
+    await peer.commit([b])
+    expect(await peer.settled()).toEqual([c])
+  })
+
+  it.each([undefined, 5_000])('are those that remain after the log was replayed (Go stopped at %s)', async (time) => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { replayed: [...BEFORE, c], ...(time && { goStoppedAt: time }) })
+    expect(await leftAfter(peer, [])).toEqual([c])
+  })
+
+  it('are removed once the peers that they have moved to confirm their replicas', async () => {
+    const peer = await withUnnamedPins()
+    peer.ipfs.put(b, 'user')
+    peer.others.confirmed = 0
+    const moved = [at(a, 4_000), at(b, 4_000), at(c, 6_000)].map((pin) => ({ ...pin, allocations: [OTHER] }))
+    await peer.start(moved, { goStoppedAt: 5_000 })
+    await peer.passed()
+    expect(peer.held()).toEqual([a, b, c])
+    peer.others.confirmed = 1
+    expect(await peer.settled()).toEqual([b, c])
+  })
+
+  it('do not include a pin of the user whose CID only passes through the pinset during a sync', async () => {
+    const peer = await withUnnamedPins()
+    const synced = Promise.withResolvers<void>()
+    const syncing = { isSynced: false, whenSynced: () => synced.promise }
+    await peer.start([], { sync: syncing, goStoppedAt: 5_000 })
+    await peer.commit([at(a, 4_000), at(b, 4_000)])
+    await peer.commit([b])
+    syncing.isSynced = true
+    synced.resolve()
+    expect(await leftAfter(peer, [])).toEqual([b, c])
+  })
+
+  it.each([
+    [false, [b, c]],
+    [true, [a, b, c]],
+  ])('are recognized by the mark of an import, but not by a copy of it (follower: %s)', async (isFollower, kept) => {
+    const peer = await withUnnamedPins()
+    await peer.start([], { keepsUnnamedPins: isFollower })
+    const metadata = { 'pin-adopted': a }
+    expect(await leftAfter(peer, [pinOf(a, { metadata }), pinOf(b, { metadata }), pinOf(c)])).toEqual(kept)
   })
 })
