@@ -18,3 +18,9 @@ it.each([
   const quorum = voters === undefined ? {} : { quorum: { voters: [...voters], down: [], failureTolerance: 0 } }
   expect(restartFinding('a', listed, { ...fakeReadyStatus, ...quorum }).level).toBe(level)
 })
+
+it('a voter that answers, but is down for raft, does not count', () => {
+  const listed = [...'abc'].map((id) => ({ id, version: '1.0.0', error: '' }))
+  const quorum = { voters: [...'abc'], down: ['c'], failureTolerance: 0 }
+  expect(restartFinding('a', listed, { ...fakeReadyStatus, quorum }).level).toBe('FAIL')
+})

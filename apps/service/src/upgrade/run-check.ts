@@ -80,7 +80,10 @@ export function restartFinding(self: PeerId, peers: readonly ListedPeer[], { quo
   const text = peersText(peers)
   const voters = quorum?.voters ?? peers.map(({ id }) => id)
   const others = voters.filter((id) => id !== self)
-  const up = others.filter((voter) => peers.some(({ id, error }) => id === voter && error === ''))
+  // A voter that runs another cluster answers, but is down for raft.
+  const up = others.filter(
+    (voter) => !quorum?.down.includes(voter) && peers.some(({ id, error }) => id === voter && error === ''),
+  )
   if (up.length >= quorumOf(voters)) return pass('peers', `${text}: they can be restarted one at a time`)
   // With one or two voters there is no better moment to wait for.
   if (voters.length > 0 && up.length === others.length)

@@ -46,7 +46,8 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const hasQuorum = !isLeaderless(deps)
   if (hasQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
     return checkPeer(deps, peer, options)
-  const quorum = hasQuorum ? quorumObstacle(deps.peerSet.voters(), survey, peer) : undefined
+  const { down = [] } = deps.consensus.status().quorum ?? {}
+  const quorum = hasQuorum ? quorumObstacle({ voters: deps.peerSet.voters(), down }, survey, peer) : undefined
   const verdict = (pins: BlockedPins, ...others: (string | undefined)[]): Verdict => {
     const reasons = [quorum, ...others].filter((reason) => reason !== undefined)
     return { isSafe: reasons.length === 0, reasons, pins }

@@ -1,4 +1,4 @@
-import type { ClusterError, PeerId, PeerSet } from '@cluster/interface'
+import type { ClusterError, PeerId, PeerSet, QuorumStatus } from '@cluster/interface'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 
@@ -51,11 +51,15 @@ export function removalRefusal(
 
 /**
  * Checks whether the cluster would keep its quorum if `peer` went down. Returns undefined if so, and otherwise the
- * reason why not.
+ * reason why not. `down` is raft's view, which also has the voters that answer but run another cluster.
  */
-export function quorumObstacle(voters: readonly PeerId[], { reports }: Survey, peer: PeerId): string | undefined {
+export function quorumObstacle(
+  { voters, down }: Pick<QuorumStatus, 'voters' | 'down'>,
+  { reports }: Survey,
+  peer: PeerId,
+): string | undefined {
   const others = voters.filter((voter) => voter !== peer)
-  const unreachable = others.filter((voter) => !reports.get(voter)?.isReachable)
+  const unreachable = others.filter((voter) => down.includes(voter) || !reports.get(voter)?.isReachable)
   const left = others.length - unreachable.length
   if (2 * left > voters.length) return undefined
   const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
