@@ -51,7 +51,7 @@ export interface JoinOrder {
   readonly isRepeated: boolean
   /** The cluster that a join token named. Peers of other clusters count as unreachable. */
   readonly clusterId?: string | undefined
-  /** The addresses through which this peer joined its current cluster. */
+  /** The addresses through which this peer joined its cluster, and those of its members before a restore or recovery. */
   readonly joinedThrough: readonly MultiaddrText[]
 }
 

@@ -3,9 +3,11 @@ import type { Configuration } from '@cluster/raft'
 import { initialVoters } from '../config/init-peerset.ts'
 import type { Origin } from '../storage/origin.ts'
 import { contentOf, type LogContent, type OwnLog } from '../storage/own-log.ts'
+import { RaftFolder } from '../storage/raft-folder.ts'
 import { Admission } from './admission.ts'
 import type { StartDeps } from './deps.ts'
 import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
+import { leftOutFile } from './left-out.ts'
 import { continuesLog } from './missed-removal.ts'
 import { type Decision, mustKeep, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
@@ -83,15 +85,22 @@ async function localFacts(deps: StartDeps, log: OwnLog, hasLog: boolean): Promis
   // Start answering log status requests now. This peer may be joining a cluster that does not exist yet, and the peers
   // that bootstrap that cluster may be waiting for this peer's answer.
   logStatuses.setOwn(() => ({ log: content.log, group, members, isNew: false }))
+  const isRestored = (await originOf(deps))?.by === 'operator'
+  const joinedThrough = (content.members.includes(self) && (await folder.joinedThrough())) || []
   const order = {
     addresses: isResumed ? (intent?.addresses ?? []) : requested,
     isResumed,
     isRepeated: intent !== undefined,
     clusterId: intent?.clusterId,
-    joinedThrough: (content.members.includes(self) && (await folder.joinedThrough())) || [],
+    joinedThrough: isRestored ? [...joinedThrough, ...(await formerMembers(deps, requested))] : joinedThrough,
   }
-  const isRestored = (await originOf(deps))?.by === 'operator'
   return { self, disk: { ...disk, group, isRestored }, order, initPeerset }
+}
+
+/** The members before a restore or recovery: those that it left out, and a `--bootstrap` list that includes this peer. */
+async function formerMembers({ folder, bootstrap }: StartDeps, others: readonly MultiaddrText[]) {
+  const leftOut = folder instanceof RaftFolder ? await leftOutFile(folder.path).read() : []
+  return [...leftOut.map(({ address }) => address), ...(others.length < bootstrap.length ? others : [])]
 }
 
 /** Queries other peers until `nextStep` reaches a decision. */
