@@ -57,9 +57,13 @@ it('a founder that has taken writes on its new volume stops, and its pins can be
   expect(await a.exited()).toBe(7)
   expect(a.log).toMatch(/split brain: .*state export/)
 
-  await state(a, 'cleanup', '--force')
+  expect((await a.service(['doctor'])).stdout).toMatch(/FAIL +state.*split brain/)
+
+  // As a script would that is run twice.
+  for (const _ of [1, 2]) await state(a, 'cleanup', '--force')
   const file = join(test.folder, 'pins.json')
   await state(a, 'export', '--old', '0', '--file', file)
+  expect(await a.service(['state', 'export', '--file', file])).toMatchObject({ code: 2 })
   expect(await readFile(file, 'utf8')).toContain(MEANWHILE)
   a.start()
   await a.ready()
@@ -79,7 +83,25 @@ it('a peer with a restored pinset does not give it up for the peer that its --bo
   restored.start({ args: ['--bootstrap', named.address] })
   expect(await restored.exited()).not.toBe(0)
   expect(restored.log).toContain('start this peer without --bootstrap')
-  restored.start()
+  // A list that includes the peer itself is the one that all members share.
+  restored.start({ args: ['--bootstrap', `${named.address},${restored.address}`] })
   await restored.ready()
   await expectPins(restored, [BEFORE])
+})
+
+it('a founder that is recovered alone starts with the lost members in its --bootstrap', async () => {
+  await using test = await TestCluster.create()
+  const [a, b] = await test.addPeers(2, PLAIN)
+  if (!a || !b) throw new Error('two peers')
+  a.start()
+  await a.ready()
+  b.start({ args: ['--bootstrap', a.address] })
+  await b.ready()
+  await pin(a, BEFORE)
+  await within(10_000, [a, b], () => expectGoodStart([a, b]))
+  await Promise.all([a, b].map((peer) => peer.stop()))
+  await state(a, 'recover', '--force')
+  a.start({ args: ['--bootstrap', b.address] })
+  await a.ready()
+  await expectPins(a, [BEFORE])
 })

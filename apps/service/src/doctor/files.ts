@@ -157,6 +157,9 @@ async function checkRaftState(folder: RaftFolder): Promise<Checked<boolean>> {
     return { value: hasState, findings: [warn('state', message, fix)] }
   }
   folder.refuseGoData()
+  const older = (await folder.origin())?.older
+  // A daemon gives up an empty second cluster at once.
+  if (older !== undefined) throw new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: true })
   const divergence = await quarantineFiles(folder.path).read()
   if (divergence !== undefined) throw divergedError(divergence)
   const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} belongs to cluster ${cluster}`

@@ -12,7 +12,7 @@ const START_FIX =
   'start these peers: nothing can be pinned without them. If their data is permanently lost, follow docs/operations/majority-lost.md'
 
 const OUTSIDER_FIX =
-  'if this peer is still joining, wait. Otherwise start all other members, and check the log to see what it is waiting for'
+  'if this peer is still joining, wait. Otherwise start all other members, and check the log to see what it is waiting for. If most of them have lost their data, follow docs/operations/majority-lost.md'
 
 export interface LocalPeerInfo {
   readonly id: PeerId

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
 import type { Logger, PeerId, StateReader } from '@cluster/interface'
@@ -31,6 +32,15 @@ export interface StoredState {
 export function storedStateOf({ config, identity }: LoadedPeer, logger: Logger): StoredState {
   const mode = modeOf(config)
   return mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
+}
+
+/** An export that is repeated after `state cleanup` must not replace the saved pins with nothing. */
+export async function assertNotCleaned(config: LoadedPeer['config'], file: string): Promise<void> {
+  const { folder } = modeOf(config)
+  if (!existsSync(file) || folder.backups().length === 0 || (await folder.hasContent())) return
+  throw new UsageError(
+    `${folder.path} is empty, so ${file} is left as it is. Fix: add --old 0 to export the former data`,
+  )
 }
 
 function sourceOf<Folder extends { path: string; backups(): readonly Folder[] }>(folder: Folder, old?: number): Folder {

@@ -33,10 +33,11 @@ raft.old.N or crdt.old.N, where 0 is the newest. --old N exports its pinset.`
     const session = this.session(flags)
     const { writeOutput } = await import('../../state/output.ts')
     const { during } = await import('../../failure.ts')
-    const { storedStateOf } = await import('../../state/stored-state.ts')
+    const { assertNotCleaned, storedStateOf } = await import('../../state/stored-state.ts')
     const { withStoredPinset } = await import('../../state/with-peer.ts')
     await withStoredPinset(session, this.say, async (peer) => {
       const lines = storedStateOf(peer, session.logger).lines({ withoutLog: flags.damaged, old: flags.old })
+      if (flags.file !== '' && flags.old === undefined) await assertNotCleaned(peer.config, flags.file)
       await during('exporting state', () => writeOutput(lines, flags.file))
     })
     session.logger.info('state successfully exported')

@@ -14,8 +14,10 @@ export async function cleanRaftFolder(
   successor?: RaftFolder,
 ): Promise<void> {
   const keep = section.backups_rotate
+  // A repeated cleanup finds the record in the backup that the first one made.
+  const last = (await folder.hasContent()) ? folder : folder.backups()[0]
   // An unreadable file must not prevent the cleanup.
-  const members = (await folder.origin().catch(() => undefined))?.older?.members ?? []
+  const members = (await last?.origin().catch(() => undefined))?.older?.members ?? []
   const backup = await (successor === undefined ? folder.replace(keep) : folder.replaceBy(successor, keep))
   await folder.forgetJoin()
   if (successor === undefined) await folder.writeStartNote({ peerset: [], members, isAnew: members.length === 0 })
