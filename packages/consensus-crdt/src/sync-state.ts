@@ -113,6 +113,10 @@ export class SyncState implements PinsetSync, Readiness {
     return this.#syncedAt !== undefined
   }
 
+  get isFirstSync(): boolean {
+    return !this.hasBeenSynced && !this.wasSyncedBefore
+  }
+
   /** The time since the peer was last synced. */
   get ageMs(): number | undefined {
     if (this.#syncedAt === undefined) return undefined
@@ -129,7 +133,7 @@ export class SyncState implements PinsetSync, Readiness {
       heads: state.heads.length,
       height: state.height,
       missingNodes: missing.size,
-      ...(!this.hasBeenSynced && !this.wasSyncedBefore && { isFirstSync: true }),
+      ...(this.isFirstSync && { isFirstSync: true }),
       ...(absentPeers.length > 0 && { absentPeers, ...(this.isInMinority && { isInMinority: true }) }),
     }
   }

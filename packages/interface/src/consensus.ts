@@ -114,6 +114,8 @@ export interface PinsetSync {
    * off, and its writes could win over those that users make meanwhile.
    */
   readonly isInMinority: boolean
+  /** Whether the peer has never been synced, or not since Go ran in its place. */
+  readonly isFirstSync?: boolean
   /** The trusted peers that this one knows, also from before a restart, and that are offline. */
   offlinePeers?(): readonly PeerId[]
   /** Resolves as soon as `isSynced` is true. Throws STOPPED. */

@@ -32,7 +32,7 @@ export interface TrackerDeps {
    */
   handover: (pin: Pin, options: { isRootOnly?: boolean } & AbortOptions) => Promise<{ held: number; needed: number }>
   /** Set if the consensus provider has no leader. Nothing is unpinned on the basis of a pinset that is not synced. */
-  sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'> | undefined
+  sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'> | undefined
   /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
   catchUp?: (options: AbortOptions) => Promise<void>
   /** Whether a recursive pin also stands for a direct one, which is then made first. */

@@ -30,10 +30,12 @@ export class ArrivingGoPins {
   }
 
   apply(change: StateChange): void {
-    const { self, config, logger } = this.#deps
+    const { self, config, sync, logger } = this.#deps
     let write: Promise<void> | undefined
     if (change.type === 'pin' && isGoPin(change.pin, config) && pinnedHere(change.pin, self))
       write = this.#claim(change.pin.cid)
+    // After a rollback, Go has carried out such an unpin itself, so the claim from the earlier run is void.
+    else if (change.type === 'unpin' && sync?.isFirstSync) write = this.#own.withdrawClaim(change.cid)
     else if (change.type === 'unpin' && this.#provisional !== undefined) write = this.#withdraw(change.cid)
     write?.catch((err: unknown) =>
       logger.warn('cannot record a pin of a Go peer; an unpin may leave it in IPFS', { err }),

@@ -69,7 +69,7 @@ interface Start {
   /** If set, the peer catches up from a snapshot, and so has no pinset digests for earlier log entries. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
-  readonly sync?: Pick<PinsetSync, 'isSynced' | 'whenSynced'>
+  readonly sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'>
   readonly keepsUnnamedPins?: boolean
   readonly goStoppedAt?: number
   /** Entries that the tracker sees before it starts. */
@@ -440,6 +440,20 @@ describe("Go's unnamed IPFS pins", () => {
     for (const cid of [a, b, c]) peer.ipfs.put(cid, 'unnamed')
     await peer.start([], { sync, goStoppedAt: 5_000 })
     expect(await leftAfter(peer, [at(a, 4_000), at(b, 4_000), at(c, 6_000)])).toEqual([c])
+  })
+
+  it('do not include a pin that the user made during a rollback, after Go had unpinned that CID', async () => {
+    const peer = await withUnnamedPins()
+    await peer.start([at(a, 500), at(b, 500)], { sync, goStoppedAt: 1_000 })
+    await peer.settled()
+    await peer.stop()
+    const synced = Promise.withResolvers<void>()
+    const syncing = { isSynced: false, isFirstSync: true, whenSynced: () => synced.promise }
+    await peer.start([], { sync: syncing, goStoppedAt: 5_000 })
+    await peer.commit([a])
+    Object.assign(syncing, { isSynced: true, isFirstSync: false })
+    synced.resolve()
+    expect(await leftAfter(peer, [])).toEqual([a, c])
   })
 
   it('are removed by an unpin that follows the start or the first sync at once', async () => {
