@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdir, statfs, writeFile } from 'node:fs/promises'
+import { appendFile, mkdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, type TestContext } from 'vitest'
 import { within } from './checks.ts'
@@ -33,21 +33,20 @@ export async function expectRebalanceToRelieve(cluster: TestCluster, disk: strin
   for (const peer of peers) await peer.configure({ 'informer.disk.metric_ttl': '2s' })
   await small.configure({ 'informer.disk.reserve_bytes': 4 * MB })
   await cluster.startFixed()
-  const withSpace = (count: number) =>
-    within(20_000, peers, async () => {
-      for (const peer of peers) expect(await getJson(peer, '/monitor/metrics/freespace')).toHaveLength(count)
-    })
-  await withSpace(2)
+  const expectWithSpace = async (count: number) => {
+    for (const peer of peers) expect(await getJson(peer, '/monitor/metrics/freespace')).toHaveLength(count)
+  }
+  await within(20_000, peers, () => expectWithSpace(2))
   const files = await Promise.all(Array.from({ length: FILES }, (_, i) => noiseFile(cluster, `file ${i}`, 2 * MB)))
   const onSmall = ['--rmin', '1', '--rmax', '1', '--allocations', small.id]
   const cids = await Promise.all(files.map(async (file) => (await small.ctlOk('add', '-Q', ...onSmall, file)).trim()))
-  const { bavail, bsize } = await statfs(disk)
-  await writeFile(join(disk, 'other data'), Buffer.alloc(bavail * bsize - 3 * MB))
-  await withSpace(1)
-
-  await within(20_000, peers, async () =>
-    expect(await empty.ctlOk('rebalance', '--dry-run')).toContain(`${small.id} | ${FILES} pins -> 0 | 12 MB -> 0 B`),
-  )
+  // A compaction of the embedded node's store frees space again, so the disk is filled at each look.
+  await within(40_000, peers, async () => {
+    const { bavail, bsize } = await statfs(disk)
+    await appendFile(join(disk, 'other data'), Buffer.alloc(Math.max(0, bavail * bsize - 3 * MB)))
+    await expectWithSpace(1)
+    expect(await empty.ctlOk('rebalance', '--dry-run')).toContain(`${small.id} | ${FILES} pins -> 0 | 12 MB -> 0 B`)
+  })
   await empty.ctlOk('moves', 'pause')
   const rebalance = empty.startCtl('rebalance')
   await within(10_000, peers, async () => expect(rebalance.stderr).toContain('moves resume'))
