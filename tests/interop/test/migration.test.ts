@@ -38,15 +38,24 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
   it('crdt: a rollback and a second attempt, with sharded content', async () => {
     const { site, a, b } = await goCluster('crdt')
     await addSharded(a.go)
-    await site.settled([a.go, b.go], 7)
+    const reused = await add(a.go)
+    await site.settled([a.go, b.go], 8)
     await replace(a)
     await add(a.ours)
-    await site.settled([a.ours, b.go], 8)
+    await site.settled([a.ours, b.go], 9)
 
     await a.ours.stop()
     await a.startGo()
     await add(a.go)
-    await site.settled([a.go, b.go], 9)
+    await site.settled([a.go, b.go], 10)
+    // Go unpins a CID that the first attempt has claimed, and the user pins it in Kubo.
+    await unpin(a.go, reused)
+    for (const machine of [a, b]) {
+      await until(async () => expect(await machine.ipfsPins()).not.toContain(reused))
+      await machine.kubo.ipfs('pin', 'add', reused)
+      machine.usersPins.push(reused)
+      machine.usersPins.sort()
+    }
     await replace(a)
     await site.settled([a.ours, b.go], 9)
     await replace(b)
