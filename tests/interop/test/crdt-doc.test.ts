@@ -92,6 +92,10 @@ it('the commands in replacing-go.md move a Go crdt cluster to raft under write l
   const fresh: RestPeer = { name: 'new', restUrl: `http://127.0.0.1:${ports.get('9194')}` }
   try {
     await go.found([])
+    // Go cannot allocate until it has its own first metrics.
+    await eventually(() => pin(go, cidOf('old 1'), { 'replication-min': '1', 'replication-max': '1' }), {
+      timeoutMs: 60_000,
+    })
     await pinMany(go)
     await sh(init)
     start('ipfs-cluster-service daemon')

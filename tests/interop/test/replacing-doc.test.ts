@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expectGoodStart } from '@cluster/e2e/checks.ts'
 import { Peer } from '@cluster/e2e/peer.ts'
+import { cidOf } from '@cluster/e2e/pins.ts'
 import { expect, it } from 'vitest'
 import { GoService, NEEDS_GO_SERVICE } from '../src/go-service.ts'
 import { equalPinsets, MixedCluster } from '../src/mixed.ts'
@@ -9,7 +10,8 @@ import { call } from '../src/rest.ts'
 const DOC = new URL('../../../docs/operations/replacing-go.md', import.meta.url)
 const EXAMPLE_PEER_ID = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 const EXAMPLE_ADDRESS = `/ip4/192.0.2.1/tcp/9096/p2p/${EXAMPLE_PEER_ID}`
-const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+/** A removal reads the remaining replicas, and the fake Kubo has the blocks of such CIDs only. */
+const CID = cidOf('replacing Go')
 
 const portOf = (address: string): number => Number(/\/tcp\/(\d+)|:(\d+)$/.exec(address)?.slice(1).find(Boolean))
 
