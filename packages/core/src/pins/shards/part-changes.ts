@@ -12,8 +12,8 @@ let count = 0
  * Roots share shards, so a shard may only be unpinned by a peer that sees every concurrent change. Adding is refused
  * too, since the content could never be removed. Throws CONSENSUS_UNSUPPORTED.
  *
- * Without a leader, the content of Go peers can be unpinned all the same. Whoever adds or restores a root writes all of
- * its shards, and such a write wins over a concurrent unpin.
+ * Without a leader, the content of Go peers can be unpinned all the same. A peer that adds or restores a root
+ * writes all of its shards, and such a write wins over a concurrent unpin.
  */
 export function assertCanShard({ consensus }: WriteDeps, verb: 'add' | 'unpin'): void {
   if (verb === 'unpin' && isLeaderless({ consensus })) return
