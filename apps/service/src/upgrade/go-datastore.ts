@@ -2,16 +2,19 @@ import { hash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CrdtFolder } from '@cluster/consensus-crdt'
-import { onDisk, writeDurably } from '@cluster/runtime/files'
+import { isMissing, onDisk, writeDurably } from '@cluster/runtime/files'
 
 /** Holds the fingerprint of Go's datastore at this peer's last start. An import replaces it together with the DAG. */
 const fileIn = (folder: CrdtFolder): string => join(folder.path, 'go-datastore')
+
+export const unlessMissing = (err: unknown): Promise<never> | undefined =>
+  isMissing(err) ? undefined : Promise.reject(err)
 
 /** Covers the names and sizes of the files. Unlike their times, those survive a copy of the directory. */
 function fingerprintOf(datastore: string): Promise<string> {
   const lineOf = async (name: string) => {
     // A running Go peer may have deleted the file meanwhile.
-    const stats = await stat(join(datastore, name)).catch(() => undefined)
+    const stats = await stat(join(datastore, name)).catch(unlessMissing)
     return stats?.isFile() && stats.size > 0 ? `${name} ${stats.size}\n` : ''
   }
   return onDisk(datastore, async () => {
@@ -22,7 +25,7 @@ function fingerprintOf(datastore: string): Promise<string> {
 
 /** Whether a Go program has used its datastore since this peer's last start. */
 export async function hasGoRunSince(folder: CrdtFolder, datastore: string): Promise<boolean> {
-  const noted = await readFile(fileIn(folder), 'utf8').catch(() => undefined)
+  const noted = await onDisk(fileIn(folder), () => readFile(fileIn(folder), 'utf8').catch(unlessMissing))
   return noted !== undefined && noted !== (await fingerprintOf(datastore))
 }
 

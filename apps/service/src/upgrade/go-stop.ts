@@ -5,6 +5,7 @@ import type { ErrorData, Logger } from '@cluster/interface'
 import { writeDurably } from '@cluster/runtime/files'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import { unlessMissing } from './go-datastore.ts'
 
 const RECORD = 'go-stopped'
 const GO_RAFT_LOG = 'raft.db'
@@ -24,7 +25,7 @@ interface GoStopOptions {
 export async function goStoppedAt(options: GoStopOptions): Promise<number | undefined> {
   const paths = await goFiles(options)
   if (paths === undefined) return undefined
-  const stats = await Promise.all(paths.names.map((name) => stat(join(paths.folder, name)).catch(() => undefined)))
+  const stats = await Promise.all(paths.names.map((name) => stat(join(paths.folder, name)).catch(unlessMissing)))
   const files = stats.flatMap((file, i) => (file?.isFile() ? [{ ...file, name: paths.names[i] }] : []))
   if (files.length === 0) return undefined
   const digest = hash('sha256', JSON.stringify(files.map(({ name, size }) => [name, size])))
