@@ -67,4 +67,6 @@ export interface PinsetPoint {
    * it.
    */
   readonly entry?: { readonly index: number; readonly term: number }
+  /** Omitted by earlier releases, and until the cluster has an ID. */
+  readonly clusterId?: string
 }

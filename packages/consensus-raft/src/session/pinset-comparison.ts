@@ -25,7 +25,7 @@ export interface PinsetComparisonDeps {
     onDiverged(divergence: PinsetDivergence): void
   }
   readonly raft?: {
-    status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'>
+    status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'> & Partial<Pick<RaftStatus, 'group'>>
     termAt?(index: number): number | undefined
   }
   readonly remote: Pick<RaftRemote, 'comparePinset'>
@@ -165,7 +165,9 @@ export class PinsetComparison implements Startable {
   #pointAt(index: number): PinsetPoint {
     const digest = this.#deps.state.digestAt(index)
     const term = index === 0 ? undefined : this.#deps.raft?.termAt?.(index)
+    const clusterId = this.#deps.raft?.status().group
     return {
+      ...(clusterId !== undefined && { clusterId }),
       ...(digest === undefined ? { index: 0, digest: '' } : { index, digest }),
       ...(term !== undefined && { entry: { index, term } }),
     }
@@ -185,7 +187,8 @@ export class PinsetComparison implements Startable {
       // last log entry proves that a majority once voted in that entry's term. If a majority now follows a leader of an
       // earlier term, their disks must have been restored to an older state.
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
-      if (!this.#compare(peer, theirs)) return undefined
+      // An empty pinset is no evidence against that of this peer.
+      if (!this.#compare(peer, theirs) || indexOf(theirs) === 0) return undefined
       // A lagging peer does not have our latest log index yet, so send it our digest at the index that it has reached.
       if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
       return indexOf(theirs)
@@ -244,8 +247,8 @@ export class PinsetComparison implements Startable {
   /** Compares another peer's digest with ours, records the result, and returns whether the pinsets differ. */
   #compare(peer: PeerId, theirs: PinsetPoint, calledAt?: number): boolean {
     const { self, state, clock, logger } = this.#deps
-    const index = indexOf(theirs)
-    const isSame = index === 0 || index > state.appliedIndex() ? undefined : agrees(this.#pointAt(index), theirs)
+    const index = state.appliedIndex() === 0 ? 0 : indexOf(theirs)
+    const isSame = this.#isSameAt(index, peer, theirs)
     if (isSame === undefined) return false
     const known = this.#found.get(peer)
     if (isSame) {
@@ -263,6 +266,17 @@ export class PinsetComparison implements Startable {
       logger.error(`${message}. ${fix}`)
     }
     return true
+  }
+
+  #isSameAt(index: number, peer: PeerId, theirs: PinsetPoint): boolean | undefined {
+    if (index > this.#deps.state.appliedIndex()) return undefined
+    const ours = this.#pointAt(index)
+    if (index > 0) return agrees(ours, theirs)
+    // A second cluster without a write has no digest, so only its ID gives it away. An equal ID proves no more than that
+    // this difference is over.
+    if (ours.clusterId === undefined || theirs.clusterId === undefined) return undefined
+    if (ours.clusterId !== theirs.clusterId) return false
+    return this.#found.get(peer)?.index === 0 ? true : undefined
   }
 
   #forget(): void {

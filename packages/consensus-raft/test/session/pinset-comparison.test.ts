@@ -24,6 +24,7 @@ class Peers {
   readonly members = new Map<PeerId, readonly PeerId[]>()
   readonly nonVoters = new Set<PeerId>()
   readonly offline = new Set<PeerId>()
+  readonly clusterIds = new Map<PeerId, string>()
   readonly diverged = new Map<PeerId, PinsetDivergence>()
   asked = 0
 
@@ -50,6 +51,7 @@ class Peers {
         voters: () => (this.members.get(self) ?? []).filter((peer) => !this.nonVoters.has(peer)),
         onDiverged: (found) => this.diverged.set(self, found),
       },
+      raft: { status: () => ({ term: 1, leader: undefined, group: this.clusterIds.get(self) }) },
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
           this.asked++
@@ -222,4 +224,19 @@ it('differences reported by non-members are bounded, and invalid input is not a 
   expect(comparison.differences).toEqual([])
   for (let n = 0; n < 1_000; n++) comparison.answer(`stranger ${n}`, { index: 2, digest: 'nonsense' })
   expect(comparison.differences).toHaveLength(100)
+})
+
+it('a member that has started an empty cluster differs at once, and until it has rejoined', async () => {
+  const peers = await Peers.start('a', 'b', 'c')
+  peers.members.set('a', ['a'])
+  peers.clusterIds.set('a', 'second').set('b', 'first').set('c', 'first')
+  await peers.write(['b', 'c'], 1, 2)
+  await peers.look()
+  expect(peers.differing()).toEqual({ a: 'b@0,c@0', b: 'a@0', c: 'a@0' })
+  expect(peers.at('a').comparison.alerts.map(({ name }) => name)).toEqual(['two_histories', 'two_histories'])
+  peers.members.set('a', ['a', 'b', 'c'])
+  peers.clusterIds.set('a', 'first')
+  await peers.clock.advance(MINUTE)
+  expect(peers.differing()).toEqual({ a: '', b: '', c: '' })
+  expect(peers.diverged.size).toBe(0)
 })

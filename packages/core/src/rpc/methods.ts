@@ -68,19 +68,22 @@ const pinsetPoint: Codec<PinsetPoint> = mapped(
     ledTerm: own('t', uint()),
     entryIndex: own('ei', uint()),
     entryTerm: own('et', uint()),
+    clusterId: own('c', text()),
   }),
-  ({ index, digest, ledTerm, entryIndex, entryTerm }): PinsetPoint => ({
+  ({ index, digest, ledTerm, entryIndex, entryTerm, clusterId }): PinsetPoint => ({
     index,
     digest,
     ...(ledTerm > 0 && { ledTerm }),
     ...(entryIndex > 0 && { entry: { index: entryIndex, term: entryTerm } }),
+    ...(clusterId !== '' && { clusterId }),
   }),
-  ({ index, digest, ledTerm = 0, entry }) => ({
+  ({ index, digest, ledTerm = 0, entry, clusterId = '' }) => ({
     index,
     digest,
     ledTerm,
     entryIndex: entry?.index ?? 0,
     entryTerm: entry?.term ?? 0,
+    clusterId,
   }),
 )
 
