@@ -53,6 +53,8 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #finished = new Set<(cid: CidText) => void>()
   readonly #own: OwnPins
   readonly #goPins: ArrivingGoPins
+  /** Set if Go has run here since the last start, and may have made unnamed pins in place of those in the ledger. */
+  readonly #followsGo: boolean
   #isFirst = false
   #resync: AbortController | undefined
   #started = false
@@ -66,6 +68,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   constructor(deps: TrackerDeps) {
     this.#deps = deps
+    this.#followsGo = deps.sync?.isFirstSync === true && deps.config.goStoppedAt !== undefined
     this.#own = new OwnPins(deps)
     this.#goPins = new ArrivingGoPins(deps, this.#own)
     this.#operations = new Operations(deps, {
@@ -95,7 +98,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const { ipfs, logger, ledger } = this.#deps
     // Claim Go's pins before the workers use the ledger, and before the peer is ready: a pin that has left the pinset
     // can no longer be recognized. The comparison below reports a failure.
-    const claim = async () => (await isUnused(ledger)) && claimWanted(this.#listing(), {})
+    const claim = async () => (this.#followsGo || (await isUnused(ledger))) && claimWanted(this.#listing(), {})
     this.#isFirst = await claim().catch(() => false)
     if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()

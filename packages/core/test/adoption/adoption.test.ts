@@ -442,6 +442,18 @@ describe("Go's unnamed IPFS pins", () => {
     expect(await leftAfter(peer, [at(a, 4_000), at(b, 4_000), at(c, 6_000)])).toEqual([c])
   })
 
+  it('are removed if Go made them anew during a rollback, although the pin has not changed since', async () => {
+    const peer = await machine(new NamingIpfs())
+    await peer.start([at(a, 2_000)], { sync, goStoppedAt: 1_000 })
+    await peer.settled()
+    await peer.stop()
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
+    const firstSync = { ...sync, isFirstSync: true }
+    await peer.start([], { sync: firstSync, goStoppedAt: 5_000 })
+    firstSync.isFirstSync = false
+    expect(await leftAfter(peer, [])).toEqual([b])
+  })
+
   it('do not include a pin that the user made during a rollback, after Go had unpinned that CID', async () => {
     const peer = await withUnnamedPins()
     await peer.start([at(a, 500), at(b, 500)], { sync, goStoppedAt: 1_000 })
