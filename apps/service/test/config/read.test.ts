@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { readConfig } from '../../src/config/load.ts'
 import type { ServiceConfig } from '../../src/config/schema.ts'
@@ -188,6 +189,12 @@ describe('warnings', () => {
     expect(warningsOf(file, { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/dns4/ipfs/tcp/5001' })).toEqual([
       'the environment variable CLUSTER_IPFSHTTP_NODEMULTIADDRESS has no effect: the configuration has no section ipfs_connector.ipfshttp',
     ])
+  })
+
+  it('do not arise from the tags in voters.md', () => {
+    const page = readFileSync(new URL('../../../../docs/operations/voters.md', import.meta.url), 'utf8')
+    const [, tags = ''] = /`informer\.tags\.tags`.*?`(\{.*?\})`/s.exec(page) ?? []
+    expect(warningsOf(changed({ 'informer.tags.tags': JSON.parse(tags) }))).toEqual([])
   })
 
   it('report allocation metrics that this peer does not publish', () => {
