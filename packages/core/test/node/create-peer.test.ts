@@ -8,8 +8,9 @@ import { MemoryNetwork } from '@cluster/raft'
 import { eventually } from '@cluster/testkit'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { PEERS } from '../../../pinset/test/samples.ts'
+import { Cluster } from '../../src/node/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -32,6 +33,18 @@ it('a peer with only the `ipfs` option pins content', async () => {
   onTestFinished(() => peer.stop())
   await peer.cluster.pin(pinOf(cidOf('a')))
   await eventually(async () => expect(await ipfs.pinLsCid(pinOf(cidOf('a')))).not.toBe(0))
+})
+
+it("a peer is not ready before its tasks start, since an unpin must follow the claim of Go's pins", async () => {
+  let wasReady: boolean | undefined
+  const start = vi.spyOn(Cluster.prototype, 'start').mockImplementation(function (this: Cluster) {
+    wasReady = this.peerStatus().ready
+    start.mockRestore()
+    return this.start()
+  })
+  const peer = await createPeer({ ipfs: new FakeIpfs() })
+  onTestFinished(() => peer.stop())
+  expect([wasReady, peer.cluster.peerStatus().ready]).toEqual([false, true])
 })
 
 it('a peer with a folder keeps its pins across a restart', async () => {
