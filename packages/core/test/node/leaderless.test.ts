@@ -372,3 +372,12 @@ it('an undo restores the pins that only the provider knows, and fails if some ar
   await expect(undone).rejects.toMatchObject({ code: 'HISTORY_INCOMPLETE' })
   expect([...world.first.state.pins.keys()]).toEqual([a])
 })
+
+it('the content of an expired pin stays until it is purged', async () => {
+  await start(1)
+  await pin(a, { expireAt: nanosOf(world.clock.now() + 60_000) })
+  await world.clock.advance(1_000_000)
+  expect([world.first.state.count, holders(a)]).toEqual([0, [first]])
+  await world.run(world.first.services.undo.purge())
+  expect(holders(a)).toEqual([])
+})
