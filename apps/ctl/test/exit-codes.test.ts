@@ -112,3 +112,10 @@ it.each(['drain', 'rm'])('peers %s warns about content that only that peer keeps
   const { code, stderr } = await run('peers', command, OTHER)
   expect([code, stderr]).toEqual([0, expect.stringMatching(new RegExp(`WARNING: .*for undo.*\n.*${A}`))])
 })
+
+it.each([true, false])('a write succeeds, and warns only if the peer is untrusted: %s', async (isDistrusted) => {
+  const { api, run } = await start()
+  Object.assign(api, { isDistrusted })
+  const { code, stderr } = await run('pin', 'add', '--no-status', A)
+  expect([code, stderr.includes('its writes reach nobody')]).toEqual([0, isDistrusted])
+})

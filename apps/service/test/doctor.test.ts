@@ -16,6 +16,7 @@ import { findingLine } from '../src/doctor/finding.ts'
 import { addressFindings } from '../src/doctor/network.ts'
 import { checkQuorum } from '../src/doctor/quorum.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
+import { trustFindings } from '../src/doctor/trusted-peers.ts'
 import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { changed, goldenFile, goldenText } from './config/golden-file.ts'
@@ -296,6 +297,14 @@ describe('doctor', () => {
     const dials = ['a', 'b'].map((peer) => ({ address: '', peer, error: undefined, fix: '', view }))
     const findings = checkQuorum(config, { id: SELF, isMember: true, cluster: 'one' }, dials)
     expect(findings.map(findingLine)).toEqual([expect.stringMatching(line)])
+  })
+
+  it('warns a crdt peer that the others do not trust', () => {
+    const sync = { state: 'synced', heads: 1, height: 9, missingNodes: 0 } as const
+    expect(trustFindings({ ...fakeReadyStatus, sync })).toEqual([])
+    expect(trustFindings({ ...fakeReadyStatus, sync: { ...sync, isDistrusted: true } }).map(findingLine)).toEqual([
+      expect.stringMatching(/^WARN {2}trust: .*trusted_peers/),
+    ])
   })
 
   it('counts only the voters of a running peer, and names settings that are not in effect', async () => {
