@@ -10,6 +10,7 @@ import { cleanRaftFolder } from './raft/clean.ts'
 import { raftLines } from './raft/export.ts'
 import { replaceRaftState } from './raft/replace.ts'
 import { verifyRaftState } from './raft/verify.ts'
+import { namingBackup } from './unfinished-cleanup.ts'
 
 type Records = AsyncIterable<readonly Uint8Array[]>
 
@@ -67,7 +68,7 @@ const raftState = (mode: RaftMode, self: PeerId, logger: Logger): StoredState =>
       '`state cleanup` on each other peer and start it with --bootstrap and the address of this peer'
     )
   },
-  clean: () => cleanRaftFolder(mode, logger),
+  clean: () => namingBackup(mode.folder, () => cleanRaftFolder(mode, logger)),
   verify: (checkIpfs) => verifyRaftState(mode.folder, self, checkIpfs, logger),
 })
 
@@ -84,6 +85,6 @@ const crdtState = ({ folder }: CrdtMode, logger: Logger): StoredState => ({
     await replaceCrdtState(folder, pins, logger)
     return MERGES
   },
-  clean: () => cleanCrdtFolder(folder, logger),
+  clean: () => namingBackup(folder, () => cleanCrdtFolder(folder, logger)),
   verify: (checkIpfs) => verifyCrdtState(folder, checkIpfs, logger),
 })
