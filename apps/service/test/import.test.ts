@@ -4,13 +4,17 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { gzipSync } from 'node:zlib'
-import { lastApplied } from '@cluster/core'
+import { lastApplied, RaftFolder } from '@cluster/core'
+import { ClusterError } from '@cluster/interface'
 import { MemoryLogger, needs } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
+import { EXIT, exitCodeOf } from '../src/exit-codes.ts'
+import { failureLine } from '../src/failure.ts'
 import { runImport } from '../src/state/run-import.ts'
 import { storedStateOf } from '../src/state/stored-state.ts'
 import { withStoppedPeer } from '../src/state/with-peer.ts'
+import { upgradeFindings } from '../src/upgrade/run-check.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -128,4 +132,35 @@ it('an interrupted import is completed by the lock holder, not by a read-only pl
   expect(readdirSync(session.folder)).toContain('raft.next')
   await withStoppedPeer(session, say, async () => undefined)
   expect(readdirSync(session.folder).sort()).toEqual(['identity.json', 'raft', 'service.json'])
+})
+
+it('a cleanup that fails after it has renamed the data names the backup, and can be repeated', async () => {
+  const session = stoppedPeer()
+  const file = join(session.folder, 'pins')
+  writeFileSync(file, `{"cid":"${CID}"}`)
+  await importFrom(session, file)
+  const state = storedStateOf(await loadPeer(session, say), session.logger)
+  const full = new ClusterError('DISK_FAILED', { file: 'raft.start', why: 'no space left on device' })
+  vi.spyOn(RaftFolder.prototype, 'writeStartNote').mockRejectedValueOnce(full).mockRejectedValueOnce(full)
+  for (const attempt of ['first', 'second']) {
+    const err = await state.clean().catch((thrown: unknown) => thrown)
+    expect(exitCodeOf(err)).toBe(EXIT.io)
+    expect(failureLine(err), attempt).toMatch(/no space left.*repeat the command.*raft\.old\.0.*state export --old 0/)
+  }
+  await state.clean()
+  expect(readdirSync(session.folder).filter((name) => name.startsWith('raft.old'))).toEqual(['raft.old.0'])
+})
+
+it('upgrade-check fails on the data of a second cluster', async () => {
+  const session = stoppedPeer()
+  const file = join(session.folder, 'pins')
+  writeFileSync(file, `{"cid":"${CID}"}`)
+  await importFrom(session, file)
+  const data = async () => (await Array.fromAsync(upgradeFindings(session))).find(({ subject }) => subject === 'data')
+  expect(await data()).toMatchObject({ level: 'PASS' })
+  await new RaftFolder(join(session.folder, 'raft')).keepOrigin({
+    by: 'operator',
+    older: { peer: 'B', members: ['B'] },
+  })
+  expect(await data()).toMatchObject({ level: 'FAIL' })
 })

@@ -2,6 +2,8 @@ import { fakeReadyStatus } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { restartFinding } from '../src/upgrade/run-check.ts'
 
+const noGraph = new Map<string, string[]>()
+
 it.each([
   { peers: 'abc', voters: 'abc', down: '', level: 'PASS' },
   { peers: 'abc', voters: 'abc', down: 'c', level: 'FAIL' },
@@ -16,11 +18,37 @@ it.each([
 ])('restarting a, with the voters $voters of $peers and $down down: $level', ({ peers, voters, down, level }) => {
   const listed = [...peers].map((id) => ({ id, version: '1.0.0', error: down.includes(id) ? 'unreachable' : '' }))
   const quorum = voters === undefined ? {} : { quorum: { voters: [...voters], down: [], failureTolerance: 0 } }
-  expect(restartFinding('a', listed, { ...fakeReadyStatus, ...quorum }).level).toBe(level)
+  expect(restartFinding('a', listed, { ...fakeReadyStatus, ...quorum }, noGraph).level).toBe(level)
 })
 
 it('a voter that answers, but is down for raft, does not count', () => {
   const listed = [...'abc'].map((id) => ({ id, version: '1.0.0', error: '' }))
   const quorum = { voters: [...'abc'], down: ['c'], failureTolerance: 0 }
-  expect(restartFinding('a', listed, { ...fakeReadyStatus, quorum }).level).toBe('FAIL')
+  expect(restartFinding('a', listed, { ...fakeReadyStatus, quorum }, noGraph).level).toBe('FAIL')
+})
+
+const allUp = (peers: string) => [...peers].map((id) => ({ id, version: '1.0.0', error: '' }))
+
+it.each([
+  ['knows no leader', { leader: undefined }],
+  ['is not ready', { ready: false }],
+])('fails if the peer %s, although all peers answer', (text, status) => {
+  expect(restartFinding('a', allUp('abc'), { ...fakeReadyStatus, ...status }, noGraph)).toMatchObject({
+    level: 'FAIL',
+    text: expect.stringContaining(text),
+  })
+})
+
+it.each([
+  { peers: 'abc', cut: [], level: 'PASS' },
+  { peers: 'abc', cut: ['bc', 'cb'], level: 'FAIL' },
+  { peers: 'abc', cut: ['cb'], level: 'FAIL' },
+  { peers: 'abcde', cut: ['bc', 'de'], level: 'PASS' },
+  { peers: 'abcde', cut: ['bd', 'be', 'cd', 'ce'], level: 'FAIL' },
+])('restarting a of $peers, with the links $cut broken: $level', ({ peers, cut, level }) => {
+  const broken = new Set<string>(cut)
+  const links = new Map(
+    [...peers].map((from) => [from, [...peers].filter((to) => to !== from && !broken.has(from + to))]),
+  )
+  expect(restartFinding('a', allUp(peers), fakeReadyStatus, links).level).toBe(level)
 })

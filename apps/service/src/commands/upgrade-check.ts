@@ -8,8 +8,9 @@ Run this with the new version before stopping the old one. It checks
 service.json, the data format and the other peers without changing anything.
 
 Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.
-It fails if stopping this peer now would leave no quorum. With one or two voters
-every restart does that, so it only warns, provided that they are all up.`
+It fails if a raft peer is not ready, or if stopping it now would leave no quorum.
+With one or two voters every restart does that, so it only warns, provided that
+they are all up.`
 
   async run(): Promise<ExitCode> {
     const { flags } = await this.parse(UpgradeCheck)

@@ -1,4 +1,12 @@
-import { errorText, isClusterError, type PeerId, type PeerInfo, type PeerStatus } from '@cluster/interface'
+import { quorumObstacle } from '@cluster/core'
+import {
+  type ConnectGraph,
+  errorText,
+  isClusterError,
+  type PeerId,
+  type PeerInfo,
+  type PeerStatus,
+} from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
@@ -6,13 +14,11 @@ import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { checkConfig, checkTls } from '../doctor/files.ts'
+import { checkConfig, checkState, checkTls } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
-import { quorumOf } from '../doctor/quorum.ts'
 import { readIdentityFile } from '../identity.ts'
 import { clientOf } from '../status/own-client.ts'
 import { currentFormat, rejectNewerData } from './format-marker.ts'
-import { firstStartWarning } from './former-data.ts'
 
 /**
  * Checks whether this version can use the configuration and data, and whether the peer can safely restart now.
@@ -33,9 +39,10 @@ async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Find
   try {
     if (mode.name === 'raft') mode.folder.refuseGoData()
     const self = (await readIdentityFile(session.folder))?.id
-    const warning = await firstStartWarning(session.folder, loaded, { self })
-    if (warning !== undefined) return warn('data', warning.text, warning.fix)
     const marker = await rejectNewerData(folder)
+    const { findings } = await checkState(session.folder, loaded, self)
+    const problem = findings.find(({ level }) => level !== 'PASS')
+    if (problem !== undefined) return { ...problem, subject: 'data' }
     if (marker === undefined) return pass('data', `no data in ${folder.path}`)
     const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
     return pass(
@@ -50,6 +57,10 @@ async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Find
 }
 
 const WAIT_FIX = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
+const LINKS_FIX =
+  'check the firewall, routes and addresses between these peers; `ipfs-cluster-ctl health graph` shows their links'
+/** For the graph, peers wait for those that they cannot reach. */
+const GRAPH_TIMEOUT_MS = 45_000
 
 /** Checks that the other peers still form a quorum while this one restarts for the upgrade. */
 async function peersFinding(config: ServiceConfig): Promise<Finding> {
@@ -58,7 +69,9 @@ async function peersFinding(config: ServiceConfig): Promise<Finding> {
     const { client } = clientOf(config)
     const peers = await Array.fromAsync(client.peers())
     if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
-    return restartFinding((await client.id()).id, peers, await client.ready())
+    // Unlike the links in the pings, the graph is also available from earlier releases.
+    const { clusterLinks } = await clientOf(config, { timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
+    return restartFinding((await client.id()).id, peers, await client.ready(), clusterLinks)
   } catch (err) {
     // A failure that waiting cannot cure would block every scripted upgrade.
     const cannotAsk = config.api.restapi === undefined || isClusterError(err, 'UNAUTHORIZED')
@@ -76,17 +89,35 @@ function peersText(peers: readonly ListedPeer[]): string {
 }
 
 /** Earlier releases report no `quorum`, and all their peers vote. */
-export function restartFinding(self: PeerId, peers: readonly ListedPeer[], { quorum }: PeerStatus): Finding {
+export function restartFinding(
+  self: PeerId,
+  peers: readonly ListedPeer[],
+  { ready, leader, quorum }: PeerStatus,
+  links: ConnectGraph['clusterLinks'],
+): Finding {
   const text = peersText(peers)
+  if (leader === undefined || !ready)
+    return fail(
+      'peers',
+      `this peer ${leader === undefined ? 'knows no leader' : 'is not ready'}`,
+      'wait until the peer is ready. If it stays like this, run `ipfs-cluster-service doctor`',
+    )
   const voters = quorum?.voters ?? peers.map(({ id }) => id)
-  const others = voters.filter((id) => id !== self)
   // A voter that runs another cluster answers, but is down for raft.
-  const up = others.filter(
-    (voter) => !quorum?.down.includes(voter) && peers.some(({ id, error }) => id === voter && error === ''),
+  const isUp = (voter: PeerId) =>
+    !quorum?.down.includes(voter) && peers.some(({ id, error }) => id === voter && error === '')
+  const obstacle = quorumObstacle(
+    { voters, isUp, reaches: (from, to) => links.get(from)?.includes(to) !== false },
+    self,
   )
-  if (up.length >= quorumOf(voters)) return pass('peers', `${text}: they can be restarted one at a time`)
+  if (obstacle === undefined) return pass('peers', `${text}: they can be restarted one at a time`)
+  const areOthersUp = voters.length > 0 && voters.every((voter) => voter === self || isUp(voter))
   // With one or two voters there is no better moment to wait for.
-  if (voters.length > 0 && up.length === others.length)
+  if (areOthersUp && voters.length <= 2 && voters.includes(self))
     return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 voters')
-  return fail('peers', `${text}: restarting this peer now would leave no quorum`, WAIT_FIX)
+  return fail(
+    'peers',
+    `${text}: restarting this peer now would leave no quorum (${obstacle})`,
+    areOthersUp ? LINKS_FIX : WAIT_FIX,
+  )
 }

@@ -1,25 +1,36 @@
-import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Pin, Verdict } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type BlockedPins,
+  ClusterError,
+  type PeerCheck,
+  type PeerId,
+  type Pin,
+  type Verdict,
+} from '@cluster/interface'
 import { catchUp, isLeaderless } from '../common/consensus.ts'
-import { assertMember } from '../peers/index.ts'
+import { assertMember, quorumObstacle } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
+import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
 import { keptOnlyBy } from './kept-for-undo.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { readRemaining } from './reconciler/departure-check.ts'
-import { quorumObstacle } from './reconciler/obstacles.ts'
 import { shareWrites } from './unshared-writes.ts'
 
 const UNREADABLE = 'another peer lists a replica, but cannot read it'
 const NO_HISTORY = 'the contacted peer is still fetching the history, which says what content is kept for undo'
+const DIFFERS =
+  'its pinset differs from that of the contacted peer, so it may have pins that no other peer has: merge them first, as described in docs/operations/split-brain.md'
 const RECHECKED_MAX = 1_000
 
 /**
  * Checks whether it is safe to stop a peer and to wipe its disk. The latter needs the remaining replicas to be read,
- * which may take several checks, and starts the repair of damaged ones. Throws NOT_A_MEMBER.
+ * which may take several checks, and starts the repair of damaged ones. Throws NOT_A_MEMBER, or BAD_REQUEST
+ * in a cluster without a membership.
  */
 export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
-  assertMember(deps, peer)
+  assertListed(deps, peer)
   await catchUp(deps, options)
   const unshared = await shareWrites(deps, peer, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
@@ -42,12 +53,12 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const noHistory = deps.history.gap && NO_HISTORY
   const kept = await keptOnlyBy(deps, peer, options)
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
-  assertMember(deps, peer)
+  assertListed(deps, peer)
   const hasQuorum = !isLeaderless(deps)
   if (hasQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
     return checkPeer(deps, peer, options)
-  const { down = [] } = deps.consensus.status().quorum ?? {}
-  const quorum = hasQuorum ? quorumObstacle({ voters: deps.peerSet.voters(), down }, survey, peer) : undefined
+  const quorum = hasQuorum ? lossOfQuorum(deps, survey, peer) : undefined
+  const differs = deps.consensus.status().differsFrom?.some((other) => other.peer === peer) ? DIFFERS : undefined
   const verdict = (pins: BlockedPins, ...others: (string | undefined)[]): Verdict => {
     const reasons = [quorum, ...others].filter((reason) => reason !== undefined)
     return { isSafe: reasons.length === 0, reasons, pins }
@@ -76,9 +87,39 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
       ),
       unshared,
       noHistory,
+      differs,
     ),
     ...(reading > 0 && { reading }),
   }
+}
+
+/** Without a membership, only the peers that are online are listed. */
+function assertListed(deps: PlacementDeps, peer: PeerId): void {
+  if (isLeaderless(deps) && !deps.peerSet.storagePeers().includes(peer))
+    throw new ClusterError('BAD_REQUEST', {
+      why: `${peer} is offline, or is not a peer of this cluster. In crdt mode, only a peer that is online can be checked`,
+    })
+  assertMember(deps, peer)
+}
+
+function lossOfQuorum(
+  { consensus, peerSet, connectivity }: PlacementDeps,
+  { reports }: Survey,
+  peer: PeerId,
+): string | undefined {
+  const voters = peerSet.voters()
+  // Raft's view also has the voters that answer, but run another cluster.
+  const { down = [] } = consensus.status().quorum ?? {}
+  const obstacle = quorumObstacle(
+    {
+      voters,
+      isUp: (voter) => !down.includes(voter) && reports.get(voter)?.isReachable === true,
+      reaches: (from, to) => !connectivity.reportOf(from)?.unreachable?.includes(to),
+    },
+    peer,
+    reports.size > voters.length ? 'voters' : 'peers',
+  )
+  return obstacle && `the cluster would have no quorum: ${obstacle}`
 }
 
 const counted = (count: number, reason: (pins: string) => string): string | undefined =>

@@ -93,6 +93,16 @@ describe('peers', () => {
     expect(world.peer(1).logger.lines.filter(({ level }) => level === 'error')).toEqual([])
   })
 
+  it('cannot be checked while they are offline', async () => {
+    await start(2)
+    world.crash(1)
+    await world.clock.advance(60_000)
+    await expect(world.run(world.first.cluster.peerCheck(second))).rejects.toMatchObject({
+      code: 'BAD_REQUEST',
+      message: expect.stringContaining('is offline'),
+    })
+  })
+
   it('are safe to stop without regard to a quorum', async () => {
     await start(2)
     await pin(a)

@@ -12,3 +12,33 @@ it('a peer is not safe to stop while another voter answers, but is down for raft
   vi.spyOn(consensus, 'status').mockReturnValue(status)
   expect(await check()).toMatchObject({ isSafe: false, reasons: [expect.stringContaining('no quorum')] })
 })
+
+it('a peer is not safe to stop while the other voters cannot reach each other', async () => {
+  const world = await World.start(3)
+  onTestFinished(() => world.stop())
+  const check = async () => (await world.run(world.first.cluster.peerCheck(PEERS[0]))).stop
+  world.cut(PEERS[1], PEERS[2])
+  await world.clock.advance(45_000)
+  expect(await check()).toMatchObject({ isSafe: false, reasons: [expect.stringContaining('cannot reach each other')] })
+  world.heal()
+  await world.clock.advance(45_000)
+  expect(await check()).toMatchObject({ isSafe: true })
+})
+
+it('a peer that is down is safe to wipe, unless its pinset is known to differ', async () => {
+  const world = await World.start(3)
+  onTestFinished(() => world.stop())
+  const check = () => world.run(world.first.cluster.peerCheck(PEERS[1]))
+  world.crash(1)
+  const { consensus } = world.first.deps
+  const status = consensus.status()
+  const differ = (peer: string) =>
+    vi.spyOn(consensus, 'status').mockReturnValue({ ...status, differsFrom: [{ peer, index: 4 }] })
+  differ(PEERS[2])
+  expect((await check()).wipe.isSafe).toBe(true)
+  differ(PEERS[1])
+  expect(await check()).toMatchObject({
+    stop: { isSafe: true },
+    wipe: { isSafe: false, reasons: [expect.stringContaining('split-brain.md')] },
+  })
+})

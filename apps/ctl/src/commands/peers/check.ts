@@ -23,6 +23,9 @@ writes. Both verdicts are printed, with reasons and examples of the blocking pin
 
 Reading can take hours, and only --wipe waits for it. A damaged replica is repaired.
 
+The check cannot see the data of a peer that is down, which may include pins that no other
+peer knows. Before you wipe such a peer, run "ipfs-cluster-service doctor" on it.
+
 The exit code is 0 if the peer is safe to stop (with --wipe: safe to wipe), and 4 if not.
 Exit codes 1 and 2 mean that the check itself failed. A verdict applies to one peer at
 this moment only: wait until that peer is back before checking the next one.

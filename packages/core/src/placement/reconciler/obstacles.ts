@@ -1,4 +1,4 @@
-import type { ClusterError, PeerId, PeerSet, QuorumStatus } from '@cluster/interface'
+import type { ClusterError, PeerId, PeerSet } from '@cluster/interface'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 
@@ -47,21 +47,4 @@ export function removalRefusal(
 ): ClusterError | undefined {
   // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
   return peerSet.removalRefusal(peer, (id) => reports.get(id)?.isReachable !== false)
-}
-
-/**
- * Checks whether the cluster would keep its quorum if `peer` went down. Returns undefined if so, and otherwise the
- * reason why not. `down` is raft's view, which also has the voters that answer but run another cluster.
- */
-export function quorumObstacle(
-  { voters, down }: Pick<QuorumStatus, 'voters' | 'down'>,
-  { reports }: Survey,
-  peer: PeerId,
-): string | undefined {
-  const others = voters.filter((voter) => voter !== peer)
-  const unreachable = others.filter((voter) => down.includes(voter) || !reports.get(voter)?.isReachable)
-  const left = others.length - unreachable.length
-  if (2 * left > voters.length) return undefined
-  const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
-  return `the cluster would have no quorum: ${left} of ${voters.length} ${reports.size > voters.length ? 'voters' : 'peers'} would be up${who}`
 }
