@@ -1,6 +1,20 @@
 import { type AbortOptions, ClusterError, errorText, type PeerId } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
 import * as z from 'zod'
+import { type OlderCluster, olderCluster, peerId } from '../storage/origin.ts'
+
+/** A log status as peers exchange it. */
+export interface PeerLogStatus extends LogStatus {
+  /** The cluster for which the peer has given up a second one, and whose log it has yet to receive. */
+  readonly older?: OlderCluster | undefined
+}
+
+/**
+ * Whether a peer that knows of an older cluster must stay out of the cluster with this status. It may enter only the
+ * older cluster, or one that an operator has chosen (docs/raft.md#a-second-cluster).
+ */
+export const isSecondTo = (older: OlderCluster | undefined, { startedEmpty, group }: LogStatus): boolean =>
+  older !== undefined && startedEmpty === true && group !== older.group
 
 /**
  * Receives the status of another peer's raft log, and returns the status of this peer's log. Throws STARTING if the
@@ -14,19 +28,17 @@ export type LogStatusHandler = (from: PeerId, theirs: LogStatus) => LogStatus
  */
 export type RequestLogStatus = (peer: PeerId, own: LogStatus, options?: AbortOptions) => Promise<LogStatus>
 
-/** Longer strings cannot be peer IDs, and would be slow to decode. */
-const PEER_ID_MAX = 128
-
 const logStatus = z.object({
   log: z.enum(['none', 'lost', 'founding', 'member']),
   group: z
     .string()
     .nullable()
     .transform((group) => group ?? undefined),
-  members: z.array(z.object({ id: z.string().max(PEER_ID_MAX), suffrage: z.enum(['voter', 'non-voter']) })),
+  members: z.array(z.object({ id: peerId, suffrage: z.enum(['voter', 'non-voter']) })),
   isNew: z.boolean(),
   hasLeader: z.boolean().optional(),
   startedEmpty: z.boolean().optional(),
+  older: olderCluster.optional(),
 })
 
 /** Encodes the status of a raft log as a JSON string, the format of the RPC methods that Go peers do not have. */
@@ -34,7 +46,7 @@ export const encodeLogStatus = ({ group, ...rest }: LogStatus): string =>
   JSON.stringify({ ...rest, group: group ?? null })
 
 /** Throws BAD_REQUEST if a field is missing or invalid. */
-export function decodeLogStatus(json: string): LogStatus {
+export function decodeLogStatus(json: string): PeerLogStatus {
   try {
     return logStatus.parse(JSON.parse(json))
   } catch (err) {

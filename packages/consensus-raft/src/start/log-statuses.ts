@@ -3,7 +3,8 @@ import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
 import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 import { within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
-import type { LogStatusHandler, RequestLogStatus } from './log-status.ts'
+import type { OlderCluster } from '../storage/origin.ts'
+import type { LogStatusHandler, PeerLogStatus, RequestLogStatus } from './log-status.ts'
 
 /**
  * Maximum number of peers whose log status is stored. It bounds memory use, since any peer with the cluster secret can
@@ -29,7 +30,7 @@ export interface LogStatusReply {
   readonly supportsLogStatus: boolean
 }
 
-type StatusListener = (from: PeerId, status: LogStatus) => void
+type StatusListener = (from: PeerId, status: PeerLogStatus) => void
 
 /**
  * Finds out which peers have a raft log. In each log status RPC, the caller and the callee both report the state of
@@ -38,10 +39,12 @@ type StatusListener = (from: PeerId, status: LogStatus) => void
 export class LogStatuses {
   /** The statuses received from other peers, used to decide how this peer starts. */
   readonly received = new Map<PeerId, LogStatus>()
+  /** The cluster for which this peer has given up a second one. It is reported until this peer has a log again. */
+  older: OlderCluster | undefined
   readonly #deps: LogStatusesDeps
   readonly #listeners = new Set<StatusListener>()
   #isDecided = false
-  #own: () => LogStatus = () => {
+  #own: () => PeerLogStatus = () => {
     throw new ClusterError('STARTING', {})
   }
 
@@ -51,7 +54,11 @@ export class LogStatuses {
 
   /** Sets the function that returns this peer's own log status, which is reported to other peers. */
   setOwn(own: () => LogStatus): void {
-    this.#own = own
+    this.#own = () => {
+      const status = own()
+      if (status.log === 'member') this.older = undefined
+      return this.older === undefined ? status : { ...status, older: this.older }
+    }
   }
 
   /**

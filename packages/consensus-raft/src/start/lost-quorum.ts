@@ -1,5 +1,6 @@
 import type { Clock, Logger, PeerId, Timer } from '@cluster/interface'
 import { type LogAvailability, type LogStatus, logAvailabilityOf } from '@cluster/raft'
+import { isSecondTo, type PeerLogStatus } from './log-status.ts'
 import type { LogStatuses } from './log-statuses.ts'
 
 const POLL_MS = 5_000
@@ -53,14 +54,19 @@ export class LostQuorumWatch {
     if (leader() !== undefined) return
     const ours = own()
     const statuses = new Map([[self, ours]])
-    const connected = ours.members.flatMap(({ id }) => (id !== self && isConnected(id) ? [id] : []))
     const ask = async (id: PeerId) => {
       const reply = await logStatuses.ask(id, this.#stop.signal).catch((err: unknown): undefined => {
         this.#deps.logger.debug(`cannot get the log status of ${id}`, { err })
       })
       if (reply !== undefined) statuses.set(id, reply.status)
     }
-    await Promise.all(connected.map(ask))
+    const askMembers = () => {
+      const members = new Set([...statuses.values()].flatMap(({ members }) => members.map(({ id }) => id)))
+      return Promise.all([...members].filter((id) => !statuses.has(id) && isConnected(id)).map(ask))
+    }
+    await askMembers()
+    // A peer without a log may not know all members.
+    if (ours.log !== 'member') await askMembers()
     // A leader may have been elected in the meantime.
     if (!this.#stop.signal.aborted && leader() === undefined) this.#log(adviceOf(self, statuses))
   }
@@ -76,11 +82,13 @@ export class LostQuorumWatch {
 }
 
 /** Returns advice for the operator based on the members' log statuses, or undefined if waiting may still help. */
-export function adviceOf(self: PeerId, statuses: ReadonlyMap<PeerId, LogStatus>): string | undefined {
+export function adviceOf(self: PeerId, statuses: ReadonlyMap<PeerId, PeerLogStatus>): string | undefined {
   const own = statuses.get(self)
   // Take the peerset from a peer that still has its log, if there is one. A peer that has lost its log only knows what
   // other peers have told it.
   const known = own?.log === 'member' ? own : ([...statuses.values()].find(({ log }) => log === 'member') ?? own)
+  for (const { older } of statuses.values())
+    if (older !== undefined && known?.log === 'member' && isSecondTo(older, known)) return olderText(older.peer)
   const isInOtherCluster = ({ log, group }: LogStatus) =>
     log === 'member' && group !== undefined && known?.group !== undefined && group !== known.group
   const hasLog = (id: PeerId) => {
@@ -93,6 +101,10 @@ export function adviceOf(self: PeerId, statuses: ReadonlyMap<PeerId, LogStatus>)
   return elsewhere === undefined ? decisionText(availability) : separationText(elsewhere, known?.group)
 }
 
+const olderText = (peer: PeerId): string =>
+  `split brain: ${peer} has the log of an older cluster, which may have pins that the second cluster lacks. Keep the side of ${peer}: ` +
+  'see docs/operations/split-brain.md'
+
 const separationText = ([peer, { group }]: [PeerId, LogStatus], known: string | undefined): string =>
   `${peer} now belongs to cluster ${group}, but the local log belongs to cluster ${known}, which has lost its quorum. If the ` +
   'other peers stay in the new cluster, make this peer join them: save its pins with `state export`, run `state cleanup`, and start it with --bootstrap ' +
@@ -101,7 +113,9 @@ const separationText = ([peer, { group }]: [PeerId, LogStatus], known: string | 
 function decisionText({ withLog, silent, lost }: LogAvailability): string {
   const without = `${lost.join(', ')} lost their logs, and there is no quorum left to readmit them`
   if (withLog.length === 0)
-    return `${without}. Start the other peers: one of them may still have the log. If none does, run \`state cleanup\` on all peers and start over`
+    return silent.length > 0
+      ? `${without}. Start the other peers: ${silent.join(', ')} cannot be reached and may still have the log. If they are permanently lost, follow docs/operations/majority-lost.md`
+      : `${without}. Start the other peers: one of them may still have the log. If none does, run \`state cleanup\` on all peers and start over`
   // An unreachable peer may see this one as unreachable too, and each side's command would make a cluster of its own.
   if (silent.length > 0)
     return `${without}. ${silent.join(', ')} cannot be reached and may have pins that the others lack: start them first. If they are permanently lost, follow docs/operations/majority-lost.md`

@@ -1,8 +1,10 @@
 import { ClusterError, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress } from '@cluster/peerstore'
 import { initialVoters } from '../config/init-peerset.ts'
+import type { OlderCluster } from '../storage/origin.ts'
 import type { LogContent } from '../storage/own-log.ts'
 import { isSameClusterId, type Target } from './join.ts'
+import { isSecondTo } from './log-status.ts'
 
 /**
  * The facts from which `nextStep` decides how this peer starts. The optional fields are filled in as other peers reply.
@@ -12,6 +14,8 @@ export interface StartInput {
   readonly disk: DiskFacts
   /** Set if the peer was told to join a cluster. */
   readonly order: JoinOrder | undefined
+  /** The cluster for which this peer has given up a second one. */
+  readonly older?: OlderCluster | undefined
   /** `init_peerset` as configured. */
   readonly initPeerset: readonly string[]
   /** Whether the peer waits until a member adds it, instead of bootstrapping a cluster. */
@@ -138,7 +142,7 @@ export const mustKeep = ({ log, wasAlwaysAlone, isRestored }: DiskFacts): boolea
   log === 'member' && (!wasAlwaysAlone || isRestored === true)
 
 function withJoin(facts: StartInput, order: JoinOrder): StartQuery | Decision {
-  const { self, disk, briefReply } = facts
+  const { self, disk, briefReply, older } = facts
   const { addresses, isResumed } = order
   const { members } = disk
   if (addresses.length === 0) return refuse(new ClusterError('REMOVED', {}))
@@ -146,7 +150,13 @@ function withJoin(facts: StartInput, order: JoinOrder): StartQuery | Decision {
   // `--bootstrap` may stay in a systemd unit forever, so it must have no effect once the peer is a member.
   const isListedHere = members.includes(self)
   let { reply } = facts
-  if (namesOwnCluster(facts, order)) {
+  if (older !== undefined && disk.log === 'none') {
+    // The flag may name the cluster that this peer has given up. Unless it leads to a log that this peer may take, the
+    // peer looks for the older cluster as it would without the flag.
+    if (briefReply === undefined) return { type: 'ask-target-briefly', addresses }
+    if (!offersLog(briefReply, older)) return facts.withoutLog ?? { type: 'ask-who-has-a-log' }
+    reply = briefReply
+  } else if (namesOwnCluster(facts, order)) {
     if (briefReply === undefined) return { type: 'ask-target-briefly', addresses }
     if (isSameCluster(briefReply, disk, self)) return STAY
     if (mustKeep(disk)) reply ??= briefReply
@@ -203,6 +213,11 @@ function withReply(facts: StartInput, order: JoinOrder, reply: Target): StartQue
     shouldReportLoss: isListedThere && members.length === 0 && !order.isRepeated,
   }
 }
+
+/** Go peers report no status, and answer only if they have a log. */
+const offersLog = (reply: Reply, older: OlderCluster): boolean =>
+  !isClusterError(reply) &&
+  (reply.status === undefined || (reply.status.log === 'member' && !isSecondTo(older, reply.status)))
 
 /** Whether this peer is a member, and is told to join another member or the peer that it once joined through. */
 function namesOwnCluster({ self, disk: { members } }: StartInput, { addresses, joinedThrough }: JoinOrder): boolean {

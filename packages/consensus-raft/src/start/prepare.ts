@@ -11,7 +11,7 @@ import { leftOutFile } from './left-out.ts'
 import { continuesLog } from './missed-removal.ts'
 import { type Decision, mustKeep, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
-import { leaveSecondCluster, originOf } from './second-cluster.ts'
+import { leaveSecondCluster, olderClusterOf, originOf } from './second-cluster.ts'
 import { setLogAside } from './set-aside.ts'
 import { askWhoHasLog, configurationOf, REUSING_PEERSET } from './without-log.ts'
 
@@ -52,7 +52,9 @@ export interface Entry {
  */
 export async function prepareEntry(deps: StartDeps, log: OwnLog, hasLog: boolean): Promise<Entry> {
   await leaveSecondCluster(deps, log)
-  const facts = await localFacts(deps, log, hasLog)
+  const older = await olderClusterOf(deps)
+  deps.logStatuses.older = older
+  const facts = { ...(await localFacts(deps, log, hasLog)), older }
   const entry = await applyDecision(await decide(deps, log, facts), deps, log, facts)
   const wasAlwaysAlone = entry.bootstrap ? entry.bootstrap.servers.length === 1 : facts.disk.wasAlwaysAlone
   return { ...entry, wasAlwaysAlone: entry.admission === undefined && wasAlwaysAlone === true }

@@ -1,10 +1,11 @@
 import { ClusterError, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
-import type { Origin } from '../storage/origin.ts'
+import type { OlderCluster, Origin } from '../storage/origin.ts'
 import type { OwnLog } from '../storage/own-log.ts'
 import type { StartDeps } from './deps.ts'
 import { isSameClusterId, RETRY_MS } from './join.ts'
+import type { PeerLogStatus } from './log-status.ts'
 import { hasPinsOnDisk } from './own-pinset.ts'
 import { setLogAside } from './set-aside.ts'
 
@@ -80,23 +81,26 @@ export class SecondClusterWatch {
     }
   }
 
-  #check(from: PeerId, theirs: LogStatus): void {
+  #check(from: PeerId, theirs: PeerLogStatus): void {
     const origin = this.#origin
     const own = this.#ownStatus()
     if (origin?.by !== 'start' || own === undefined || this.isFound) return
     const { unheard = [] } = origin
     const ours = own.members.map(({ id }) => id)
-    const members = theirs.members.map(({ id }) => id)
-    // A member under another cluster ID has left this cluster, for example by `state recover`, so its log is newer.
-    const isStranger = !ours.includes(from) || unheard.includes(from)
+    // A peer without a log may pass on what a member of the older cluster has shown it.
+    const shown =
+      theirs.log === 'member'
+        ? { peer: from, members: theirs.members.map(({ id }) => id), group: theirs.group }
+        : theirs.older
     const isOlder =
-      theirs.log === 'member' &&
+      shown !== undefined &&
       (own.log === 'member' || own.log === 'founding') &&
-      isStranger &&
-      ours.every((id) => members.includes(id)) &&
+      // A member under another cluster ID has left this cluster, for example by `state recover`, so its log is newer.
+      (!ours.includes(shown.peer) || unheard.includes(shown.peer)) &&
+      ours.every((id) => shown.members.includes(id)) &&
       // No log of its own cluster can list a peer that was always alone together with others.
-      (this.#wasAlwaysAlone || !isSameClusterId(own.group, theirs.group))
-    if (isOlder) this.#save({ ...origin, older: { peer: from, members } })
+      (this.#wasAlwaysAlone || !isSameClusterId(own.group, shown.group))
+    if (isOlder) this.#save({ ...origin, older: shown })
     else if (unheard.includes(from) && (theirs.log !== 'member' || (own.group ?? '') === theirs.group))
       this.#save({ ...origin, unheard: unheard.filter((id) => id !== from) })
   }
@@ -105,6 +109,7 @@ export class SecondClusterWatch {
     this.#origin = origin
     const { older } = origin
     this.#saving = this.#saving
+      .then(() => older && this.#deps.folder.keepOlder(older))
       .then(() => this.#deps.folder.keepOrigin(origin))
       .then(
         () => older && this.#found.resolve(new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: false })),
@@ -151,4 +156,15 @@ export async function leaveSecondCluster(deps: StartDeps, log: OwnLog): Promise<
   deps.logger.warn(`giving up the empty cluster that this peer had started, to rejoin that of ${older.peer}`)
   await deps.folder.writeStartNote({ peerset: [], members: older.members, isAnew: false, hadLog: true })
   await setLogAside(deps, log)
+}
+
+/**
+ * The cluster for which this peer has given up a second one. The record ends with the members in the start note: once
+ * the peer has been ready, or an operator has made it start over.
+ */
+export async function olderClusterOf({ folder }: Deps): Promise<OlderCluster | undefined> {
+  const older = await folder.older()
+  if (older === undefined || (await folder.startNote())?.members.length) return older
+  await folder.keepOlder(undefined)
+  return undefined
 }

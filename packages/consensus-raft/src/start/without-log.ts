@@ -5,6 +5,7 @@ import { initialVoters } from '../config/init-peerset.ts'
 import type { StartRecord } from '../storage/raft-folder.ts'
 import type { StartDeps } from './deps.ts'
 import type { Target } from './join.ts'
+import { isSecondTo } from './log-status.ts'
 import type { WithoutLog } from './next-step.ts'
 import { type Decided, pollUntilDecided } from './poll-log-statuses.ts'
 import { startTips } from './tips.ts'
@@ -126,7 +127,8 @@ async function decideWithOthers(deps: StartDeps, plan: Plan): Promise<Decided> {
   let reported = ''
   const check = (): StartStep => {
     const isPatienceOver = waitForLeaderMs > 0 && waitedMs() >= waitForLeaderMs * WAIT_FOR_ALL_FRACTION
-    const step = decideStart({ self, disk, hadLog, list, known, heard: logStatuses.received, isPatienceOver })
+    const heard = new Map([...logStatuses.received].filter(([, status]) => !isSecondTo(logStatuses.older, status)))
+    const step = decideStart({ self, disk, hadLog, list, known, heard, isPatienceOver })
     if (step.type !== 'ask' || step.whom.join() === reported || waitedMs() < LOG_DELAY_MS) return step
     reported = step.whom.join()
     const areInitialPeers = disk === 'none' && step.whom.every((peer) => list.includes(peer))
@@ -164,9 +166,13 @@ async function decideWithOthers(deps: StartDeps, plan: Plan): Promise<Decided> {
 async function rememberLoss(deps: StartDeps, { record }: Plan, through: readonly PeerId[]): Promise<Target> {
   const { self, network, folder, logger, logStatuses } = deps
   const statuses = through.flatMap((peer) => logStatuses.received.get(peer) ?? [])
-  const [{ members, group } = { members: [], group: undefined }] = statuses
+  // Peers that have a log come first.
+  const [{ log, group } = { log: 'none', group: undefined }] = statuses
   const [peer = self] = through
-  const ids = [...new Set(statuses.flatMap((status) => status.members.map(({ id }) => id)))]
+  // Only a log can show that a member has left. A peer without one may not know the member that has the last log.
+  const recorded = log === 'member' ? [] : record.members
+  const ids = [...new Set([...recorded, ...statuses.flatMap((status) => status.members.map(({ id }) => id))])]
+  const members = (log === 'member' && statuses[0]?.members) || configurationOf(ids).servers
   // Save the members on disk. From then on, this peer never bootstraps a new cluster, even if it is restarted and
   // cannot reach any peer that has the log.
   await folder.writeStartNote({ ...record, members: ids, isAnew: false })

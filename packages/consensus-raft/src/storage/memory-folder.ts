@@ -1,7 +1,7 @@
 import type { MultiaddrText } from '@cluster/interface'
 import { memoryStores, type StateStores } from '@cluster/pinset'
 import { MemoryDisk } from '@cluster/raft'
-import type { Origin } from './origin.ts'
+import type { OlderCluster, Origin } from './origin.ts'
 import type { JoinIntent, StartRecord } from './raft-folder.ts'
 import type { VoterRecord } from './voter-record.ts'
 
@@ -19,6 +19,7 @@ export class MemoryFolder {
   #record: StartRecord | undefined
   #voters: VoterRecord | undefined
   #origin: Origin | undefined
+  #older: OlderCluster | undefined
 
   readonly hasGoData = (): boolean => false
   readonly clusterId = async (): Promise<string | undefined> => this.#clusterId
@@ -27,6 +28,11 @@ export class MemoryFolder {
   readonly startNote = async (): Promise<StartRecord | undefined> => this.#record
   readonly voterRecord = async (): Promise<VoterRecord | undefined> => this.#voters
   readonly origin = async (): Promise<Origin | undefined> => this.#origin
+  readonly older = async (): Promise<OlderCluster | undefined> => this.#older
+
+  async keepOlder(record: OlderCluster | undefined): Promise<void> {
+    this.#older = record
+  }
 
   async keepOrigin(record: Origin | undefined): Promise<void> {
     this.#origin = record

@@ -1,5 +1,13 @@
 import * as z from 'zod'
 
+/** Longer strings cannot be peer IDs, and would be slow to decode. */
+export const peerId = z.string().max(128)
+
+/** An older cluster: the member that showed its log, and the peerset and cluster ID in that log. */
+export const olderCluster = z.object({ peer: peerId, members: z.array(peerId), group: z.string().optional() })
+
+export type OlderCluster = z.infer<typeof olderCluster>
+
 /** The content of `origin.json`: how a peer's cluster began (docs/raft.md#a-second-cluster). */
 export const origin = z.object({
   /**
@@ -10,7 +18,7 @@ export const origin = z.object({
   /** The initial peers that have not yet said whether they have an older log. */
   unheard: z.array(z.string()).optional(),
   /** Set once `peer` has shown that an older cluster of `members` exists. */
-  older: z.object({ peer: z.string(), members: z.array(z.string()) }).optional(),
+  older: olderCluster.optional(),
 })
 
 export type Origin = z.infer<typeof origin>

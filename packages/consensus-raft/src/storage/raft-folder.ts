@@ -7,7 +7,7 @@ import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/fi
 import { FolderSwap } from '@cluster/runtime/folder-swap'
 import * as z from 'zod'
 import { initPeerOf } from '../config/init-peerset.ts'
-import { type Origin, origin } from './origin.ts'
+import { type OlderCluster, type Origin, olderCluster, origin } from './origin.ts'
 import { type VoterRecord, voterRecord } from './voter-record.ts'
 
 /** The file in which a Go peer keeps its log. */
@@ -87,6 +87,7 @@ export interface JoinIntent {
  * | `raft.old.N` | backups of earlier directories; 0 is the newest |
  * | `raft.join` | a pending join |
  * | `raft.start` | facts that decide whether a peer without a log may bootstrap (`StartRecord`) |
+ * | `raft.older` | the cluster for which this peer has given up a second one (`OlderCluster`) |
  * | `raft.format` | the version that wrote this data; managed by the service |
  * | `raft.next` | a staged directory that is about to replace `raft` |
  *
@@ -104,6 +105,7 @@ export class RaftFolder {
   readonly #originFile: string
   readonly #intentFile: string
   readonly #startFile: string
+  readonly #olderFile: string
   readonly #swap: FolderSwap
 
   constructor(path: string) {
@@ -118,6 +120,7 @@ export class RaftFolder {
     this.#originFile = join(path, 'origin.json')
     this.#intentFile = `${path}.join`
     this.#startFile = `${path}.start`
+    this.#olderFile = `${path}.older`
     this.#swap = new FolderSwap(path, 'raft')
   }
 
@@ -178,6 +181,17 @@ export class RaftFolder {
   /** Throws DISK_FAILED. */
   keepOrigin(record: Origin | undefined): Promise<void> {
     const file = this.#originFile
+    return record === undefined ? this.#remove(file) : this.#writeBeside(file, { format: 1, ...record })
+  }
+
+  /** Not a field of `raft.start`, in which earlier releases reject unknown fields. Throws DATA_DAMAGED. */
+  older(): Promise<OlderCluster | undefined> {
+    return readJson(this.#olderFile, olderCluster)
+  }
+
+  /** Throws DISK_FAILED. */
+  keepOlder(record: OlderCluster | undefined): Promise<void> {
+    const file = this.#olderFile
     return record === undefined ? this.#remove(file) : this.#writeBeside(file, { format: 1, ...record })
   }
 

@@ -30,6 +30,8 @@ export class Machines {
   /** How long a peer that has just started stays unnoticed by those that keep dialling it. */
   redialMs = 0
   seed = 1
+  /** Two peers that cannot dial each other. */
+  brokenLink: readonly PeerId[] = []
   readonly #links = new Set<string>()
 
   add(id: PeerId, folder = new MemoryFolder()): Machine {
@@ -44,6 +46,7 @@ export class Machines {
   dial(from: PeerId, to: PeerId): void {
     const [caller, callee] = [this.all.get(from), this.all.get(to)]
     if (from === to || !caller?.isUp || !callee?.isUp || this.isLinked(from, to)) return
+    if (this.brokenLink.includes(from) && this.brokenLink.includes(to)) return
     this.#links.add(`${from} ${to}`).add(`${to} ${from}`)
     this.#applyLinks()
     for (const listener of [...caller.onConnect]) listener(to)
