@@ -26,7 +26,7 @@ export interface Recovery {
  * Recovers from a permanent loss of quorum by forming a new cluster from the surviving peers. This peer keeps its data.
  * Stop all surviving peers, and run this on each of them with the same survivors and readmitted peers. The new cluster
  * gets a new cluster id, so that former members with old data cannot rejoin. Throws RECOVERY_REFUSED if a
- * running peer shows that this would split the cluster.
+ * running peer shows that this would split the cluster, and SECOND_CLUSTER if this peer knows of an older cluster.
  */
 export async function recoverPeerset(
   { config, identity }: LoadedPeer,
@@ -51,6 +51,10 @@ export async function recoverPeerset(
   // Check for existing state first, because opening the raft log would create an empty one.
   if (!(await folder.hasContent()))
     throw new ClusterError('BAD_REQUEST', { why: `there is nothing to recover: ${folder.path} has no state` })
+  // A recovery would make a second cluster the operator's choice, so that it no longer yields to the older one. An
+  // unreadable file must not prevent the recovery, which rewrites it.
+  const older = (await folder.origin().catch(() => undefined))?.older
+  if (older !== undefined) throw new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: true })
   const leftOut = leftOutFile(folder.path)
   // If this repeats a recovery, the peerstore file may no longer have the peers that it left out.
   const known = new Set([...addresses, ...(await leftOut.read()).map(({ address }) => address)])
