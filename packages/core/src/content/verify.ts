@@ -20,7 +20,7 @@ import {
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
-import { catchUp, isLeaderless, type Reads } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -31,7 +31,7 @@ export interface VerifyDeps {
   readonly self: PeerId
   readonly identity: OwnIdentity
   readonly state: StateReader
-  readonly consensus: Reads
+  readonly policy: ConsensusPolicy
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
@@ -62,7 +62,7 @@ export async function* verifyAll(
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
     const isRefused = isClusterError(err, 'RPC_NOT_AUTHORIZED')
-    const why = isLeaderless(deps)
+    const why = deps.policy.isRefusal(err)
       ? 'it does not trust this peer, or is a Go peer, which does not support verification'
       : 'Go peers do not support verification'
     return { ...emptyCheck(peer, peerNames.nameOf(peer) ?? ''), error: isRefused ? why : errorText(err) }
@@ -103,7 +103,7 @@ export async function verifyHere(
 ): Promise<PinsetCheck> {
   const { self, identity, state, tracker, random } = deps
   // A peer that lacks the pins would find nothing wrong.
-  if (isLeaderless(deps)) await catchUp(deps, options)
+  await deps.policy.awaitKnownWrites(options)
   const check = emptyCheck(self, identity.current.peername)
   const faults: PinFault[] = []
   const notChecked = { count: 0, examples: [] as PinFault[] }

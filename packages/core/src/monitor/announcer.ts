@@ -1,6 +1,5 @@
 import type { Clock, PeerId, PeerSet, Startable, Timer } from '@cluster/interface'
-import { isLeaderless, type Mode } from '../common/consensus.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { PubSubMonitor } from './monitor.ts'
 
 /** After a start, the metrics are repeated at these times, since gossip loses them until the peers are connected. */
@@ -11,8 +10,7 @@ const INTERVAL_PER_PEER_MS = 100
 
 export interface AnnouncerDeps {
   readonly self: PeerId
-  readonly consensus: Mode
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly policy: Pick<ConsensusPolicy, 'findsPeersByMetrics' | 'watchesOtherPeers'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
   readonly monitor: Pick<PubSubMonitor, 'onMetric' | 'present'>
   readonly clock: Clock
@@ -36,15 +34,15 @@ export class Announcer implements Startable {
   }
 
   async start(): Promise<void> {
-    const { self, settings, peerSet, monitor, clock } = this.#deps
-    if (!isLeaderless(this.#deps)) return
+    const { self, policy, peerSet, monitor, clock } = this.#deps
+    if (!policy.findsPeersByMetrics) return
     this.#repeats = REPEAT_AFTER_MS.map((ms) => clock.schedule(ms, () => this.#soon()))
     let known = monitor.present('ping')
     this.#unsubscribe = monitor.onMetric(({ name, peer, valid }) => {
       if (name !== 'ping') return
       const isNew = valid && peer !== self && !known.includes(peer)
       known = monitor.present('ping')
-      if (isNew && (!settings.followerMode || peerSet.isTrusted(peer))) this.#soon()
+      if (isNew && (policy.watchesOtherPeers || peerSet.isTrusted(peer))) this.#soon()
     })
   }
 

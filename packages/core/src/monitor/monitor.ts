@@ -10,6 +10,7 @@ import {
   type PeerId,
   type Timer,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
 import { bytesOf, MetricStore } from './metric-store.ts'
@@ -60,8 +61,7 @@ export interface MonitorDeps {
   isConnected?: (peer: PeerId) => boolean
   /** Whether a peer is expected to be offline. Its alerts are suppressed for that time. */
   isExcused?: (peer: PeerId) => boolean
-  /** Set if the cluster has no membership, so that `members` are the peers that have valid metrics. */
-  open?: { isTrusted(peer: PeerId): boolean } | undefined
+  policy: Pick<ConsensusPolicy, 'membershipOf' | 'distrusts'>
 }
 
 /** Publishes metrics and keeps the latest ones of all peers. Raises an alert when a member's metric expires. */
@@ -159,7 +159,7 @@ export class PubSubMonitor implements Monitor {
       this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
     const received = { ...metric, receivedAt: nanosOf(nowMs) }
     const position = isShared ? ++this.#position : 0
-    const isTrusted = this.#deps.open?.isTrusted(peer) ?? true
+    const isTrusted = !this.#deps.policy.distrusts(peer)
     const expiresAt = arrivedAt + lifetimeMs
     const present = this.#present.get(name)
     if (present !== undefined)
@@ -212,12 +212,15 @@ export class PubSubMonitor implements Monitor {
     return peers
   }
 
-  /** Without a membership: the trusted peers that have dropped out of `members` recently. */
+  /** The trusted peers that have dropped out of `members` recently, and may just be offline. */
   absent(): readonly PeerId[] {
-    const { members, open } = this.#deps
-    return open === undefined
-      ? []
-      : this.#store.peers().filter((peer) => open.isTrusted(peer) && !members().includes(peer))
+    const members = new Set(this.#deps.members())
+    return this.#store.peers().filter((peer) => !members.has(peer) && this.#mayReturn(peer))
+  }
+
+  #mayReturn(peer: PeerId): boolean {
+    const { policy } = this.#deps
+    return policy.membershipOf(peer) === 'unknown' && !policy.distrusts(peer)
   }
 
   /** Whether a peer has a valid metric of this name that has not expired. */
@@ -264,19 +267,20 @@ export class PubSubMonitor implements Monitor {
    * secret could send metrics under any number of peer IDs.
    */
   #hasRoomFor(metric: Metric): boolean {
-    const { self, open } = this.#deps
+    const { self, members, policy } = this.#deps
     const { name, peer } = metric
     const before = this.#store.get(name, peer)
-    if (open !== undefined) {
-      const bytes = this.#store.bytes(open.isTrusted(peer)) + bytesOf(metric) - (before ? bytesOf(before.metric) : 0)
-      return (
-        peer === self ||
-        (name.length <= OPEN_NAME_MAX && bytes <= Math.max(OPEN_BYTES_MAX, this.#store.bytes(open.isTrusted(peer))))
-      )
+    switch (policy.membershipOf(peer)) {
+      case 'member':
+        return true
+      case 'non-member':
+        return before !== undefined || this.#store.countWithout(new Set(members())) < NON_MEMBER_METRICS_MAX
+      case 'unknown': {
+        const stored = this.#store.bytes(!policy.distrusts(peer))
+        const bytes = stored + bytesOf(metric) - (before ? bytesOf(before.metric) : 0)
+        return peer === self || (name.length <= OPEN_NAME_MAX && bytes <= Math.max(OPEN_BYTES_MAX, stored))
+      }
     }
-    if (before !== undefined) return true
-    const members = new Set(this.#deps.members())
-    return members.has(peer) || this.#store.countWithout(members) < NON_MEMBER_METRICS_MAX
   }
 
   #schedule(): void {
@@ -297,17 +301,17 @@ export class PubSubMonitor implements Monitor {
 
   /** Raises one alert per outage, however long it lasts. Forgets peers that have left. */
   #check(): void {
-    const { clock, members, isExcused, open } = this.#deps
+    const { clock, members, isExcused, policy } = this.#deps
     const now = clock.monotonic()
     const current = new Set(members())
     for (const peer of this.#store.peers()) {
       const expired = [...this.#store.of(peer)].filter(({ expiresAt }) => expiresAt <= now)
       // Without a membership, a peer drops out of `members` by the very expiry that needs an alert.
-      if (current.has(peer) || open !== undefined) {
+      if (policy.membershipOf(peer) !== 'non-member') {
         const unreported = expired.filter(({ alerted }) => !alerted)
         if (unreported.length > 0 && isExcused?.(peer) !== true) this.#alert(peer, unreported)
       }
-      const keptMs = open?.isTrusted(peer) ? ABSENT_FOR_MS : 0
+      const keptMs = this.#mayReturn(peer) ? ABSENT_FOR_MS : 0
       if (!current.has(peer) && [...this.#store.of(peer)].every(({ expiresAt }) => expiresAt + keptMs <= now)) {
         this.#store.forget(peer)
         this.#expiredSince.delete(peer)

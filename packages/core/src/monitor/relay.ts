@@ -1,13 +1,10 @@
 import type { Clock, Logger, Metric, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop, pause, within } from '@cluster/runtime'
-import { isLeaderless, type Mode } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { decodePing } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { USUAL_TTL_MS } from './lifetime.ts'
 import type { PubSubMonitor } from './monitor.ts'
-
-/** A cluster of up to this many members always gossips. That costs little, and depends on no single peer. */
-const GOSSIP_PEERS_MAX = 5
 
 /**
  * The times of the relay, as fractions of the shortest TTL. A metric is renewed when half of its TTL is left. Within
@@ -23,7 +20,7 @@ const BUNDLE_MS = 20
 export interface RelayDeps {
   readonly self: PeerId
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly consensus: Mode
+  readonly policy: Pick<ConsensusPolicy, 'membershipOf' | 'gossipPeersMax'>
   /** The peer that relays the metrics of all members, if there is one. */
   readonly hub: () => PeerId | undefined
   readonly monitor: PubSubMonitor
@@ -62,7 +59,7 @@ export class MetricRelay implements Startable {
     this.#watch = new Loop({ ...common, name: 'reading metrics', run: (signal) => this.#readTable(signal) })
     this.#report = new Loop({ ...common, name: 'reporting metrics', run: (signal) => this.#sendOwn(signal) })
     monitor.onMetric(({ name, peer, value }) => {
-      if (name !== 'ping' || peer === self || isLeaderless(deps) || !deps.peerSet.storagePeers().includes(peer)) return
+      if (name !== 'ping' || peer === self || deps.policy.membershipOf(peer) !== 'member') return
       if (decodePing(value).isRelayed) this.#gossipers.delete(peer)
       else this.#gossipers.add(peer)
       this.#noteMode()
@@ -107,7 +104,7 @@ export class MetricRelay implements Startable {
   }
 
   get #isLarge(): boolean {
-    return !isLeaderless(this.#deps) && this.#deps.peerSet.storagePeers().length > GOSSIP_PEERS_MAX
+    return this.#deps.peerSet.storagePeers().length > this.#deps.policy.gossipPeersMax
   }
 
   get #mustGossip(): boolean {

@@ -1,6 +1,5 @@
 import type { Alert, Metric, MetricHistory, PeerStatus } from '@cluster/interface'
 import { AlertLog } from '../common/alert-log.ts'
-import { type Mode, onlyFollows } from '../common/consensus.ts'
 import { Announcer, type AnnouncerDeps } from './announcer.ts'
 import { MetricHistories } from './history.ts'
 import { MetricHub } from './hub.ts'
@@ -8,7 +7,7 @@ import { MetricsPush, type MetricsPushDeps } from './metrics-push.ts'
 import { MetricRelay, type RelayDeps } from './relay.ts'
 
 export interface MonitorServiceDeps extends Omit<MetricsPushDeps & RelayDeps & AnnouncerDeps, 'relay' | 'hub'> {
-  readonly consensus: Mode & { status(): Pick<PeerStatus, 'leader'> }
+  readonly consensus: { status(): Pick<PeerStatus, 'leader'> }
 }
 
 /** Publishes this peer's metrics, and answers questions about the metrics of all peers. */
@@ -31,7 +30,7 @@ export class MonitorService {
     this.announcer = new Announcer(deps, () => this.push.again())
     deps.monitor.onMetric((metric) => this.#histories.take(metric))
     deps.monitor.onAlert((alert) => {
-      if (!onlyFollows(deps)) this.#alerts.add(alert)
+      if (deps.policy.watchesOtherPeers) this.#alerts.add(alert)
     })
   }
 

@@ -17,7 +17,8 @@ import type {
 import { ChangeFeed } from '@cluster/pinset'
 import { type CredentialPolicy, needsRoot } from '../accounts/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
-import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
+import { catchUp } from '../common/consensus.ts'
+import { type ConsensusPolicy, policyOf } from '../common/consensus-policy.ts'
 import { AddHolds } from '../content/adder/add-holds.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
@@ -36,7 +37,6 @@ import { SwarmLinks } from '../peers/swarms.ts'
 import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { BalancedAllocator } from '../placement/allocator/balanced.ts'
 import { InFlight } from '../placement/allocator/in-flight.ts'
-import { roleOf } from '../placement/reconciler/coordinator.ts'
 import { domainsOf } from '../replicas/domains.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
@@ -89,6 +89,7 @@ export class Components {
   readonly steadyClock: SteadyClock
   readonly consensus: ConsensusSession
   readonly peerSet: PeerSet
+  readonly policy: ConsensusPolicy
   readonly state: StateReader
   readonly view: (options: AbortOptions) => Promise<PinsetView>
   readonly whenReadable: (options: AbortOptions) => Promise<void>
@@ -141,6 +142,7 @@ export class Components {
     const gate = new ReadGate({ membership: session.readiness, clock, waitMs: READ_WAIT_MS, divergence })
     this.consensus = session
     this.peerSet = session.peers
+    this.policy = policyOf(this)
     this.state = new GatedState(session.pinset, gate)
     this.whenReadable = (options) => gate.pass(options)
     this.view = async (options) => {
@@ -155,7 +157,7 @@ export class Components {
     const adminStates = new AdminStates({
       store: adapters.upkeep ?? adapters.adminStates,
       members,
-      isOpen: isLeaderless(this),
+      policy: this.policy,
       isProvisional: opened.isProvisional,
       clock,
       logger,
@@ -189,9 +191,9 @@ export class Components {
     this.links = this.#links(adapters, settings)
     this.replicas = new ReplicaObserver({
       ...adapters,
-      members: () => (onlyFollows(this) ? [self] : members()),
-      sync: session.sync,
-      isUntrusted: (peer) => isUntrusted(this, peer),
+      peerSet: this.peerSet,
+      policy: this.policy,
+      settings: this.settings,
       state: this.state,
       log: session.pinset,
       tracker,
@@ -199,18 +201,12 @@ export class Components {
       ipfsId: () => this.identity.current.ipfsId,
       lastPingAt: (peer) => this.connectivity.lastPingAt(peer),
       domains: () => domainsOf(this),
-      role: () => (this.#mayCoordinate() ? roleOf(this.settings) : 'none'),
     })
     this.connectivity = new Connectivity(this)
     this.history.onEntersOrLeaves((cid, pin) => this.replicas.lastSeen.changed(cid, pin))
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
     this.scrubber = new Scrubber({ ...this, store: adapters.scrub })
-  }
-
-  /** Without a leader, a peer must not reallocate pins if it has never been synced, or if nobody accepts its writes. */
-  #mayCoordinate(): boolean {
-    return !isLeaderless(this) || (this.consensus.status().ready && !this.replicas.isDistrusted)
   }
 
   #capacity(adapters: PeerPorts, settings: PeerSettings, { collect }: Opened): Capacity {
@@ -221,7 +217,7 @@ export class Components {
       // A false size would make this peer refuse a pin for lack of space.
       remote: {
         pinSizes: (peer, ...rest) =>
-          isUntrusted(this, peer) ? Promise.resolve([]) : adapters.remote.pinSizes(peer, ...rest),
+          this.policy.distrusts(peer) ? Promise.resolve([]) : adapters.remote.pinSizes(peer, ...rest),
       },
       isHeld: (cid) => this.history.isHeld(cid),
       metrics: (name) => this.monitor.latest(name),
@@ -248,9 +244,8 @@ export class Components {
       needsRoot: this.needsRoot,
       sync: this.consensus.sync,
       catchUp: (options) => catchUp(this, options),
-      // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.
       handover: (pin, options) =>
-        onlyFollows(this)
+        !this.policy.confirmsBeforeDeleting
           ? Promise.resolve({ held: 0, needed: 0 })
           : this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
       sources: { ...sourcesOf(others), connect: (peer, options) => this.links.connectTo(peer, options) },
@@ -277,13 +272,13 @@ export class Components {
       checkIntervalMs: settings.monitorCheckIntervalMs,
       ttlMs: ttlsOf(this.informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),
       isExcused: (peer) => this.adminStates.isExcused(peer),
-      open: isLeaderless(this) ? this.peerSet : undefined,
+      policy: this.policy,
       logger: adapters.logger.child('monitor'),
     })
   }
 
   #peerNames({ peerNames: store }: PeerPorts): PeerNames {
-    return new PeerNames({ ...this, store, ownName: this.settings.peername, isOpen: isLeaderless(this) })
+    return new PeerNames({ ...this, store, ownName: this.settings.peername })
   }
 
   #links(adapters: PeerPorts, settings: PeerSettings): SwarmLinks {

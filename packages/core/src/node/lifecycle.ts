@@ -8,6 +8,7 @@ import {
   type PeerId,
 } from '@cluster/interface'
 import { Deadline, type Stops } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AssembledPeer } from './assemble.ts'
 
 /**
@@ -19,6 +20,7 @@ const LEAVE_TIMEOUT_MS = 10_000
 export interface LifecycleDeps {
   readonly self: PeerId
   readonly peer: AssembledPeer
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'changesMembers'>
   readonly provider: Pick<ConsensusProvider, 'retire'>
   /** Everything that has been started. */
   readonly stops: Stops
@@ -69,7 +71,7 @@ export class Lifecycle {
   }
 
   async #becomeReady(): Promise<void> {
-    const { self, peer, logger } = this.#deps
+    const { self, peer, policy, logger } = this.#deps
     const { session } = peer
     await session.whenReady(this.#stopping)
     this.#hasBeenReady = true
@@ -80,8 +82,8 @@ export class Lifecycle {
     logger.info(`Cluster Peers (without including ourselves): ${others.join(' ') || 'No other peers'}`)
     const logReady = () => logger.info('** IPFS Cluster is READY **')
     // Without a leader, a peer serves requests before it is synced. The wait fails only if the peer stops.
-    if (session.sync === undefined || session.status().ready) logReady()
-    else session.sync.whenSynced().then(logReady, () => undefined)
+    if (session.status().ready) logReady()
+    else policy.sync.whenSynced().then(logReady, () => undefined)
   }
 
   #removed(isStillRemoved: () => boolean): void {
@@ -128,11 +130,11 @@ export class Lifecycle {
    * leaves, because it holds the only copy of the state.
    */
   async #leave(): Promise<boolean> {
-    const { self, peer, leaveOnShutdown, clock, logger } = this.#deps
-    const { readiness, peers, sync } = peer.session
+    const { self, peer, policy, leaveOnShutdown, clock, logger } = this.#deps
+    const { readiness, peers } = peer.session
     // Unlike `status().ready`, `isCaughtUp` stays true if the leader is lost just after the peer has reported readiness.
     if (!leaveOnShutdown || !readiness.isCaughtUp || !peers.storagePeers().includes(self)) return false
-    if (sync !== undefined) {
+    if (!policy.changesMembers) {
       logger.info('this peer keeps its data: without a membership, it leaves the cluster just by stopping')
       return false
     }

@@ -11,7 +11,7 @@ import {
 } from '@cluster/interface'
 import type { CredentialPolicy } from '../accounts/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
-import { onlyFollows } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
 import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
@@ -19,7 +19,6 @@ import type { SwarmLinks } from '../peers/swarms.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { HOLDINGS } from '../tracker/holders.ts'
 import { hasContentToHandOver } from '../tracker/root-checks.ts'
@@ -28,10 +27,10 @@ import type { Services } from './services.ts'
 export interface LocalPeerDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog' | 'peers'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'accountLog' | 'peers'>
   readonly clock: Clock
   readonly credentials: CredentialPolicy
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly policy: ConsensusPolicy
   readonly tracker: ControlledTracker
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader'>
   readonly capacity: Pick<Capacity, 'sizes'>
@@ -46,10 +45,9 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
   const { self, tracker, ipfs, intake, consensus } = deps
   const { peers, monitoring, placement, status, content, undo } = services
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
-    // The IPFS node of a follower belongs to its owner, who may keep unpinned content there.
-    onlyFollows(deps)
-      ? Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
-      : content.collectHere(options)
+    deps.policy.allowsRemoteGc
+      ? content.collectHere(options)
+      : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
   return {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.

@@ -29,7 +29,7 @@ export function servicesOf(components: Components): Services {
   const monitoring = new MonitorService({
     ...components,
     pingIntervalMs: settings.monitorPingIntervalMs,
-    leavesToOthers: () => skippedTasksOf(settings),
+    leavesToOthers: () => skippedTasksOf(settings, components.policy),
     isInSync: () => replicas.reporter.isInSync,
     linksReport: () => ({ ...connectivity.report(), coordinator: appointeeOf(components) }),
   })

@@ -52,6 +52,7 @@ export async function startPeer<Session extends ConsensusSession>(
     const { ready, stopped, stop, fail } = new Lifecycle({
       ...context,
       peer: opened,
+      policy: opened.internals.components.policy,
       provider,
       stops,
       release,
@@ -182,7 +183,7 @@ async function open<Session extends ConsensusSession>(
   if (disk) stops.add(() => disk.stop())
   await disk?.start()
   // Without a membership, peers find each other by their metrics, so there is nobody to send the first ones to.
-  if (opened.session.sync !== undefined) transport = gossipOf(options.libp2p) ?? direct
+  if (opened.internals.components.policy.findsPeersByMetrics) transport = gossipOf(options.libp2p) ?? direct
   signal.throwIfAborted()
   await opened.start()
   serving = opened

@@ -1,7 +1,6 @@
 import type { Clock, Logger, Monitor, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import { isLeaderless, type Mode } from '../common/consensus.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { AdminStates } from '../peers/admin-states.ts'
 import type { Connectivity } from '../peers/connectivity.ts'
@@ -17,7 +16,6 @@ export interface TasksDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
   readonly peerSet: Pick<PeerSet, 'isTrusted'>
-  readonly consensus: Mode
   readonly adminStates: AdminStates
   readonly peerNames: Startable
   readonly scrubber: Startable
@@ -67,7 +65,7 @@ export class Tasks implements Startable {
       replicas.reader,
       this.#push,
       monitoring.relay,
-      ...(isLeaderless(deps) ? [monitoring.announcer] : []),
+      monitoring.announcer,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       deps.scrubber,

@@ -1,5 +1,6 @@
 import { type Clock, errorText, type Logger, type PeerAdminState, type PeerId } from '@cluster/interface'
 import * as z from 'zod'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 
 /**
  * - `drain`: the member gets no new pins, and its pins move to other peers.
@@ -63,8 +64,7 @@ export interface AdminStateStore {
 export interface AdminStatesDeps {
   readonly store: AdminStateStore | undefined
   readonly members: () => readonly PeerId[]
-  /** Set if the cluster has no membership. A peer that is offline is then not in `members`, but keeps its state. */
-  readonly isOpen?: boolean
+  readonly policy: Pick<ConsensusPolicy, 'membershipOf'>
   /** Whether this peer serves anonymous clients, but has not caught up, so that the cluster may have accounts. */
   readonly isProvisional?: () => boolean
   readonly clock: Clock
@@ -140,9 +140,9 @@ export class AdminStates {
   list(): readonly PeerAdminState[] {
     const drained = new Set(this.peers('drain'))
     const maintained = new Set(this.peers('maintenance'))
-    const { members, isOpen } = this.#deps
-    return (isOpen ? [...new Set([...drained, ...maintained])].sort() : members())
-      .filter((peer) => drained.has(peer) || maintained.has(peer))
+    return [...new Set([...drained, ...maintained])]
+      .sort()
+      .filter((peer) => this.#mayBeMember(peer))
       .map((peer) => ({
         peer,
         isDrained: drained.has(peer),
@@ -216,17 +216,23 @@ export class AdminStates {
     await this.#writing.catch(() => undefined)
   }
 
+  /** A peer that is merely offline keeps its state. */
+  #mayBeMember(peer: PeerId): boolean {
+    return this.#deps.policy.membershipOf(peer) !== 'non-member'
+  }
+
   #isShared(record: AdminRecord, members: ReadonlySet<PeerId>): boolean {
     if (record.isProvisional) return false
-    const outlastsMembership = this.#deps.isOpen || record.what === 'evict' || record.peer === WHOLE_CLUSTER
+    const outlastsMembership =
+      this.#mayBeMember(record.peer) || record.what === 'evict' || record.peer === WHOLE_CLUSTER
     return members.has(record.peer) || (outlastsMembership && !this.#isStale(record))
   }
 
   #isStale({ peer, what, until, saidAt }: AdminRecord): boolean {
-    const { isOpen, clock } = this.#deps
+    const { clock } = this.#deps
     if (peer === WHOLE_CLUSTER) return false
     // A peer that has just started has heard from nobody, which must not end a drain.
-    if (isOpen && what !== 'evict' && until > clock.now()) return false
+    if (this.#mayBeMember(peer) && what !== 'evict' && until > clock.now()) return false
     return saidAt + FORMER_MEMBER_MS < clock.now()
   }
 

@@ -12,6 +12,7 @@ import type {
   PeerId,
   PeerSet,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { AdminStates } from './admin-states.ts'
@@ -39,10 +40,11 @@ export interface PeersDeps {
   readonly self: PeerId
   readonly version: string
   readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly policy: ConsensusPolicy
   readonly identity: OwnIdentity
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
   readonly replicas: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync' | 'readiness'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'readiness'>
   readonly adminStates: AdminStates
   readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>

@@ -11,14 +11,15 @@ import {
   type PeerSet,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import { assertWritable, isLeaderless, type Mode, type WritableDeps } from '../common/consensus.ts'
+import { assertWritable, type WritableDeps } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { HostInfo } from './deps.ts'
 
 export interface InvitationDeps extends WritableDeps {
   readonly self: PeerId
-  readonly consensus: WritableDeps['consensus'] & Mode
+  readonly policy: Pick<ConsensusPolicy, 'mayWrite' | 'changesMembers' | 'membershipOf'>
   readonly clock: Clock
   readonly host: Pick<HostInfo, 'invitations'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
@@ -39,7 +40,7 @@ export class InvitationService {
   async create(options: InviteOptions & ChangeOptions = {}): Promise<NewInvitation> {
     const { invitations } = this.#deps.host
     assertWritable(this.#deps)
-    if (isLeaderless(this.#deps))
+    if (!this.#deps.policy.changesMembers)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'invite a peer', capability: 'membership' })
     if (invitations === undefined) throw new ClusterError('BAD_REQUEST', { why: 'only the daemon can invite peers' })
     return invitations.create(options)
@@ -83,7 +84,7 @@ export class InvitationService {
   }
 
   #others(): readonly PeerId[] {
-    if (isLeaderless(this.#deps)) return []
-    return this.#deps.peerSet.storagePeers().filter((peer) => peer !== this.#deps.self)
+    const { self, peerSet, policy } = this.#deps
+    return peerSet.storagePeers().filter((peer) => peer !== self && policy.membershipOf(peer) === 'member')
   }
 }

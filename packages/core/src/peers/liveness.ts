@@ -1,4 +1,5 @@
 import type { Monitor, PeerId, PeerSet } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { decodePing } from './identity.ts'
 
@@ -24,9 +25,12 @@ export type Task = 'expiry' | 'repinning'
  * Returns the cluster-wide tasks that a peer with these settings does not perform. The peer lists those tasks in its
  * pings, so that other peers do not expect it to perform them.
  */
-export const skippedTasksOf = ({ followerMode, disableRepinning }: ClusterSettings): readonly Task[] => [
-  ...(followerMode ? (['expiry'] as const) : []),
-  ...(followerMode || disableRepinning ? (['repinning'] as const) : []),
+export const skippedTasksOf = (
+  { disableRepinning }: ClusterSettings,
+  { mayWrite }: ConsensusPolicy,
+): readonly Task[] => [
+  ...(mayWrite ? [] : (['expiry'] as const)),
+  ...(!mayWrite || disableRepinning ? (['repinning'] as const) : []),
 ]
 
 /** Returns the peers that have not opted out of a task. */

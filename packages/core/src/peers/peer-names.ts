@@ -1,4 +1,5 @@
 import type { Clock, Logger, Monitor, NamedPeer, PeerId, PeerSet, Startable } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from './admin-states.ts'
 import { decodePing } from './identity.ts'
 
@@ -27,8 +28,7 @@ export interface PeerNamesDeps {
   readonly ownName: string
   readonly store: PeerNameStore | undefined
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
-  /** Set if the cluster has no membership. A peer that is missing is then offline, not removed. */
-  readonly isOpen: boolean
+  readonly policy: Pick<ConsensusPolicy, 'membershipOf' | 'distrusts'>
   readonly adminStates: Pick<AdminStates, 'isExcused'>
   readonly monitor: Pick<Monitor, 'latestOf' | 'onMetric'>
   readonly clock: Clock
@@ -78,11 +78,11 @@ export class PeerNames implements Startable {
 
   /** The members, and the peers that were members recently. Calls none of them. */
   list(): readonly NamedPeer[] {
-    const { isOpen } = this.#deps
-    return this.#update().map(({ id, peername, goneAt }) => ({
+    const { policy } = this.#deps
+    return this.#update().map(({ id, peername }) => ({
       id,
       peername,
-      isRemoved: !isOpen && goneAt !== undefined,
+      isRemoved: policy.membershipOf(id) === 'non-member',
     }))
   }
 
@@ -107,8 +107,7 @@ export class PeerNames implements Startable {
 
   /** Without a membership, strangers come and go. Their names count only while they are online. */
   #isRemembered(peer: PeerId): boolean {
-    const { self, isOpen, peerSet } = this.#deps
-    return !isOpen || peer === self || peerSet.isTrusted(peer)
+    return peer === this.#deps.self || !this.#deps.policy.distrusts(peer)
   }
 
   #save(): void {

@@ -10,7 +10,7 @@ import {
   type PeerId,
   type PeerInfo,
 } from '@cluster/interface'
-import { assertWritable, isLeaderless } from '../common/consensus.ts'
+import { assertWritable } from '../common/consensus.ts'
 import { logAdminState, logPeerRequest } from '../common/log-lines.ts'
 import type { PeerLinks } from '../rpc/peer-links.ts'
 import type { PeersDeps } from './deps.ts'
@@ -95,10 +95,10 @@ export class PeerService {
 
   async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
     assertWritable(this.#deps)
-    const { adminStates, monitor } = this.#deps
+    const { adminStates, monitor, policy } = this.#deps
     // Without a membership, a peer that is offline is known only by its last ping or by its state.
     const isKnown = adminStates.isExcused(peer) || monitor.latestOf('ping', peer) !== undefined
-    if (!isLeaderless(this.#deps) || !isKnown) assertMember(this.#deps, peer)
+    if (policy.membershipOf(peer) === 'non-member' || !isKnown) assertMember(this.#deps, peer)
     logAdminState(this.#deps, what, { peer, until }, options)
     // A graceful removal needs the peer to be drained, so ending the drain also cancels a pending removal.
     if (what === 'drain' && this.#deps.adminStates.has('leave', peer))

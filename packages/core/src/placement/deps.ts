@@ -15,6 +15,7 @@ import type {
 import type { ChangeFeed } from '@cluster/pinset'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { History } from '../history/history.ts'
 import type { AdminStates, Connectivity } from '../peers/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -49,6 +50,7 @@ export interface AllocationDeps {
 /** For planning and writing new allocations of stored pins. */
 export interface MoveDeps extends AllocationDeps {
   readonly state: StateReader
+  readonly policy: ConsensusPolicy
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
   /** Whether a recursive pin also stands for a direct one. */

@@ -7,7 +7,7 @@ import {
   type Pin,
   type Verdict,
 } from '@cluster/interface'
-import { catchUp, isLeaderless } from '../common/consensus.ts'
+import { catchUp } from '../common/consensus.ts'
 import { assertMember, quorumObstacle } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -54,10 +54,10 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const kept = await keptOnlyBy(deps, peer, options)
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertListed(deps, peer)
-  const hasQuorum = !isLeaderless(deps)
-  if (hasQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
+  const { needsQuorum } = deps.policy
+  if (needsQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
     return checkPeer(deps, peer, options)
-  const quorum = hasQuorum ? lossOfQuorum(deps, survey, peer) : undefined
+  const quorum = needsQuorum ? lossOfQuorum(deps, survey, peer) : undefined
   const differs = deps.consensus.status().differsFrom?.some((other) => other.peer === peer) ? DIFFERS : undefined
   const verdict = (pins: BlockedPins, ...others: (string | undefined)[]): Verdict => {
     const reasons = [quorum, ...others].filter((reason) => reason !== undefined)
@@ -95,7 +95,7 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
 
 /** Without a membership, only the peers that are online are listed. */
 function assertListed(deps: PlacementDeps, peer: PeerId): void {
-  if (isLeaderless(deps) && !deps.peerSet.storagePeers().includes(peer))
+  if (deps.policy.membershipOf(peer) === 'unknown' && !deps.peerSet.storagePeers().includes(peer))
     throw new ClusterError('BAD_REQUEST', {
       why: `${peer} is offline, or is not a peer of this cluster. In crdt mode, only a peer that is online can be checked`,
     })

@@ -1,5 +1,5 @@
 import { type AbortOptions, ClusterError, isOneOf, type PeerId, type PeerRemoval } from '@cluster/interface'
-import { catchUp, isLeaderless } from '../common/consensus.ts'
+import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
@@ -54,7 +54,7 @@ export async function* removalOf(
   { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { peerSet, adminStates, logger } = deps
-  if (isLeaderless(deps)) throw new ClusterError('NO_MEMBERSHIP', {})
+  if (!deps.policy.changesMembers) throw new ClusterError('NO_MEMBERSHIP', {})
   if (peerSet.storagePeers().length === 1 && peerSet.storagePeers()[0] === peer) throw new ClusterError('LAST_PEER', {})
   const how = { ...options, isLenient }
   await catchUp(deps, options)

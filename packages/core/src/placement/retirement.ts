@@ -14,10 +14,10 @@ export async function retire(
   peer: PeerId,
   { isForced = false, ...options }: { readonly isForced?: boolean } & AbortOptions,
 ): Promise<PeerRemoval> {
-  const { peerSet, consensus, adminStates, replicas } = deps
+  const { peerSet, policy, adminStates, replicas } = deps
   const done = { isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }
   if (peerSet.storagePeers().includes(peer) || deps.isConnected(peer)) throw new ClusterError('NO_MEMBERSHIP', {})
-  if (!consensus.sync?.offlinePeers?.().includes(peer)) return { ...done, wasMember: false }
+  if (!policy.sync.offlinePeers?.().includes(peer)) return { ...done, wasMember: false }
   if (!isForced) await catchUp(deps, options)
   using survey = await replicas.survey(options)
   const departure = await assessDeparture(deps, survey, peer, options)

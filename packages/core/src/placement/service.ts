@@ -10,7 +10,7 @@ import type {
   Pin,
   Rebalance,
 } from '@cluster/interface'
-import { assertWritable, isLeaderless } from '../common/consensus.ts'
+import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
@@ -89,7 +89,7 @@ export class Placement {
   ): AsyncIterable<readonly PeerRemoval[]> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
-    if (isLeaderless(this.#deps)) yield [await retire(this.#deps, peer, options)]
+    if (!this.#deps.policy.changesMembers) yield [await retire(this.#deps, peer, options)]
     else yield* this.#withKeptForUndo(peer, removalOf(this.#deps, this.reconciler, peer, options), options)
   }
 

@@ -2,7 +2,8 @@
 
 import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
 import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
-import { catchUp, isLeaderless, isUntrusted, type Mode } from '../common/consensus.ts'
+import { catchUp } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { PlacementDeps } from './deps.ts'
 import { moversOf } from './reconciler/coordinator.ts'
@@ -12,10 +13,9 @@ const POLL_MS = 100
 
 /** Publishes this peer's open batch. Resolves to a version of the pinset with every write acknowledged so far. */
 export async function sealBatch(
-  { consensus: { sync }, clock }: { readonly consensus: Mode; readonly clock: Clock },
+  { policy: { sync }, clock }: { readonly policy: ConsensusPolicy; readonly clock: Clock },
   { signal }: AbortOptions,
 ): Promise<string> {
-  if (sync === undefined) return ''
   // A batch is sealed as a whole, and new writes may open the next one at once.
   const [first] = sync.unpublished()
   while (first !== undefined && sync.unpublished().includes(first)) {
@@ -27,10 +27,10 @@ export async function sealBatch(
 
 /** Has the moves published, each step of which would otherwise wait for `max_batch_age`. A failure only delays them. */
 export async function publishMoves(deps: PlacementDeps, options: AbortOptions): Promise<void> {
-  const { self, remote, clock } = deps
-  if (!isLeaderless(deps)) return
+  const { self, policy, remote, clock } = deps
+  const movers = moversOf(deps).filter((peer) => policy.mayHaveUnsharedWrites(peer))
   const seal = (peer: PeerId, to: AbortOptions) => (peer === self ? sealBatch(deps, to) : remote.sealBatch(peer, to))
-  for await (const _ of callAll(moversOf(deps), seal, { ...options, clock }));
+  for await (const _ of callAll(movers, seal, { ...options, clock }));
 }
 
 /**
@@ -42,14 +42,13 @@ export async function shareWrites(
   peer: PeerId,
   options: AbortOptions,
 ): Promise<string | undefined> {
-  const { self, consensus, remote, clock } = deps
-  const { sync } = consensus
-  if (sync === undefined || isUntrusted(deps, peer)) return undefined
+  const { self, policy, remote, clock } = deps
+  if (!policy.mayHaveUnsharedWrites(peer)) return undefined
   using deadline = new Deadline(clock, WAIT_MS, { signal: options.signal, expired: () => timedOutAfter(WAIT_MS) })
   const to = { signal: deadline.signal }
   try {
     const version = await (peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal))
-    while (!(await (peer === self ? isFetched(deps, to) : sync.includes(version))))
+    while (!(await (peer === self ? isFetched(deps, to) : policy.sync.includes(version))))
       await pause(clock, POLL_MS, to.signal)
     await catchUp(deps, to)
     return undefined
@@ -62,9 +61,9 @@ export async function shareWrites(
 }
 
 /** Whether another trusted peer has this peer's published writes, or else none is known. */
-async function isFetched({ self, replicas, consensus }: PlacementDeps, options: AbortOptions): Promise<boolean> {
+async function isFetched({ self, replicas, policy }: PlacementDeps, options: AbortOptions): Promise<boolean> {
   // A peer confirms replicas only once it has the caller's version of the pinset.
   using survey = await replicas.survey(options)
   const others = [...survey.reports.values()].filter(({ peer, isReliedOn }) => peer !== self && isReliedOn)
-  return others.some(({ confirms }) => confirms) || others.length + (consensus.sync?.offlinePeers?.().length ?? 0) === 0
+  return others.some(({ confirms }) => confirms) || others.length + (policy.sync.offlinePeers?.().length ?? 0) === 0
 }

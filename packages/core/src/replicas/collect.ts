@@ -2,6 +2,7 @@ import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from
 import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReportRequest } from '../rpc/replica-report.ts'
@@ -30,6 +31,7 @@ export interface CollectDeps {
   readonly replicaReport: RemotePeers['replicaReport']
   readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
   readonly adminStates: Pick<AdminStates, 'merge'>
+  readonly policy: ConsensusPolicy
   readonly clock: Clock
 }
 
@@ -45,7 +47,7 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
   const options = limit === undefined ? asked : { ...asked, signal: limit.signal }
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
-      if (report.isReachable || !isRefusal(err)) throw err
+      if (report.isReachable || !mayLackMethod(err)) throw err
       report.isReachable = true
       report.kind = 'earlier'
       return readStatuses(deps, report, options)
@@ -53,7 +55,7 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
   } catch (err) {
     asked.signal?.throwIfAborted()
     report.isReachable ||= isOneOf(err, ['STARTING', 'CATCHING_UP'])
-    report.isRefused = options.request.version !== undefined && isOneOf(err, ['RPC_NOT_AUTHORIZED'])
+    report.isRefused = deps.policy.isRefusal(err)
     report.error = errorText(err)
   }
 }
@@ -100,7 +102,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   // Find out whether the peer runs Go or an earlier release. Both reject `ReplicaReport` with the same error, but only
   // Go also rejects `Explain`.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
-  if (await explained.then(() => false, isRefusal)) report.kind = 'go'
+  if (await explained.then(() => false, mayLackMethod)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
@@ -114,7 +116,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   report.error = ''
 }
 
-const isRefusal = (err: unknown): boolean => isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])
+const mayLackMethod = (err: unknown): boolean => isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])
 
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
   new Deadline(clock, ms, { signal, expired: () => timedOutAfter(ms) })

@@ -9,6 +9,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReadResult } from '../rpc/replica-read.ts'
 import type { ObservedPin } from './observed.ts'
@@ -19,7 +20,7 @@ export interface GuardDeps {
   readonly members: () => readonly PeerId[]
   /** Members that are draining or leaving. */
   readonly departing: () => readonly PeerId[]
-  readonly isUntrusted: (peer: PeerId) => boolean
+  readonly policy: Pick<ConsensusPolicy, 'distrusts'>
   /** The IPFS node of a member, as last seen. */
   readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
@@ -102,8 +103,8 @@ export class ReplicaGuard {
 
   /** Whether a replica on `peer` can make up for one on `other`. */
   standsIn(peer: PeerId, other: PeerId | undefined): boolean {
-    const { isUntrusted } = this.#deps
-    return other === undefined || !isUntrusted(peer) || isUntrusted(other)
+    const { policy } = this.#deps
+    return other === undefined || !policy.distrusts(peer) || policy.distrusts(other)
   }
 
   /** Returns the members whose replicas count towards a pin's minimum: those that are allocated and not departing. */

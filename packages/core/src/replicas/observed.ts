@@ -1,4 +1,5 @@
 import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { cannotStore } from '../tracker/cannot-store.ts'
 import type { Deviation } from '../tracker/deviations.ts'
 
@@ -24,17 +25,20 @@ export const mayHold = (state: ReplicaState | undefined): boolean =>
   state !== undefined && !EMPTY.has(state) && !cannotStore(state)
 
 /**
- * Adjusts a pin's replicas for a cluster without a membership. An allocated peer that is offline has no report, but may
+ * Adjusts a pin's replicas for peers of unknown membership. An allocated peer that is offline has no report, but may
  * still have its replica. And a pin for all peers does not require a replica on those that the cluster does not rely on.
  */
-export function withoutMembership(
+export function adjustForUnknownMembers(
+  policy: Pick<ConsensusPolicy, 'membershipOf'>,
   pin: Pin,
   replicas: Map<PeerId, ReplicaState>,
   reports: ReadonlyMap<PeerId, { readonly isReliedOn: boolean }>,
 ): void {
-  for (const peer of pin.allocations) if (!replicas.has(peer)) replicas.set(peer, 'unknown')
+  const isUnknown = (peer: PeerId) => policy.membershipOf(peer) === 'unknown'
+  for (const peer of pin.allocations) if (!replicas.has(peer) && isUnknown(peer)) replicas.set(peer, 'unknown')
   if (!isEverywhere(pin)) return
-  for (const [peer, state] of replicas) if (!isConfirmed(state) && !reports.get(peer)?.isReliedOn) replicas.delete(peer)
+  for (const [peer, state] of replicas)
+    if (!isConfirmed(state) && !reports.get(peer)?.isReliedOn && isUnknown(peer)) replicas.delete(peer)
 }
 
 export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number {

@@ -4,16 +4,18 @@ import {
   type IpfsConnector,
   isEverywhere,
   type PeerId,
-  type PinsetSync,
+  type PeerSet,
   type PinTracker,
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import type { ClusterSettings } from '../settings/cluster.ts'
 import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { DepartureReads } from './departure-reads.ts'
@@ -28,10 +30,9 @@ import { listedMaxOf, Suspects } from './suspects.ts'
 
 export interface ObserverDeps extends ReaderDeps {
   readonly self: PeerId
-  readonly members: () => readonly PeerId[]
-  /** Set if there is no leader. `members` are then only the peers that are online. */
-  readonly sync?: PinsetSync | undefined
-  readonly isUntrusted: (peer: PeerId) => boolean
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly policy: ConsensusPolicy
+  readonly settings: Pick<ClusterSettings, 'disableRepinning'>
   readonly state: StateReader
   readonly log: {
     appliedIndex(): number
@@ -46,7 +47,6 @@ export interface ObserverDeps extends ReaderDeps {
   /** When a peer's latest ping arrived, in Unix milliseconds. */
   readonly lastPingAt: (peer: PeerId) => number | undefined
   readonly domains: () => FailureDomains
-  readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
 }
@@ -97,18 +97,18 @@ export class ReplicaObserver {
   #firstSurveyAt: number | undefined
 
   constructor(deps: ObserverDeps) {
-    const { self, members, state, log, tracker, remote, adminStates, isUntrusted, clock } = deps
+    const { self, state, log, tracker, remote, adminStates, policy, clock } = deps
     const status: Status = (peer, cid, to) => (peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to))
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#deps = deps
-    this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
+    this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
     const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
     this.reader = new ReplicaReader(deps)
     this.guard = new ReplicaGuard({
-      members,
+      members: () => this.#members(),
       departing: () => adminStates.peers('drain'),
-      isUntrusted,
+      policy,
       ipfsIdOf,
       status,
       pinsRoot: async (peer, { cid }, to) =>
@@ -121,8 +121,8 @@ export class ReplicaObserver {
     })
     this.departureReads = new DepartureReads(this.guard, clock)
     this.lastSeen = new LastSeen(clock, deps.lastPingAt)
-    this.#surveyDeps = { state, suspects: new Suspects(state), status, isOpen: deps.sync !== undefined, clock }
-    this.#collectDeps = { remote, replicaReport, adminStates, clock }
+    this.#surveyDeps = { state, suspects: new Suspects(state), status, policy, clock }
+    this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
     log.onChange((changes) => this.#apply(changes))
   }
 
@@ -193,9 +193,9 @@ export class ReplicaObserver {
    * must dispose of the result.
    */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
-    const { members, adminStates, sync } = this.#deps
+    const { adminStates, policy } = this.#deps
     const written = new CidSet()
-    const unpublished = new Set(sync?.unpublished())
+    const unpublished = new Set(policy.sync.unpublished())
     for (const cid of unpublished) written.add(cid)
     this.#written.add(written)
     const release = () => {
@@ -204,7 +204,7 @@ export class ReplicaObserver {
     }
     try {
       const revision = this.#revision
-      const all = await this.#reportsOf(members(), options)
+      const all = await this.#reportsOf(this.#members(), options)
       const departing = adminStates.peers('drain')
       const rank = ({ peer, isUntrusted }: Report) => `${isUntrusted} ${departing.includes(peer)} ${peer}`
       discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
@@ -220,6 +220,18 @@ export class ReplicaObserver {
     }
   }
 
+  #members(): readonly PeerId[] {
+    const { self, peerSet, policy } = this.#deps
+    return policy.watchesOtherPeers ? peerSet.storagePeers() : [self]
+  }
+
+  /** A peer whose writes nobody accepts must not reallocate pins. */
+  #role(): ReconcilerRole {
+    const { policy, settings } = this.#deps
+    if (!policy.mayCoordinate() || this.isDistrusted) return 'none'
+    return settings.disableRepinning ? 'planned' : 'all'
+  }
+
   /** Returns a report for each member, and queries only those whose last report may be outdated. */
   async #reportsOf(members: readonly PeerId[], options: SurveyOptions): Promise<readonly Report[]> {
     const { inSync } = options
@@ -228,8 +240,7 @@ export class ReplicaObserver {
     const written = new Set<PeerId>()
     for (const peer of members) {
       const last = this.#latest.get(peer)
-      // Without a leader, a peer can stop being a possible coordinator without any change in its ping.
-      if (last === undefined || (this.#deps.sync !== undefined && last.role !== 'none')) continue
+      if (last === undefined || (this.#deps.policy.rolesChangeUnannounced && last.role !== 'none')) continue
       if (last.revision < Math.max(this.#writtenAt.get(peer) ?? 0, this.#allWrittenAt)) written.add(peer)
       else if (last.isInSync && inSync?.has(peer) && this.#deps.isConnected(peer)) reports.set(peer, last)
     }
@@ -249,15 +260,14 @@ export class ReplicaObserver {
   }
 
   async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
-    const { state, log, sync, adminStates, isUntrusted } = this.#deps
+    const { state, adminStates, policy } = this.#deps
     const last = this.#latest.get(peer)
     const report = new Report(peer, listedMaxOf(state))
     report.revision = this.#revision
     report.ipfsId = last?.ipfsId
-    report.isUntrusted = isUntrusted(peer)
-    const position = sync === undefined ? { index: log.appliedIndex() } : { index: 0, version: sync.version() }
+    report.isUntrusted = policy.distrusts(peer)
     await collect(this.#collectDeps, report, {
-      request: { ...position, isVerified: isVerified && !report.isUntrusted, notes: adminStates.records },
+      request: { ...policy.position(), isVerified: isVerified && !report.isUntrusted, notes: adminStates.records },
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
@@ -272,8 +282,8 @@ export class ReplicaObserver {
     this.#unreachableSince = new Map(unreachable.map((peer) => [peer, before.get(peer) ?? this.#deps.clock.now()]))
     if (`${unreachable}` !== `${[...before.keys()]}`) this.#onUnreachable()
     for (const peer of reports.keys()) {
-      if (this.#deps.sync === undefined) this.#everMembers.add(peer)
-      else this.#awaitedSince.delete(peer)
+      if (this.#deps.policy.membershipOf(peer) === 'unknown') this.#awaitedSince.delete(peer)
+      else this.#everMembers.add(peer)
     }
     const now = this.#deps.clock.monotonic()
     this.#firstSurveyAt ??= now

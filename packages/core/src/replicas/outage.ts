@@ -1,10 +1,10 @@
 import type { PeerId } from '@cluster/interface'
-import type { Mode } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates, Connectivity } from '../peers/index.ts'
 import type { Report } from './report.ts'
 
 export interface OutageDeps {
-  readonly consensus: Mode
+  readonly policy: ConsensusPolicy
   readonly adminStates: Pick<AdminStates, 'has' | 'isExcused'>
   readonly connectivity: Pick<Connectivity, 'isReachedByOthers'>
   readonly monitor: { absent(): readonly PeerId[] }
@@ -29,15 +29,15 @@ export interface MassFailure {
  * not count.
  */
 export function massFailureOf(deps: OutageDeps, reports: ReadonlyMap<PeerId, Report>): MassFailure | undefined {
-  const { adminStates, consensus, monitor } = deps
+  const { adminStates, policy, monitor } = deps
   const trusted = [...reports.values()].filter(({ isUntrusted }) => !isUntrusted)
-  const absent = (consensus.sync?.offlinePeers?.() ?? monitor.absent()).filter((peer) => !reports.has(peer))
+  const absent = (policy.sync.offlinePeers?.() ?? monitor.absent()).filter((peer) => !reports.has(peer))
   const down = trusted
     .flatMap((report) => (report.sharesWith === undefined && isDown(deps, report) ? [report.peer] : []))
     .concat(absent)
     .filter((peer) => !adminStates.has('evict', peer) && !adminStates.isExcused(peer))
   const total = trusted.length + absent.length
   // Without a leader, a move rewrites the whole pin, and so could undo what users change on the other side of a partition.
-  const isMass = (down.length > 1 && 2 * down.length >= total) || consensus.sync?.isInMinority
+  const isMass = (down.length > 1 && 2 * down.length >= total) || policy.sync.isInMinority
   return isMass ? { down, total } : undefined
 }

@@ -5,11 +5,11 @@ import {
   type IpfsConnector,
   type IpfsId,
   type PeerId,
-  type PinsetSync,
   type Startable,
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
 import { Cached } from '../common/cached.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
@@ -33,7 +33,7 @@ export interface ReporterDeps {
   readonly ipfs: Pick<IpfsConnector, 'id'>
   readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
-  readonly sync?: Pick<PinsetSync, 'includes'> | undefined
+  readonly policy: ConsensusPolicy
   readonly role: () => ReconcilerRole
   readonly clock: Clock
 }
@@ -88,7 +88,7 @@ export class Reporter implements Startable {
     yield { type: 'head', role: role(), notes: adminStates.records }
     const error = await this.#prepare(request, options).then(() => '', errorText)
     options.signal?.throwIfAborted()
-    const isBehind = this.#deps.sync === undefined && appliedIndex() < request.index
+    const isBehind = appliedIndex() < request.index
     let isEmpty = error === ''
     for await (const pins of error === '' ? tracker.deviations() : []) {
       isEmpty = false
@@ -102,7 +102,7 @@ export class Reporter implements Startable {
 
   /** Waits until this peer can confirm its replicas. If it cannot, throws an error that says why. */
   async #prepare({ index, version = '', isVerified }: ReportRequest, options: AbortOptions): Promise<void> {
-    const { tracker, appliedIndex, sync, clock } = this.#deps
+    const { tracker, appliedIndex, policy, clock } = this.#deps
     if (this.#control === undefined) throw new Error('it is starting')
     await this.#checkIpfs(options)
     const now = clock.monotonic()
@@ -110,14 +110,14 @@ export class Reporter implements Startable {
     if (this.#isInDoubt || now - this.#comparedAt >= COMPARE_AGAIN_MS) this.#verifyOnce(this.#control.signal)
     const hasCompared = () => tracker.hasCompared && !this.#isInDoubt
     let hasVersion = false
-    const hasApplied = () => (sync === undefined ? appliedIndex() >= index : hasVersion)
+    const hasApplied = () => hasVersion && appliedIndex() >= index
     for (let waited = 0; waited < CATCH_UP_TIMEOUT_MS; waited += POLL_MS) {
-      if (sync !== undefined) hasVersion ||= await sync.includes(version)
+      hasVersion ||= await policy.sync.includes(version)
       if (hasApplied() && (isVerified || hasCompared())) break
       await pause(clock, POLL_MS, options.signal)
     }
-    // A pin that a report does not list counts as confirmed. Without a leader, a peer can lack pins for any length of time.
-    if ((isVerified || sync !== undefined) && !hasApplied())
+    // A pin that a report does not list counts as confirmed. A peer can lack a version for any length of time.
+    if (!hasVersion || (isVerified && !hasApplied()))
       throw new Error('it has not applied the latest changes of the pinset')
     if (isVerified) await tracker.verify(options)
     else if (!hasCompared()) throw new Error('it is still comparing the pinset with its IPFS')

@@ -11,9 +11,10 @@ import {
 import { cidToBytes } from '@cluster/interface/forms'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { FailureDomains } from './domains.ts'
-import { type ObservedPin, type ReplicaState, withoutMembership } from './observed.ts'
+import { adjustForUnknownMembers, type ObservedPin, type ReplicaState } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
 
@@ -29,8 +30,7 @@ export interface SurveyDeps {
   readonly suspects: Suspects
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
-  /** Set if the cluster has no membership. */
-  readonly isOpen: boolean
+  readonly policy: ConsensusPolicy
   readonly clock: Clock
 }
 
@@ -112,7 +112,7 @@ export class Survey implements Disposable {
     const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin) }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
-    if (this.#deps.isOpen) for (const { pin, replicas } of observed) withoutMembership(pin, replicas, this.reports)
+    for (const { pin, replicas } of observed) adjustForUnknownMembers(this.#deps.policy, pin, replicas, this.reports)
     return observed
   }
 

@@ -18,7 +18,6 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
-import { isLeaderless } from '../common/consensus.ts'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -41,14 +40,8 @@ type Cause = Pick<PeerExplanation, 'cause' | 'fix'>
 type Status = Pick<PeerPinStatus, 'status' | 'error'>
 
 const NO_PROBLEM: Cause = { cause: '', fix: '' }
-const PINSETS_DIFFER: Cause = {
-  cause: 'the pinset on this peer differs from that on the peer you queried: one of the two peers is behind',
-  fix: 'wait a moment; with --consistent, the queried peer catches up first',
-}
-const NOT_MERGED: Cause = {
-  cause: PINSETS_DIFFER.cause,
-  fix: 'wait until both peers are synced; if the difference stays, check `trusted_peers` on both',
-}
+const PINSETS_DIFFER =
+  'the pinset on this peer differs from that on the peer you queried: one of the two peers is behind'
 const PEER_LEFT: Cause = {
   cause: 'this peer is no longer a member, and its pins were not reallocated',
   fix: '`ipfs-cluster-ctl recover CID` reallocates the pin; this is automatic if cluster.disable_repinning is false',
@@ -61,16 +54,14 @@ export async function explainPin(deps: ExplainDeps, cid: CidText, options: Abort
     statusOnAll(deps, cid, options),
     explanationsOf(deps, cid, options),
   ])
-  const members = new Set(deps.peerSet.storagePeers())
+  const { policy } = deps
   const peers = [...peerMap].map(([peer, status]) => {
     const local = explanations.get(peer)
     const differs = local !== undefined && local.cause === '' && local.inPinset !== (pin !== undefined)
     const known = differs
-      ? isLeaderless(deps)
-        ? NOT_MERGED
-        : PINSETS_DIFFER
+      ? { cause: PINSETS_DIFFER, fix: policy.fixForDifferingPinsets }
       : (local ?? causeOf(deps, status, undefined))
-    const { cause, fix } = members.has(peer) || isLeaderless(deps) ? known : PEER_LEFT
+    const { cause, fix } = policy.membershipOf(peer) === 'non-member' ? PEER_LEFT : known
     return {
       peer,
       peername: status.peername,
@@ -130,8 +121,8 @@ async function explanationsOf(
   cid: CidText,
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, LocalExplanation>> {
-  const { self, remote, clock, settings, peerSet } = deps
-  const peers = settings.followerMode ? [self] : peerSet.storagePeers()
+  const { self, remote, clock, policy, peerSet } = deps
+  const peers = policy.showsOtherPeers ? peerSet.storagePeers() : [self]
   const call = (peer: PeerId, to: AbortOptions) =>
     peer === self ? explainHere(deps, cid, to) : remote.explain(peer, cid, to)
   const explanations = new Map<PeerId, LocalExplanation>()
@@ -142,13 +133,13 @@ async function explanationsOf(
 }
 
 function allocationOf(deps: ExplainDeps, pin: Pin, peer: PeerId): string {
-  const { allocator, monitor, peerSet } = deps
+  const { allocator, monitor, peerSet, policy } = deps
   if (pin.type === PinType.meta) return 'a meta pin exists only in the pinset: its shards are pinned instead'
   if (isEverywhere(pin)) return 'its replication factor is -1: every peer pins it'
   if (pin.allocations.includes(peer))
     return peerSet.storagePeers().includes(peer)
       ? 'it was chosen'
-      : `it was chosen, but is ${isLeaderless(deps) ? 'offline' : 'no longer a member'}`
+      : `it was chosen, but is ${policy.membershipOf(peer) === 'unknown' ? 'offline' : 'no longer a member'}`
   const missing = allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
   const chosen = `${pin.allocations.length === 1 ? 'another peer was' : 'other peers were'} chosen (min ${pin.replicationFactorMin}, max ${pin.replicationFactorMax})`
   return missing.length === 0

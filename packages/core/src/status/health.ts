@@ -16,7 +16,6 @@ import type {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
-import { isLeaderless, type Mode, onlyFollows } from '../common/consensus.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../peers/index.ts'
 import type { ReplicaObserver, SurveyOptions } from '../replicas/observer.ts'
 import type { Report } from '../replicas/report.ts'
@@ -27,7 +26,6 @@ import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
 export interface HealthDeps extends FaultAlertsDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
-  readonly consensus: Mode
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly replicas: ReplicaObserver
@@ -165,7 +163,7 @@ export class HealthMonitor implements Startable {
   }
 
   async #count(options: SurveyOptions): Promise<{ counts: ReplicaHealth; isSettled: boolean }> {
-    const { replicas, adminStates, clock, settings } = this.#deps
+    const { replicas, adminStates, clock, settings, policy } = this.#deps
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
     const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
@@ -177,9 +175,8 @@ export class HealthMonitor implements Startable {
     // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && counts.underReplicated > 0
-    // Without a membership, this peer cannot tell whether it has heard from all others. A follower asks none of them.
-    const hasHeardAll = !isLeaderless(this.#deps) && reports.every(({ confirms }) => confirms)
-    if ((!isEarly || hasHeardAll) && !onlyFollows(this.#deps)) this.#publish(tally, survey.reports)
+    const hasHeardAll = !policy.findsPeersByMetrics && reports.every(({ confirms }) => confirms)
+    if ((!isEarly || hasHeardAll) && policy.watchesOtherPeers) this.#publish(tally, survey.reports)
     this.#logDistrust()
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))

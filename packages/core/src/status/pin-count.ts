@@ -13,17 +13,15 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../common/cluster-dag.ts'
-import { isLeaderless, type Mode } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
-import { countOf, type ReplicaState, withoutMembership } from '../replicas/observed.ts'
+import { adjustForUnknownMembers, countOf, type ReplicaState } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import { stateOfStatus } from '../replicas/report.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
 import type { HealthMonitor } from './health.ts'
 
 export interface PinCountDeps {
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
-  readonly consensus: Mode
+  readonly policy: ConsensusPolicy
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
@@ -41,7 +39,7 @@ export async function withReplicas(
   options: AbortOptions,
 ): Promise<GlobalPinInfo> {
   const pin = await deps.state.get(info.cid)
-  if (pin === undefined || deps.settings.followerMode) return info
+  if (pin === undefined || !deps.policy.showsOtherPeers) return info
   const replicas = pin.type === PinType.meta ? await weakestShard(deps, pin, options) : countByStatus(deps, pin, info)
   if (replicas === undefined) return info
   if (replicas.confirmed < replicas.required !== health.wasUnderReplicated(info)) health.soon()
@@ -79,7 +77,7 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
-  if (isLeaderless(deps)) withoutMembership(pin, states, replicas.reports)
+  adjustForUnknownMembers(deps.policy, pin, states, replicas.reports)
   return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 

@@ -19,8 +19,8 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
-import { catchUp, isLeaderless, isUntrusted, type Reads } from '../common/consensus.ts'
-import { isInFirstSync, untilKnown } from '../common/first-sync.ts'
+import { catchUp, type Reads } from '../common/consensus.ts'
+import { untilKnown } from '../common/first-sync.ts'
 import { showAllNames, showNames } from '../common/named-pins.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { Placement } from '../placement/index.ts'
@@ -65,7 +65,7 @@ export class StatusService {
   }
 
   get isDistrusted(): boolean {
-    return isLeaderless(this.#deps) && this.#deps.replicas.isDistrusted
+    return this.#deps.replicas.isDistrusted
   }
 
   stateAge(): StateAge {
@@ -73,14 +73,14 @@ export class StatusService {
   }
 
   async ofPin(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid, options)
+    if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid, options)
     const named = await showNames(this.#deps, await statusOfCid(this.#deps, cid, options), options)
     const info = await this.#deps.capacity.sizes.ofStatus(named)
     return options.local ? info : withReplicas(this.#deps, this.health, info, options)
   }
 
   async *ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    if (isInFirstSync(this.#deps)) await catchUp(this.#deps, options)
+    if (this.#deps.policy.isInFirstSync()) await catchUp(this.#deps, options)
     const named = showAllNames(this.#deps, statusAll(this.#deps, filter, options), options)
     const lists = this.#deps.capacity.sizes.ofStatuses(named)
     yield* options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
@@ -89,8 +89,8 @@ export class StatusService {
   /** Whether enough peers have pinned the content. Untrusted ones count only if it is allocated to no others. */
   async isHeld(pin: Pin, options: AbortOptions): Promise<boolean> {
     const info = await statusOfCid(this.#deps, pin.cid, options)
-    const trusted = [...info.peerMap].filter(([peer]) => isAllocatedTo(pin, peer) && !isUntrusted(this.#deps, peer))
-    const hasUntrusted = [...info.peerMap.keys()].some((peer) => isUntrusted(this.#deps, peer))
+    const trusted = [...info.peerMap].filter(([peer]) => isAllocatedTo(pin, peer) && !this.#deps.policy.distrusts(peer))
+    const hasUntrusted = [...info.peerMap.keys()].some((peer) => this.#deps.policy.distrusts(peer))
     if (!hasUntrusted || trusted.length === 0) return replicationStatusOf(pin, info).isHeld
     const trustedOnly = { ...pin, replicationFactorMin: Math.min(pin.replicationFactorMin, trusted.length) }
     const isHeldByTrusted = replicationStatusOf(trustedOnly, { ...info, peerMap: new Map(trusted) }).isHeld
@@ -98,17 +98,17 @@ export class StatusService {
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    if (!options.local && !this.#deps.settings.followerMode) await this.#deps.placement.repair(cid, options)
+    if (!options.local && this.#deps.policy.mayWrite) await this.#deps.placement.repair(cid, options)
     return recoverCid(this.#deps, cid, options)
   }
 
   async *recoverAll(options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    if (!options.local && !this.#deps.settings.followerMode) await this.#deps.placement.repairAll(options)
+    if (!options.local && this.#deps.policy.mayWrite) await this.#deps.placement.repairAll(options)
     yield* recoverAll(this.#deps, options)
   }
 
   async explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
-    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid, options)
+    if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid, options)
     const explanation = await explainPin(this.#deps, cid, options)
     const { pin } = explanation
     return pin === undefined ? explanation : { ...explanation, pin: await showNames(this.#deps, pin, options) }

@@ -7,7 +7,6 @@ import {
   type GlobalPinInfo,
   type IpfsConnector,
   isAllocatedTo,
-  isClusterError,
   isEverywhere,
   type Monitor,
   type PeerId,
@@ -23,21 +22,19 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
-import { isLeaderless, type Mode } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { now } from '../common/time.ts'
 import { decodePing, type PeerNames } from '../peers/index.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { streamWhileResponsive } from '../rpc/responsive.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { SlowPeers } from './slow-peers.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 
 export interface StatusQueryDeps {
   readonly self: PeerId
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
-  readonly consensus: Mode
+  readonly policy: ConsensusPolicy
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
@@ -133,17 +130,17 @@ async function gather(
   cid: CidText,
   { select, call, ...options }: Query,
 ): Promise<GlobalPinInfo> {
-  const { state, peerSet, self, settings, clock } = deps
+  const { state, peerSet, self, policy, clock } = deps
   const pin = await state.get(cid)
-  const members = settings.followerMode ? [self] : peerSet.storagePeers()
-  const peers = settings.followerMode ? members : select(pin, members)
+  const members = policy.showsOtherPeers ? peerSet.storagePeers() : [self]
+  const peers = policy.showsOtherPeers ? select(pin, members) : members
   const infos = members
     .filter((peer) => !peers.includes(peer))
     .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
   const startedAt = clock.monotonic()
   for await (const reply of callAll(peers, call, { clock, ...options })) {
     // As in Go, a peer that does not trust this one is left out.
-    if ('error' in reply && isLeaderless(deps) && isClusterError(reply.error, 'RPC_NOT_AUTHORIZED')) continue
+    if ('error' in reply && policy.isRefusal(reply.error)) continue
     if ('error' in reply && !options.signal?.aborted) deps.slowPeers.failed(reply.peer, reply.error, startedAt)
     infos.push('value' in reply ? reply.value : unreachable(deps, reply.peer, cid, pin, reply.error))
   }
@@ -185,9 +182,9 @@ async function* gatherAll(
   options: LocalOption & { filter: StatusFilter; idleMs: number; needsOneList?: boolean },
   call: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { self, peerSet, settings, state, clock, failureLog } = deps
+  const { self, peerSet, policy, state, clock, failureLog } = deps
   const { filter } = options
-  if (options.local || settings.followerMode) {
+  if (options.local || !policy.showsOtherPeers) {
     for await (const infos of call(self, options)) if (infos.length > 0) yield infos.map((info) => globalOf([info]))
     return
   }

@@ -2,6 +2,7 @@ import type { Alert, Metric, PeerId } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { PubSubMonitor } from '../../src/monitor/monitor.ts'
+import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 
 let clock: VirtualClock
@@ -29,6 +30,7 @@ const use = async (ttlMs: ReadonlyMap<string, number>): Promise<void> => {
   monitor = new PubSubMonitor({
     self: 'self',
     members: () => members,
+    policy: amongMembers(() => members),
     pubsub: {
       publish: async (_, data) => void published.push(data),
       subscribe: (topic, handler) => {

@@ -6,6 +6,7 @@ import { metricOf } from '../../src/monitor/informer/metric.ts'
 import { PubSubMonitor } from '../../src/monitor/monitor.ts'
 import { MonitorService } from '../../src/monitor/service.ts'
 import { AdminStates, decodePing, NEVER_EXPIRES, OwnIdentity } from '../../src/peers/index.ts'
+import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 
 const TTL_MS = 30_000
@@ -65,7 +66,8 @@ class Group {
       schedule: (delayMs, run) => this.clock.schedule(delayMs, run),
     }
     let knowsMembers = false
-    const common = { self, clock, logger: silentLogger, members: () => this.ids }
+    const common = { self, clock, logger: silentLogger, members: () => this.ids, policy: amongMembers(() => this.ids) }
+    const storagePeers = () => (onlyGossips || !knowsMembers ? [self] : this.ids)
     const monitor = new PubSubMonitor({
       ...common,
       pubsub: {
@@ -98,8 +100,8 @@ class Group {
       linksReport: () => ({}),
       tracker: { pinsCompleted: 0 },
       capacity: { own: { onNews: () => {}, report: () => undefined } },
-      settings: { followerMode: false },
-      peerSet: { isTrusted: () => true, storagePeers: () => (onlyGossips || !knowsMembers ? [self] : this.ids) },
+      policy: amongMembers(storagePeers),
+      peerSet: { isTrusted: () => true, storagePeers },
       consensus: { status: () => ({ leader: onlyGossips ? undefined : this.leader }) },
       isConnected: () => true,
       remote: {

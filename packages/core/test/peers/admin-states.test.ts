@@ -7,6 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { adminStateFile } from '../../src/peers/admin-state-file.ts'
 import { AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/peers/admin-states.ts'
 import { cidOf } from '../support/cids.ts'
+import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const factors = (count: number) => ({ replicationFactorMin: count, replicationFactorMax: count })
@@ -125,7 +126,13 @@ describe('admin records', () => {
   afterEach(() => rm(folder, { recursive: true, force: true }))
   const logger = new MemoryLogger()
   const open = async (clock = new VirtualClock()) => {
-    const adminStates = new AdminStates({ store: adminStateFile(folder), members: () => PEERS, clock, logger })
+    const adminStates = new AdminStates({
+      store: adminStateFile(folder),
+      members: () => PEERS,
+      policy: amongMembers(() => PEERS),
+      clock,
+      logger,
+    })
     await adminStates.load()
     return adminStates
   }

@@ -2,6 +2,7 @@ import { ClusterError, type Invitation, type PeerId } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { InvitationService } from '../../src/peers/invitations.ts'
+import { amongMembers } from '../support/policy.ts'
 
 const INVITATION: Invitation = { id: 'a1', peer: 'inviter', state: 'open', expiresAt: 1, uses: 1, usedBy: [] }
 
@@ -17,6 +18,7 @@ const serviceAmong = (others: readonly PeerId[], followerMode = false) =>
     clock: new VirtualClock(),
     host: {},
     settings: { followerMode },
+    policy: { ...amongMembers(() => ['self', ...others]), mayWrite: !followerMode },
     consensus: { divergence: () => undefined },
     peerSet: { storagePeers: () => ['self', ...others] },
     remote: {

@@ -4,12 +4,18 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { PeerNames, type PeerNamesDeps } from '../../src/peers/peer-names.ts'
 import { peerNamesFile, storedPeerNames } from '../../src/peers/peer-names-file.ts'
+import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const DAY_MS = 24 * 3_600_000
 const FIRST = { id: PEERS[0], peername: 'peer0', isRemoved: false }
 const SECOND = { id: PEERS[1], peername: 'peer1', isRemoved: false }
 const NO_PINGS = { latestOf: () => undefined, onMetric: () => () => {} }
+const ALONE = { storagePeers: () => [PEERS[0]], isTrusted: () => true }
+const REMOVED = { peerSet: ALONE, policy: amongMembers(ALONE.storagePeers) }
+const withoutMembership = (isTrusted = true): Partial<PeerNamesDeps> => ({
+  policy: { membershipOf: () => 'unknown', distrusts: () => !isTrusted },
+})
 
 async function setUp() {
   const world = await World.start(2)
@@ -21,14 +27,13 @@ async function setUp() {
   /** Starts and stops the names of the first peer, on the same file each time. */
   const run = async (deps: Partial<PeerNamesDeps> = {}) => {
     const store = peerNamesFile(folder)
-    const names = new PeerNames({ ...world.first.deps, ownName: 'peer0', isOpen: false, store, ...deps })
+    const names = new PeerNames({ ...world.first.deps, ownName: 'peer0', store, ...deps })
     await names.load()
     await names.start()
     await names.stop()
     return names.list()
   }
-  const alone = (isTrusted = true) => ({ storagePeers: () => [PEERS[0]], isTrusted: () => isTrusted })
-  return { world, folder, run, alone }
+  return { world, folder, run }
 }
 
 it('lists a dead peer with its name', async () => {
@@ -56,17 +61,17 @@ it('starts with a damaged file, and leaves the names unknown', async () => {
 })
 
 it('remembers a removed peer for a day', async () => {
-  const { world, run, alone } = await setUp()
+  const { world, run } = await setUp()
   await run()
-  expect(await run({ peerSet: alone() })).toEqual([FIRST, { ...SECOND, isRemoved: true }])
+  expect(await run(REMOVED)).toEqual([FIRST, { ...SECOND, isRemoved: true }])
   world.setAheadMs = DAY_MS
-  expect(await run({ peerSet: alone() })).toEqual([FIRST])
+  expect(await run(REMOVED)).toEqual([FIRST])
 })
 
 it('without a membership, remembers an offline peer for a day, or while it is drained', async () => {
-  const { world, run, alone } = await setUp()
-  await run({ isOpen: true })
-  const offline = { isOpen: true, peerSet: alone(), monitor: NO_PINGS }
+  const { world, run } = await setUp()
+  await run(withoutMembership())
+  const offline = { ...withoutMembership(), peerSet: ALONE, monitor: NO_PINGS }
   expect(await run(offline)).toEqual([FIRST, SECOND])
   world.setAheadMs = DAY_MS
   expect(await run({ ...offline, adminStates: { isExcused: () => true } })).toEqual([FIRST, SECOND])
@@ -74,7 +79,7 @@ it('without a membership, remembers an offline peer for a day, or while it is dr
 })
 
 it('without a membership, forgets an untrusted peer when it goes offline', async () => {
-  const { run, alone } = await setUp()
-  await run({ isOpen: true })
-  expect(await run({ isOpen: true, peerSet: alone(false) })).toEqual([FIRST])
+  const { run } = await setUp()
+  await run(withoutMembership())
+  expect(await run({ ...withoutMembership(false), peerSet: ALONE })).toEqual([FIRST])
 })

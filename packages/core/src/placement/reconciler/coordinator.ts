@@ -1,14 +1,9 @@
 import type { PeerId } from '@cluster/interface'
-import { isLeaderless } from '../../common/consensus.ts'
 import type { Report } from '../../replicas/report.ts'
-import { RECONCILER_ROLES, type ReconcilerRole } from '../../rpc/replica-report.ts'
-import type { ClusterSettings } from '../../settings/cluster.ts'
+import { RECONCILER_ROLES } from '../../rpc/replica-report.ts'
 import type { MoveDeps } from '../deps.ts'
 
-type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'connectivity' | 'replicas'>
-
-export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
-  followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
+type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas'>
 
 /** The members that could coordinate and whose settings allow the most reallocation, sorted by ID. */
 function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
@@ -43,9 +38,5 @@ export function coordinatorOf(deps: Deps): PeerId | undefined {
   return ofLeader === undefined ? candidates[0] : (ofLeader.coordinator ?? leader)
 }
 
-/** The peers that move pins: the coordinator or, without a leader, all candidates. */
-export function moversOf(deps: Deps): readonly PeerId[] {
-  if (isLeaderless(deps)) return candidatesOf(deps)
-  const coordinator = coordinatorOf(deps)
-  return coordinator === undefined ? [] : [coordinator]
-}
+/** The peers that move pins. */
+export const moversOf = (deps: Deps): readonly PeerId[] => deps.policy.movers(candidatesOf(deps), coordinatorOf(deps))

@@ -1,5 +1,4 @@
 import { millisOf, type PeerId, type Pin } from '@cluster/interface'
-import { isLeaderless } from '../../common/consensus.ts'
 import { peerStateOf, pingLifetimeMs } from '../../peers/index.ts'
 import { isDown, massFailureOf } from '../../replicas/outage.ts'
 import type { Report } from '../../replicas/report.ts'
@@ -72,11 +71,11 @@ export class Dispositions {
   }
 
   #decide(peer: PeerId): Disposition {
-    const { replicas, peerSet } = this.#deps
+    const { replicas, peerSet, policy } = this.#deps
     const report = this.#reports.get(peer)
     // A member without a report has joined since the survey.
     if (report === undefined && peerSet.storagePeers().includes(peer)) return 'active'
-    if (report === undefined && !isLeaderless(this.#deps)) return this.#decideNonMember(peer)
+    if (report === undefined && policy.membershipOf(peer) === 'non-member') return this.#decideNonMember(peer)
     const state = peerStateOf(this.#deps, peer)
     if (!isActive(state) || report?.confirms || report?.isRefused) return state
     if (report === undefined) return this.#decideOffline(peer)

@@ -1,5 +1,4 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId } from '@cluster/interface'
-import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import { hasEmbeddedNode, WHOLE_CLUSTER } from '../../peers/index.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
@@ -48,15 +47,14 @@ export class Planner {
    */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
-    // Without a membership, a peer that is offline has no report.
-    const excused = isLeaderless(this.#deps) ? JSON.stringify(adminStates.list()) : ''
     return [
       this.#survey.fingerprint,
       this.dispositions.fingerprint,
       adminStates.peers('evict'),
       settings.disableRepinning,
       this.#restores,
-      excused,
+      // A peer that is offline may have no report.
+      JSON.stringify(adminStates.list()),
     ].join(' ')
   }
 
@@ -103,6 +101,7 @@ export class Planner {
     const {
       replicas: { guard },
       monitor,
+      policy,
     } = this.#deps
     const desired: Desired = {
       dispositionOf: (peer) => this.dispositions.of(peer, observed.pin),
@@ -112,18 +111,18 @@ export class Planner {
       domains: this.#survey.domains,
       restores: this.#restores,
     }
-    return isLeaderless(this.#deps) ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
+    return policy.storesOnUntrustedPeers ? this.#planWithUntrusted(observed, desired) : plan(observed, desired)
   }
 
   /** Plans so that no trusted peer gives up its replica for one on an untrusted peer. */
   #planWithUntrusted(observed: ObservedPin, desired: Desired): Plan {
     const deps = this.#deps
     const { pin, replicas } = observed
-    const isTrustedHolder = (peer: PeerId) => !isUntrusted(deps, peer) && mayHold(replicas.get(peer))
+    const isTrustedHolder = (peer: PeerId) => !deps.policy.distrusts(peer) && mayHold(replicas.get(peer))
     const needsTrusted = pin.allocations.some(
       (peer) => isTrustedHolder(peer) && desired.dispositionOf(peer) === 'draining',
     )
-    const untrusted = needsTrusted ? [...replicas.keys()].filter((peer) => isUntrusted(deps, peer)) : []
+    const untrusted = needsTrusted ? [...replicas.keys()].filter((peer) => deps.policy.distrusts(peer)) : []
     const planned = plan(observed, {
       ...desired,
       dispositionOf: (peer) => (untrusted.includes(peer) ? 'failed' : desired.dispositionOf(peer)),
@@ -144,7 +143,7 @@ export class Planner {
     return (pin, { count, excluded: taken, holders }) => {
       const reasonOf = (peer: PeerId) => {
         if (pin.allocations.includes(peer)) return 'the pin is allocated to it already'
-        return isUntrusted(this.#deps, peer) ? 'it is not trusted' : 'it has the content already, or cannot pin it'
+        return this.#deps.policy.distrusts(peer) ? 'it is not trusted' : 'it has the content already, or cannot pin it'
       }
       const excluded = new Map(taken.map((peer) => [peer, reasonOf(peer)]))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)

@@ -10,7 +10,6 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
-import { isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import type { FailureDomains } from '../../replicas/domains.ts'
 import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
@@ -178,8 +177,8 @@ async function loadsOf(
 }
 
 /** Pins move either among trusted or among untrusted peers, since an untrusted replica cannot replace a trusted one. */
-const takesPart = (deps: MoveDeps, peer: PeerId): boolean =>
-  !isLeaderless(deps) || isUntrusted(deps, peer) === deps.settings.pinOnlyOnUntrustedPeers
+const takesPart = ({ policy, settings }: MoveDeps, peer: PeerId): boolean =>
+  !policy.storesOnUntrustedPeers || policy.distrusts(peer) === settings.pinOnlyOnUntrustedPeers
 
 /** Returns the eligible peers with their loads and capacities. If any capacity is unknown, all count as equal. */
 async function factsOf(deps: MoveDeps, survey: Survey, sizer: Sizer, options: AbortOptions): Promise<BalanceFacts> {

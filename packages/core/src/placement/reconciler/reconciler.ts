@@ -1,7 +1,6 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { Closest } from '../../common/closest.ts'
-import { isLeaderless } from '../../common/consensus.ts'
 import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
@@ -195,12 +194,13 @@ export class Reconciler implements Startable {
   }
 
   #logAwaited(peers: readonly PeerId[]): void {
-    const { logger, settings, consensus } = this.#deps
-    const who = isLeaderless(this.#deps) ? 'offline. Unless those peers return' : 'not members. Unless those peers join'
+    const { logger, settings, policy } = this.#deps
+    const areOffline = peers.some((peer) => policy.membershipOf(peer) === 'unknown')
+    const who = areOffline ? 'offline. Unless those peers return' : 'not members. Unless those peers join'
     // Right after a start without a membership, the peers have merely not been heard yet.
-    if (isLeaderless(this.#deps) && !hasHeardAll(this.#deps)) return
+    if (areOffline && !hasHeardAll(this.#deps)) return
     const isNew = peers.length > 0 && peers.join() !== this.#awaited
-    if (isNew && consensus.sync?.isInMinority)
+    if (isNew && policy.sync.isInMinority)
       logger.warn(
         'pins are allocated to peers that are offline, and stay there while most trusted peers are; ' +
           '`ipfs-cluster-ctl recover` moves them now',
@@ -226,8 +226,8 @@ export class Reconciler implements Startable {
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
-    const { self, adminStates, replicas, peerSet, clock } = this.#deps
-    if (isLeaderless(this.#deps)) return undefined
+    const { self, adminStates, replicas, peerSet, policy, clock } = this.#deps
+    if (!policy.changesMembers) return undefined
     adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
     const startedAt = clock.monotonic()
     const leaving = adminStates.peers('leave')
