@@ -10,7 +10,6 @@ import type {
 } from '@cluster/interface'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace } from './own-space.ts'
-import { Reclaimer, type ReclaimerDeps } from './reclaimer.ts'
 import { RoomGauge } from './room-gauge.ts'
 import { SizeService, type SizeServiceDeps } from './size-service.ts'
 import { MemorySizeStore, type SizeStore } from './size-store.ts'
@@ -30,7 +29,6 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   metrics: Monitor['latest']
   /** Whether a peer is a member with a valid ping. This is called for every ping. */
   isLive: (peer: PeerId) => boolean
-  collect: ReclaimerDeps['collect']
   random: Random
   stateDisk?: StateDisk | undefined
 }
@@ -46,8 +44,8 @@ export class Capacity implements Startable {
   readonly assertStateRoom: () => void
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
-  readonly #reclaimer: Reclaimer
   readonly #writes: WriteWatch
+  #onGarbage = () => {}
 
   constructor(deps: CapacityDeps) {
     const { ipfs, config, metrics, clock, stateDisk } = deps
@@ -59,8 +57,6 @@ export class Capacity implements Startable {
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
     this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
-    const collect = (options: AbortOptions) => deps.collect(options).then(() => this.own.changed())
-    this.#reclaimer = new Reclaimer({ ...deps, collect })
     this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
     this.#guard = new SpaceGuard({
       ...deps,
@@ -74,10 +70,15 @@ export class Capacity implements Startable {
       },
       onFilled: () => {
         this.own.changed()
-        if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#reclaimer.request()
+        if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#onGarbage()
       },
     })
     this.ipfs = this.#guard.connector()
+  }
+
+  /** Calls the listener when the disk has filled up with blocks that garbage collection should delete. */
+  onGarbage(listener: () => void): void {
+    this.#onGarbage = listener
   }
 
   /** The IPFS connector for a client's download, which must not fill the disk either. */
@@ -91,7 +92,6 @@ export class Capacity implements Startable {
 
   async stop(): Promise<void> {
     this.#writes.stop()
-    await this.#reclaimer.stop()
     this.own.stop()
     await this.sizes.stop()
   }

@@ -1,4 +1,5 @@
-import type { AbortOptions, Clock, Logger, Timer } from '@cluster/interface'
+import type { AbortOptions, Clock, Logger, Startable, Timer } from '@cluster/interface'
+import type { Capacity } from './capacity.ts'
 
 /** Debounce interval, so that pins that fail together share one garbage collection. */
 const DEBOUNCE_MS = 500
@@ -10,6 +11,7 @@ const PAUSE_MS = 60_000
 const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {
+  capacity: Pick<Capacity, 'onGarbage' | 'own'>
   /** Collects garbage. Throws if that is not safe now. */
   collect: (options: AbortOptions) => Promise<void>
   clock: Clock
@@ -19,7 +21,7 @@ export interface ReclaimerDeps {
 /**
  * Runs garbage collection after the disk has filled up, to free the blocks of failed pins. Retries until it succeeds.
  */
-export class Reclaimer {
+export class Reclaimer implements Startable {
   readonly #deps: ReclaimerDeps
   readonly #control = new AbortController()
   #isWanted = false
@@ -30,9 +32,12 @@ export class Reclaimer {
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
+    deps.capacity.onGarbage(() => this.#request())
   }
 
-  request(): void {
+  async start(): Promise<void> {}
+
+  #request(): void {
     const { clock } = this.#deps
     this.#isWanted = true
     if (this.#timer !== undefined || this.#control.signal.aborted) return
@@ -48,12 +53,13 @@ export class Reclaimer {
   }
 
   async #run(): Promise<void> {
-    const { collect, clock, logger } = this.#deps
+    const { capacity, collect, clock, logger } = this.#deps
     const { signal } = this.#control
     const startedAt = clock.monotonic()
     this.#isWanted = false
     try {
       await collect({ signal })
+      capacity.own.changed()
       this.#isFailing = false
       logger.info(
         'ran garbage collection to delete the blocks left by a pin, upload or download that ran out of disk space',
@@ -70,6 +76,6 @@ export class Reclaimer {
     const now = clock.monotonic()
     this.#notBefore = now + Math.max(PAUSE_MS, PAUSE_FACTOR * (now - startedAt))
     this.#timer = undefined
-    if (this.#isWanted) this.request()
+    if (this.#isWanted) this.#request()
   }
 }

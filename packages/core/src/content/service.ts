@@ -22,7 +22,6 @@ import type { AddDeps } from './adder/deps.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
 import type { Scrubber } from './scrub/scrubber.ts'
-import { uploadsFinished } from './uploads.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
 export type ContentDeps = AddDeps &
@@ -44,10 +43,6 @@ export class ContentService {
 
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
     return addCar(this.#deps, car, addOptions, options)
-  }
-
-  uploadsFinished(options: AbortOptions): Promise<boolean> {
-    return uploadsFinished(this.#deps, options)
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {

@@ -1,4 +1,4 @@
-import type { Metric, PeerId } from '@cluster/interface'
+import type { Clock, Metric, PeerId } from '@cluster/interface'
 import { type Arrivals, USUAL_TTL_MS } from './lifetime.ts'
 
 /** Maximum metric names per peer, to bound memory. */
@@ -26,10 +26,22 @@ export interface StoredMetric {
 export class MetricStore {
   readonly #byPeer = new Map<PeerId, Map<string, StoredMetric>>()
   readonly #bytes = { trusted: 0, untrusted: 0 }
+  /** The result of `present` by metric name, and the monotonic time until which it is valid. */
+  readonly #present = new Map<string, { readonly peers: readonly PeerId[]; until: number }>()
+  readonly #self: PeerId
+  readonly #clock: Clock
+
+  constructor(self: PeerId, clock: Clock) {
+    this.#self = self
+    this.#clock = clock
+  }
 
   /** Stores a metric. Returns false instead if its peer already has too many metrics with different names. */
   put(stored: Omit<StoredMetric, 'alerted'>): boolean {
-    const { peer, name } = stored.metric
+    const { peer, name, valid } = stored.metric
+    const present = this.#present.get(name)
+    if (present !== undefined)
+      present.until = this.isValid(name, peer) === valid ? Math.min(present.until, stored.expiresAt) : 0
     const own = this.#byPeer.get(peer) ?? new Map<string, StoredMetric>()
     if (!own.has(name) && own.size >= NAMES_MAX) return false
     this.#count(own.get(name), -1)
@@ -41,6 +53,35 @@ export class MetricStore {
 
   get(name: string, peer: PeerId): StoredMetric | undefined {
     return this.#byPeer.get(peer)?.get(name)
+  }
+
+  /** Whether a peer has a valid metric of this name that has not expired. */
+  isValid(name: string, peer: PeerId): boolean {
+    const stored = this.get(name, peer)
+    return stored?.metric.valid === true && stored.expiresAt > this.#clock.monotonic()
+  }
+
+  /** The valid metrics that `peers` have of this name, sorted by peer. */
+  latest(name: string, peers: readonly PeerId[]): readonly Metric[] {
+    const now = this.#clock.monotonic()
+    const good: Metric[] = []
+    for (const peer of peers.toSorted()) {
+      const stored = this.get(name, peer)
+      if (stored?.metric.valid && stored.expiresAt > now) good.push(stored.metric)
+    }
+    return good
+  }
+
+  /** The other peers that have a valid metric of this name, sorted. It is the same array until the list changes. */
+  present(name: string): readonly PeerId[] {
+    const last = this.#present.get(name)
+    if (last !== undefined && this.#clock.monotonic() < last.until) return last.peers
+    const now = this.peers()
+      .filter((peer) => peer !== this.#self && this.isValid(name, peer))
+      .sort()
+    const peers = last?.peers.join() === now.join() ? last.peers : now
+    this.#present.set(name, { peers, until: Math.min(...now.map((peer) => this.get(name, peer)?.expiresAt ?? 0)) })
+    return peers
   }
 
   of(peer: PeerId): Iterable<StoredMetric> {
@@ -72,6 +113,7 @@ export class MetricStore {
    * peers then have time to send new metrics before they are considered down.
    */
   resume(from: number, to: number): void {
+    for (const present of this.#present.values()) present.until = 0
     for (const own of this.#byPeer.values())
       for (const stored of own.values())
         if (stored.expiresAt > from && stored.expiresAt <= to)

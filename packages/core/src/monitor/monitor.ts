@@ -13,7 +13,7 @@ import {
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
-import { bytesOf, MetricStore } from './metric-store.ts'
+import { bytesOf, type MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'
 
 export const METRICS_TOPIC = 'monitor.metrics'
@@ -50,6 +50,7 @@ export interface MetricCodec {
 export interface MonitorDeps {
   self: PeerId
   members: () => readonly PeerId[]
+  store: MetricStore
   pubsub: PubSub
   codec: MetricCodec
   checkIntervalMs: number
@@ -67,20 +68,19 @@ export interface MonitorDeps {
 /** Publishes metrics and keeps the latest ones of all peers. Raises an alert when a member's metric expires. */
 export class PubSubMonitor implements Monitor {
   readonly #deps: MonitorDeps
-  readonly #store = new MetricStore()
+  readonly #store: MetricStore
   readonly #metricListeners = new Set<(metric: Metric) => void>()
   readonly #changeListeners = new Set<(position: number) => void>()
   readonly #alertListeners = new Set<(alert: Alert) => void>()
   readonly #warned = new Map<string, number>()
   /** The peers whose expired metrics have been logged, and when. */
   readonly #expiredSince = new Map<PeerId, number>()
-  /** The result of `present` by metric name, and the monotonic time until which it holds. */
-  readonly #present = new Map<string, { readonly peers: readonly PeerId[]; until: number }>()
   #position = 1
   #timer: Timer | undefined
 
   constructor(deps: MonitorDeps) {
     this.#deps = deps
+    this.#store = deps.store
   }
 
   async start(): Promise<void> {
@@ -161,9 +161,6 @@ export class PubSubMonitor implements Monitor {
     const position = isShared ? ++this.#position : 0
     const isTrusted = !this.#deps.policy.distrusts(peer)
     const expiresAt = arrivedAt + lifetimeMs
-    const present = this.#present.get(name)
-    if (present !== undefined)
-      present.until = this.isValid(name, peer) === metric.valid ? Math.min(present.until, expiresAt) : 0
     if (!this.#store.put({ metric: received, expiresAt, arrivals, storedAt: clock.monotonic(), position, isTrusted })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
@@ -186,30 +183,11 @@ export class PubSubMonitor implements Monitor {
   }
 
   latest(name: string): readonly Metric[] {
-    const now = this.#deps.clock.monotonic()
-    const good: Metric[] = []
-    for (const peer of [...this.#deps.members()].sort()) {
-      const stored = this.#store.get(name, peer)
-      if (stored?.metric.valid && stored.expiresAt > now) good.push(stored.metric)
-    }
-    return good
+    return this.#store.latest(name, this.#deps.members())
   }
 
-  /** The other peers that have a valid metric of this name, sorted. It is the same array until the list changes. */
   present(name: string): readonly PeerId[] {
-    const { self, clock } = this.#deps
-    const last = this.#present.get(name)
-    if (last !== undefined && clock.monotonic() < last.until) return last.peers
-    const now = this.#store
-      .peers()
-      .filter((peer) => peer !== self && this.isValid(name, peer))
-      .sort()
-    const peers = last?.peers.join() === now.join() ? last.peers : now
-    this.#present.set(name, {
-      peers,
-      until: Math.min(...now.map((peer) => this.#store.get(name, peer)?.expiresAt ?? 0)),
-    })
-    return peers
+    return this.#store.present(name)
   }
 
   /** The trusted peers that have dropped out of `members` recently, and may just be offline. */
@@ -223,10 +201,8 @@ export class PubSubMonitor implements Monitor {
     return policy.membershipOf(peer) === 'unknown' && !policy.distrusts(peer)
   }
 
-  /** Whether a peer has a valid metric of this name that has not expired. */
   isValid(name: string, peer: PeerId): boolean {
-    const stored = this.#store.get(name, peer)
-    return stored?.metric.valid === true && stored.expiresAt > this.#deps.clock.monotonic()
+    return this.#store.isValid(name, peer)
   }
 
   latestOf(name: string, peer: PeerId): Metric | undefined {
@@ -290,10 +266,7 @@ export class PubSubMonitor implements Monitor {
       // If the timer fired late, this process or machine was suspended and could not receive metrics. Extend the
       // lifetime of the metrics that expired during that time.
       const now = clock.monotonic()
-      if (now - from > 2 * checkIntervalMs) {
-        this.#store.resume(from, now)
-        for (const present of this.#present.values()) present.until = 0
-      }
+      if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
       this.#check()
       this.#schedule()
     })

@@ -39,7 +39,7 @@ export class MetricRelay implements Startable {
   readonly #deps: RelayDeps
   readonly #watch: Loop
   readonly #report: Loop
-  readonly #onChange: () => void
+  #onChange = () => {}
   /** The hub that has answered last, and the position in its table up to which this peer has read. */
   #read: { readonly hub: PeerId; readonly position: number } | undefined
   /** The hub that this peer has reported to last, and the position in its own table up to which it has done so. */
@@ -50,11 +50,9 @@ export class MetricRelay implements Startable {
   readonly #gossipers = new Set<PeerId>()
   #mode: string | undefined
 
-  /** `onChange` must publish all metrics again: the ping has changed, or they are now needed by gossip. */
-  constructor(deps: RelayDeps, onChange: () => void) {
+  constructor(deps: RelayDeps) {
     const { self, monitor, clock, logger } = deps
     this.#deps = deps
-    this.#onChange = onChange
     const common = { intervalMs: () => WAIT * this.#ttlMs, clock, logger }
     this.#watch = new Loop({ ...common, name: 'reading metrics', run: (signal) => this.#readTable(signal) })
     this.#report = new Loop({ ...common, name: 'reporting metrics', run: (signal) => this.#sendOwn(signal) })
@@ -76,6 +74,11 @@ export class MetricRelay implements Startable {
   async stop(): Promise<void> {
     this.#mode = undefined
     await Promise.all([this.#watch.stop(), this.#report.stop()])
+  }
+
+  /** Calls the listener when all metrics must be published again: the ping has changed, or gossip now needs them. */
+  onChange(listener: () => void): void {
+    this.#onChange = listener
   }
 
   /** Whether this peer gets the metrics of the others from the hub. Its pings say so. */

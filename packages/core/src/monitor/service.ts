@@ -25,8 +25,9 @@ export class MonitorService {
     // The leader is the one peer that all members agree on and stay connected to.
     const hub = () => deps.consensus.status().leader
     this.hub = new MetricHub({ ...deps, hub })
-    this.relay = new MetricRelay({ ...deps, hub }, () => this.push.again())
+    this.relay = new MetricRelay({ ...deps, hub })
     this.push = new MetricsPush({ ...deps, relay: this.relay })
+    this.relay.onChange(() => this.push.again())
     this.announcer = new Announcer(deps, () => this.push.again())
     deps.monitor.onMetric((metric) => this.#histories.take(metric))
     deps.monitor.onAlert((alert) => {

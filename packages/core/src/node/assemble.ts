@@ -1,5 +1,4 @@
 import {
-  type AbortOptions,
   assertNotDiverged,
   ClusterError,
   type ConsensusSession,
@@ -14,6 +13,8 @@ import { History } from '../history/history.ts'
 import { memoryHistoryStores } from '../history/stores.ts'
 import type { TagsConfig } from '../monitor/informer/config.ts'
 import { TagsInformer } from '../monitor/informer/tags.ts'
+import { MetricStore } from '../monitor/metric-store.ts'
+import { AdminRecords } from '../peers/admin-states.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { LiveSettings } from '../settings/cluster.ts'
 import { defaultHistorySettings } from '../settings/history.ts'
@@ -24,8 +25,6 @@ import { localPeerOf } from './local-peer.ts'
 import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
 import { type Services, servicesOf } from './services.ts'
 import { Tasks } from './tasks.ts'
-
-const NO_PEERS = [] as const
 
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
@@ -53,7 +52,8 @@ export async function assemblePeer<Session extends ConsensusSession>(
 ): Promise<AssembledPeer<Session>> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}
-  let presentPeers: NonNullable<SessionHooks['presentPeers']> = () => NO_PEERS
+  const metricStore = new MetricStore(adapters.self, adapters.clock)
+  const adminRecords = new AdminRecords(adapters.clock)
   const { session, history, isRestart } = await openStores(adapters, settings, (journal) =>
     open({
       journal,
@@ -61,16 +61,14 @@ export async function assemblePeer<Session extends ConsensusSession>(
       requireCredentials: (peer, options) => credentials.requireOf(peer, options),
       onTrace: traced?.record,
       tags: () => ownTags,
-      presentPeers: (name) => presentPeers(name),
-      isRetired: (peer) => adminStates.isRetired(peer),
+      presentPeers: (name) => metricStore.present(name),
+      isRetired: (peer) => adminRecords.isRetired(peer),
     }),
   )
-  const collect = (options: AbortOptions): Promise<void> => services.content.collectUnattended(options)
   const isProvisional = (): boolean => !cluster.accounts.isCaughtUp && !cluster.accounts.requiresCredentials
-  const opened = { session, history, traced, credentials, isRestart, isProvisional, collect }
+  const opened = { session, history, traced, credentials, isRestart, isProvisional, metricStore, adminRecords }
   const components = new Components(adapters, settings, opened)
   const { adminStates, steadyClock, changes, capacity, ungatedTracker: tracker, holds, links, monitor } = components
-  presentPeers = (name) => monitor.present(name)
   await adminStates.load()
   await components.peerNames.load()
   await steadyClock.load()
@@ -103,6 +101,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     // Ignore a failure to start here, since the caller of `startTasks` already gets that error.
     await starting.catch(() => undefined)
     for (const task of tasks.reverse()) await task.stop()
+    await services.reclaimer.stop()
     await capacity.stop()
     await monitor.stop()
     await adminStates.stop()

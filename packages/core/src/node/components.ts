@@ -24,8 +24,9 @@ import { BlockIntake } from '../content/adder/block-intake.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import type { History } from '../history/history.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
+import type { MetricStore } from '../monitor/metric-store.ts'
 import { PubSubMonitor } from '../monitor/monitor.ts'
-import { AdminStates } from '../peers/admin-states.ts'
+import { type AdminRecords, AdminStates } from '../peers/admin-states.ts'
 import { Connectivity } from '../peers/connectivity.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import { OwnIdentity } from '../peers/identity.ts'
@@ -37,8 +38,9 @@ import { SwarmLinks } from '../peers/swarms.ts'
 import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { BalancedAllocator } from '../placement/allocator/balanced.ts'
 import { InFlight } from '../placement/allocator/in-flight.ts'
-import { domainsOf } from '../replicas/domains.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
+import { RemoteReplicas } from '../replicas/remote-replicas.ts'
+import { LatestReports } from '../replicas/report.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -64,8 +66,8 @@ export interface Opened {
   readonly isRestart: boolean
   /** See `AdminStatesDeps`. */
   readonly isProvisional: () => boolean
-  /** Collects garbage because the disk is full. */
-  readonly collect: (options: AbortOptions) => Promise<void>
+  readonly metricStore: MetricStore
+  readonly adminRecords: AdminRecords
 }
 
 /**
@@ -107,6 +109,7 @@ export class Components {
   readonly monitor: PubSubMonitor
   readonly peerNames: PeerNames
   readonly links: SwarmLinks
+  readonly remoteReplicas: RemoteReplicas
   readonly replicas: ReplicaObserver
   readonly connectivity: Connectivity
   readonly allocator: Allocator
@@ -155,6 +158,7 @@ export class Components {
     })
     this.history = opened.history
     const adminStates = new AdminStates({
+      records: opened.adminRecords,
       store: adapters.upkeep ?? adapters.adminStates,
       members,
       policy: this.policy,
@@ -164,7 +168,7 @@ export class Components {
     })
     this.adminStates = adminStates
 
-    this.capacity = this.#capacity(adapters, settings, opened)
+    this.capacity = this.#capacity(adapters, settings)
     this.ipfs = traced?.ipfs(this.capacity.ipfs) ?? this.capacity.ipfs
     this.identity = new OwnIdentity(settings.cluster.peername, this.ipfs, clock, logger)
     const tracker = this.#tracker(adapters, settings)
@@ -186,9 +190,11 @@ export class Components {
       onSpace: (space) => this.capacity.measured(space),
       isReadOnly: () => this.capacity.own.isReadOnly,
     })
-    this.monitor = this.#monitor(adapters, settings)
+    this.monitor = this.#monitor(adapters, settings, opened)
     this.peerNames = this.#peerNames(adapters)
     this.links = this.#links(adapters, settings)
+    this.allocator = new BalancedAllocator(settings.allocateBy, random)
+    this.remoteReplicas = new RemoteReplicas({ ...adapters, state: this.state })
     this.replicas = new ReplicaObserver({
       ...adapters,
       peerSet: this.peerSet,
@@ -198,18 +204,19 @@ export class Components {
       log: session.pinset,
       tracker,
       adminStates,
-      ipfsId: () => this.identity.current.ipfsId,
-      lastPingAt: (peer) => this.connectivity.lastPingAt(peer),
-      domains: () => domainsOf(this),
+      identity: this.identity,
+      monitor: this.monitor,
+      allocator: this.allocator,
+      remoteReplicas: this.remoteReplicas,
+      reports: new LatestReports(),
     })
     this.connectivity = new Connectivity(this)
     this.history.onEntersOrLeaves((cid, pin) => this.replicas.lastSeen.changed(cid, pin))
-    this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
     this.scrubber = new Scrubber({ ...this, store: adapters.scrub })
   }
 
-  #capacity(adapters: PeerPorts, settings: PeerSettings, { collect }: Opened): Capacity {
+  #capacity(adapters: PeerPorts, settings: PeerSettings): Capacity {
     return new Capacity({
       ...adapters,
       state: this.consensus.pinset,
@@ -223,7 +230,6 @@ export class Components {
       metrics: (name) => this.monitor.latest(name),
       isLive: (peer) => this.monitor.isValid('ping', peer) && this.#members().includes(peer),
       isBusy: (cid) => this.ungatedTracker.isBusy(cid),
-      collect,
       logger: adapters.logger.child('diskinfo'),
     })
   }
@@ -264,10 +270,11 @@ export class Components {
     })
   }
 
-  #monitor(adapters: PeerPorts, settings: PeerSettings): PubSubMonitor {
+  #monitor(adapters: PeerPorts, settings: PeerSettings, opened: Opened): PubSubMonitor {
     return new PubSubMonitor({
       ...adapters,
       members: this.#members,
+      store: opened.metricStore,
       codec: adapters.metricCodec,
       checkIntervalMs: settings.monitorCheckIntervalMs,
       ttlMs: ttlsOf(this.informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),

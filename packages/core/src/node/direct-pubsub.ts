@@ -3,7 +3,11 @@ import { callAll } from '@cluster/runtime'
 import type { PubSub } from '../monitor/pubsub.ts'
 import type { PeerClient } from '../rpc/rpc-remote-peers.ts'
 
+/** The subscriber of each topic. The RPC server, which exists first, delivers to them. */
+export type Subscribers = Map<string, (data: Uint8Array, from: PeerId) => void>
+
 export interface DirectPubSubDeps {
+  readonly subscribers: Subscribers
   readonly client: PeerClient
   /** The other members that are connected. */
   readonly recipients: () => readonly PeerId[]
@@ -14,7 +18,6 @@ export interface DirectPubSubDeps {
 /** Pubsub for a libp2p node without gossipsub: sends each message to every connected member by RPC. */
 export class DirectPubSub implements PubSub {
   readonly #deps: DirectPubSubDeps
-  readonly #handlers = new Map<string, (data: Uint8Array, from: PeerId) => void>()
 
   constructor(deps: DirectPubSubDeps) {
     this.#deps = deps
@@ -26,10 +29,8 @@ export class DirectPubSub implements PubSub {
   }
 
   subscribe(topic: string, handler: (data: Uint8Array, from: PeerId) => void): void {
-    this.#handlers.set(topic, handler)
+    this.#deps.subscribers.set(topic, handler)
   }
-
-  readonly deliver = (from: PeerId, topic: string, data: Uint8Array): void => this.#handlers.get(topic)?.(data, from)
 
   async #send(topic: string, data: Uint8Array): Promise<void> {
     const { client, recipients, clock, logger } = this.#deps

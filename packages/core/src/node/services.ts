@@ -1,5 +1,8 @@
+import type { AbortOptions } from '@cluster/interface'
 import { AccountService } from '../accounts/index.ts'
+import { Reclaimer } from '../capacity/reclaimer.ts'
 import { ContentService } from '../content/index.ts'
+import { uploadsFinished } from '../content/uploads.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
 import { InvitationService, PeerService } from '../peers/index.ts'
@@ -21,6 +24,7 @@ export interface Services {
   readonly pins: PinService
   readonly content: ContentService
   readonly accounts: AccountService
+  readonly reclaimer: Reclaimer
 }
 
 export function servicesOf(components: Components): Services {
@@ -34,12 +38,14 @@ export function servicesOf(components: Components): Services {
     linksReport: () => ({ ...connectivity.report(), coordinator: appointeeOf(components) }),
   })
   const undo = new HistoryService(components)
-  const placement = new Placement({ ...components, uploadsFinished: (options) => content.uploadsFinished(options) })
+  const placement = new Placement({ ...components, uploadsFinished: (options) => uploadsFinished(components, options) })
   const status = new StatusService({ ...components, monitoring, placement })
   const pins = new PinService({ ...components, undo, placement, status })
-  const content: ContentService = new ContentService({ ...components, placement, pins })
+  const content = new ContentService({ ...components, placement, pins })
   const accounts = new AccountService({ ...components, peers, undo, placement, status, pins, content })
+  const collect = (options: AbortOptions) => content.collectUnattended(options)
   return {
+    reclaimer: new Reclaimer({ ...components, collect, logger: components.logger.child('diskinfo') }),
     accounts,
     peers,
     invitations: new InvitationService(components),

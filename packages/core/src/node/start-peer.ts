@@ -11,7 +11,7 @@ import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { defaultSettings } from './default-settings.ts'
-import { DirectPubSub } from './direct-pubsub.ts'
+import { DirectPubSub, type Subscribers } from './direct-pubsub.ts'
 import { gossipOf } from './gossip.ts'
 import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
@@ -130,7 +130,9 @@ async function open<Session extends ConsensusSession>(
     return serving
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
+  const subscribers: Subscribers = new Map()
   const direct = new DirectPubSub({
+    subscribers,
     ...context,
     client: network.client,
     recipients: () => serving?.session.peers.storagePeers().filter((id) => id !== self && isConnected(id)) ?? [],
@@ -139,7 +141,7 @@ async function open<Session extends ConsensusSession>(
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
-      deliver: direct.deliver,
+      deliver: (from, topic, data) => subscribers.get(topic)?.(data, from),
       requireCredentials: () =>
         provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
     }),

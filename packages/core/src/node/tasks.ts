@@ -19,6 +19,7 @@ export interface TasksDeps {
   readonly adminStates: AdminStates
   readonly peerNames: Startable
   readonly scrubber: Startable
+  readonly remoteReplicas: Startable
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports' | 'onUnreachable'>
   readonly connectivity: Pick<Connectivity, 'reportOf'>
   readonly capacity: Capacity
@@ -39,7 +40,7 @@ export class Tasks implements Startable {
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts }: Services) {
+  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts, reclaimer }: Services) {
     const { settings, clock, logger, tracker, replicas } = deps
     this.#deps = deps
     this.#push = monitoring.push
@@ -63,9 +64,11 @@ export class Tasks implements Startable {
       deps.peerNames,
       replicas.reporter,
       replicas.reader,
+      deps.remoteReplicas,
       this.#push,
       monitoring.relay,
       monitoring.announcer,
+      reclaimer,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       deps.scrubber,

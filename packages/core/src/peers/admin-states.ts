@@ -61,7 +61,28 @@ export interface AdminStateStore {
   write(records: readonly AdminRecord[]): Promise<void>
 }
 
+/** The records in memory. `AdminStates` writes them, and the consensus provider, which exists before it, reads them. */
+export class AdminRecords {
+  readonly byKey = new Map<string, AdminRecord>()
+  readonly #clock: Clock
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** The record that puts `peer` in the state `what`, unless that state has expired or was ended early. */
+  get(what: AdminStateKind, peer: PeerId): AdminRecord | undefined {
+    const record = this.byKey.size === 0 ? undefined : this.byKey.get(keyOf({ what, peer }))
+    return record !== undefined && record.until > this.#clock.now() ? record : undefined
+  }
+
+  isRetired(peer: PeerId): boolean {
+    return this.get('evict', peer)?.isRetired === true
+  }
+}
+
 export interface AdminStatesDeps {
+  readonly records: AdminRecords
   readonly store: AdminStateStore | undefined
   readonly members: () => readonly PeerId[]
   readonly policy: Pick<ConsensusPolicy, 'membershipOf'>
@@ -78,12 +99,13 @@ export interface AdminStatesDeps {
  */
 export class AdminStates {
   readonly #deps: AdminStatesDeps
-  readonly #records = new Map<string, AdminRecord>()
+  readonly #records: AdminRecords['byKey']
   readonly #listeners: ((record: AdminRecord) => void)[] = []
   #writing: Promise<void> = Promise.resolve()
 
   constructor(deps: AdminStatesDeps) {
     this.#deps = deps
+    this.#records = deps.records.byKey
   }
 
   /** Loads the records from disk. If the file is corrupt, they are recovered from other peers' pings. */
@@ -105,21 +127,12 @@ export class AdminStates {
     return records.sort((a, b) => rank(b) - rank(a)).slice(0, SHARED_MAX)
   }
 
-  /**
-   * Returns the record that puts `peer` in the state `what`. Returns undefined if there is none, or if that state has
-   * expired or was ended early.
-   */
   get(what: AdminStateKind, peer: PeerId): AdminRecord | undefined {
-    const record = this.#records.size === 0 ? undefined : this.#records.get(keyOf({ what, peer }))
-    return record !== undefined && record.until > this.#deps.clock.now() ? record : undefined
+    return this.#deps.records.get(what, peer)
   }
 
   has(what: AdminStateKind, peer: PeerId): boolean {
     return this.get(what, peer) !== undefined
-  }
-
-  isRetired(peer: PeerId): boolean {
-    return this.get('evict', peer)?.isRetired === true
   }
 
   /** Returns the peers that are currently in the given state. */

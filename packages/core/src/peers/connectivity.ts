@@ -1,7 +1,7 @@
-import { type Clock, type ConsensusSession, type Metric, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
+import type { Clock, ConsensusSession, Metric, PeerId, PeerSet } from '@cluster/interface'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
-import { pingLifetimeMs } from './liveness.ts'
+import { lastPingAt, pingLifetimeMs } from './liveness.ts'
 
 export interface ConnectivityDeps {
   readonly self: PeerId
@@ -65,17 +65,11 @@ export class Connectivity {
     return peer !== this.#deps.self && this.reportOf(peer)?.cutOffAt !== undefined
   }
 
-  /** When a peer's latest ping arrived, in Unix milliseconds. It may have expired. */
-  lastPingAt(peer: PeerId): number | undefined {
-    const ping = this.#deps.monitor.latestOf('ping', peer)
-    return ping && millisOf(ping.receivedAt)
-  }
-
   /** Whether a peer that this one cannot reach has sent a ping since, which proves that only the link is broken. */
   isUpBehindBrokenLink(peer: PeerId): boolean {
     const { monitor, replicas } = this.#deps
     const since = replicas.unreachableSince(peer) ?? Number.POSITIVE_INFINITY
-    return monitor.isValid('ping', peer) && (this.lastPingAt(peer) ?? 0) > since + RELAY_MS
+    return monitor.isValid('ping', peer) && (lastPingAt(monitor, peer) ?? 0) > since + RELAY_MS
   }
 
   /** Whether this peer alone has failed to reach a peer whose ping is still valid. Its next ping will tell. */

@@ -1,4 +1,4 @@
-import type { Monitor, PeerId, PeerSet } from '@cluster/interface'
+import { type Monitor, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { decodePing } from './identity.ts'
@@ -11,6 +11,12 @@ export interface LivenessDeps {
 
 /** The TTL of a ping: two ping intervals. */
 export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
+
+/** When a peer's latest ping arrived, in Unix milliseconds. It may have expired. */
+export function lastPingAt(monitor: Pick<Monitor, 'latestOf'>, peer: PeerId): number | undefined {
+  const ping = monitor.latestOf('ping', peer)
+  return ping && millisOf(ping.receivedAt)
+}
 
 /** Returns the live members: this peer and those with a valid ping. */
 export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly PeerId[] => {

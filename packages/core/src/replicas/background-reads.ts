@@ -16,6 +16,9 @@ export const POLL_MAX_MS = 15 * 60_000
 
 type Read = (options: { signal: AbortSignal }) => Promise<ReadResult>
 
+/** A `memoryMs` for results that are used once. One that came too late for its poll must last until the next one. */
+export const untilNextPoll = (tookMs: number): number => (tookMs >= WAIT_MS ? POLL_MAX_MS : 0)
+
 export interface BackgroundReadsDeps {
   /** For how long to remember a successful read that took `tookMs`. */
   readonly memoryMs: (tookMs: number) => number

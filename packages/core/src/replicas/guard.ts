@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  type CidText,
   type Clock,
   distinctReplicas,
   isEverywhere,
@@ -10,25 +11,30 @@ import {
 } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { AdminStates, OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ReadResult } from '../rpc/replica-read.ts'
+import type { ReadRequest, ReadResult } from '../rpc/replica-read.ts'
 import type { ObservedPin } from './observed.ts'
-import type { ReplicaReader } from './reader.ts'
-import type { Report } from './report.ts'
+import type { LatestReports } from './report.ts'
+
+/** The questions by which a peer confirms its replica. */
+export interface ReplicaProbe {
+  readonly status: RemotePeers['status']
+  /** Whether the peer has pinned at least the root block. */
+  pinsRoot(peer: PeerId, cid: CidText, options: AbortOptions): Promise<boolean>
+  /** Does not wait for a long read: ask again while the result is `reading`. */
+  read(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult>
+}
 
 export interface GuardDeps {
+  readonly self: PeerId
+  /** The peers whose replicas may count. `probe` must be able to ask each of them. */
   readonly members: () => readonly PeerId[]
-  /** Members that are draining or leaving. */
-  readonly departing: () => readonly PeerId[]
+  readonly probe: ReplicaProbe
+  readonly reports: LatestReports
+  readonly identity: Pick<OwnIdentity, 'current'>
+  readonly adminStates: Pick<AdminStates, 'peers'>
   readonly policy: Pick<ConsensusPolicy, 'distrusts'>
-  /** The IPFS node of a member, as last seen. */
-  readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
-  /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
-  readonly status: RemotePeers['status']
-  /** Whether a peer, which may be the local one, has pinned at least the root block. */
-  readonly pinsRoot: (peer: PeerId, pin: Pin, options: AbortOptions) => Promise<boolean>
-  readonly reader: Pick<ReplicaReader, 'read'>
-  readonly lastReportOf: (peer: PeerId) => Report | undefined
   readonly clock: Clock
 }
 
@@ -95,7 +101,7 @@ export class ReplicaGuard {
 
   /** Returns the members that are not departing, and that can stand in for `without`. */
   staying(without?: PeerId): readonly PeerId[] {
-    const departing = this.#deps.departing()
+    const departing = this.#deps.adminStates.peers('drain')
     return this.#deps
       .members()
       .filter((peer) => peer !== without && !departing.includes(peer) && this.standsIn(peer, without))
@@ -115,8 +121,8 @@ export class ReplicaGuard {
 
   /** Whether two members use the same IPFS node. */
   sharesNode(peer: PeerId, other: PeerId | undefined): boolean {
-    const id = this.#deps.ipfsIdOf(peer)
-    return id !== undefined && other !== undefined && id === this.#deps.ipfsIdOf(other)
+    const id = this.#ipfsIdOf(peer)
+    return id !== undefined && other !== undefined && id === this.#ipfsIdOf(other)
   }
 
   /** Counts a pin's replicas without querying any peer, using what the members have already reported. */
@@ -130,7 +136,7 @@ export class ReplicaGuard {
    * Long reads go on in the background, and count in a later call.
    */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Confirmation> {
-    const { reader, lastReportOf } = this.#deps
+    const { probe, reports } = this.#deps
     const { signal, isRootOnly } = options
     const needed = this.#needed(pin, options)
     const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
@@ -140,9 +146,9 @@ export class ReplicaGuard {
       // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.
       if (first === undefined || holders.length < needed) return { held: holders.length, needed }
       const read = async (peer: PeerId): Promise<ReadResult> =>
-        lastReportOf(peer)?.kind === 'go'
+        reports.latest.get(peer)?.kind === 'go'
           ? 'intact'
-          : reader.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
+          : probe.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
       const results = await Promise.all(holders.map(read))
       const held = results.filter((result) => result === 'intact').length
       if (results.every(mayBeIntact)) return { held, needed, reader: first, isReading: held < needed }
@@ -161,17 +167,17 @@ export class ReplicaGuard {
     needed: number,
     options: ConfirmOptions,
   ): Promise<readonly PeerId[]> {
-    const { status, pinsRoot, clock, ipfsIdOf, lastReportOf } = this.#deps
+    const { probe, reports, clock } = this.#deps
     const { signal } = options
     const rank = (peer: PeerId) => {
-      const report = lastReportOf(peer)
+      const report = reports.latest.get(peer)
       if (report?.stateOf(pin) !== 'pinned') return 2
       // A Go peer cannot be made to read.
       return report.kind === 'go' ? 1 : 0
     }
     const witnesses = candidates.toSorted((a, b) => rank(a) - rank(b))
     const call = (peer: PeerId, to: AbortOptions): Promise<Pick<PinInfo, 'status' | 'ipfsPeerId'>> =>
-      options.isRootOnly ? pinsRoot(peer, pin, to).then(rootStatus) : status(peer, pin.cid, to)
+      options.isRootOnly ? probe.pinsRoot(peer, pin.cid, to).then(rootStatus) : probe.status(peer, pin.cid, to)
     const nodes = new Map<PeerId, PeerId | undefined>()
     let holders: readonly PeerId[] = []
     let hasFirstReplied = false
@@ -179,14 +185,20 @@ export class ReplicaGuard {
       hasFirstReplied ||= reply.peer === witnesses[0]
       if ('value' in reply && reply.value.status === TrackerStatus.pinned) nodes.set(reply.peer, reply.value.ipfsPeerId)
       const listing = witnesses.filter((peer) => nodes.has(peer))
-      holders = this.#counted(listing, options, (peer) => nodes.get(peer) ?? ipfsIdOf(peer))
+      holders = this.#counted(listing, options, (peer) => nodes.get(peer) ?? this.#ipfsIdOf(peer))
       // Stop early: the remaining peers may be down, and would delay the result.
       if (hasFirstReplied && holders.length >= needed) break
     }
     return holders.slice(0, needed)
   }
 
-  #counted(holders: readonly PeerId[], { without, dropping = [] }: CoverOptions, nodeOf = this.#deps.ipfsIdOf) {
+  /** The IPFS node of a member, as last seen. */
+  readonly #ipfsIdOf = (peer: PeerId): PeerId | undefined => {
+    const { self, identity, reports } = this.#deps
+    return (peer === self ? identity.current.ipfsId : undefined) ?? reports.latest.get(peer)?.ipfsId
+  }
+
+  #counted(holders: readonly PeerId[], { without, dropping = [] }: CoverOptions, nodeOf = this.#ipfsIdOf) {
     const gone = without === undefined ? dropping : [without, ...dropping]
     return distinctReplicas([...gone, ...holders], nodeOf).filter((peer) => !gone.includes(peer))
   }

@@ -4,7 +4,6 @@ import {
   type IpfsConnector,
   isEverywhere,
   type PeerId,
-  type PeerSet,
   type PinTracker,
   type StateChange,
   type StateReader,
@@ -12,45 +11,41 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { AdminStates } from '../peers/index.ts'
+import { type AdminStates, lastPingAt, type OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { isRootPinned } from '../tracker/root-checks.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { DepartureReads } from './departure-reads.ts'
-import type { FailureDomains } from './domains.ts'
-import { ReplicaGuard } from './guard.ts'
+import { type DomainsDeps, domainsOf } from './domains.ts'
+import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import { LastSeen } from './last-seen.ts'
 import { type ReaderDeps, ReplicaReader } from './reader.ts'
-import { discountSharedNodes, Report } from './report.ts'
+import { discountSharedNodes, type LatestReports, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
 import { Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
 
-export interface ObserverDeps extends ReaderDeps {
+export interface ObserverDeps extends ReaderDeps, DomainsDeps {
   readonly self: PeerId
-  readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly policy: ConsensusPolicy
-  readonly settings: Pick<ClusterSettings, 'disableRepinning'>
+  readonly settings: DomainsDeps['settings'] & Pick<ClusterSettings, 'disableRepinning'>
   readonly state: StateReader
   readonly log: {
     appliedIndex(): number
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
   readonly tracker: ReporterDeps['tracker'] & ReaderDeps['tracker'] & Pick<PinTracker, 'status'>
-  readonly remote: ReaderDeps['remote'] &
-    Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain' | 'progress'>
+  readonly remote: CollectDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
+  readonly remoteReplicas: ReplicaProbe
+  readonly reports: LatestReports
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
-  readonly ipfsId: () => PeerId | undefined
+  readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
-  /** When a peer's latest ping arrived, in Unix milliseconds. */
-  readonly lastPingAt: (peer: PeerId) => number | undefined
-  readonly domains: () => FailureDomains
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
 }
-type Status = RemotePeers['status']
 
 export interface SurveyOptions extends AbortOptions {
   /** Whether each member compares the whole pinset with the pins in its IPFS node before it reports its replicas. */
@@ -61,6 +56,24 @@ export interface SurveyOptions extends AbortOptions {
    */
   readonly inSync?: ReadonlySet<PeerId>
 }
+
+/** Answers for this peer, and passes the other questions on. */
+const probeOfAll = (
+  { self, tracker, ipfs, remoteReplicas: others }: ObserverDeps,
+  reader: ReplicaReader,
+): ReplicaProbe => ({
+  status: (peer, cid, to) => (peer === self ? tracker.status(cid, to) : others.status(peer, cid, to)),
+  pinsRoot: (peer, cid, to) => (peer === self ? isRootPinned(ipfs, cid, to) : others.pinsRoot(peer, cid, to)),
+  async read(peer, request, to) {
+    if (peer !== self) return others.read(peer, request, to)
+    try {
+      return await reader.readHere(request, to)
+    } catch {
+      to.signal?.throwIfAborted()
+      return 'unknown'
+    }
+  },
+})
 
 /** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/replication.md). */
 export class ReplicaObserver {
@@ -81,7 +94,6 @@ export class ReplicaObserver {
   /** The revision at which a pin was last written that is allocated to a peer, or to all of them. */
   readonly #writtenAt = new Map<PeerId, number>()
   #allWrittenAt = 0
-  #latest: ReadonlyMap<PeerId, Report> = new Map()
   /** When each member stopped confirming its replicas, in monotonic milliseconds. */
   readonly #downSince = new Map<PeerId, number>()
   /**
@@ -97,43 +109,30 @@ export class ReplicaObserver {
   #firstSurveyAt: number | undefined
 
   constructor(deps: ObserverDeps) {
-    const { self, state, log, tracker, remote, adminStates, policy, clock } = deps
-    const status: Status = (peer, cid, to) => (peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to))
-    const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
-      peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
+    const { self, state, log, remote, reports, identity, adminStates, monitor, policy, clock } = deps
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
-    const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
     this.reader = new ReplicaReader(deps)
-    this.guard = new ReplicaGuard({
-      members: () => this.#members(),
-      departing: () => adminStates.peers('drain'),
-      policy,
-      ipfsIdOf,
-      status,
-      pinsRoot: async (peer, { cid }, to) =>
-        peer === self
-          ? isRootPinned(deps.ipfs, cid, to)
-          : (await remote.progress(peer, [{ cid, mode: 'direct' }], to))[0]?.status === 'pinned',
-      reader: this.reader,
-      lastReportOf: (peer) => this.reports.get(peer),
-      clock,
-    })
+    const probe = probeOfAll(deps, this.reader)
+    const members = () => this.#members()
+    this.guard = new ReplicaGuard({ self, members, probe, reports, identity, adminStates, policy, clock })
     this.departureReads = new DepartureReads(this.guard, clock)
-    this.lastSeen = new LastSeen(clock, deps.lastPingAt)
-    this.#surveyDeps = { state, suspects: new Suspects(state), status, policy, clock }
+    this.lastSeen = new LastSeen(clock, (peer) => lastPingAt(monitor, peer))
+    this.#surveyDeps = { state, suspects: new Suspects(state), status: probe.status, policy, clock }
+    const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
+      peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
     log.onChange((changes) => this.#apply(changes))
   }
 
   /** The most recently collected replica report of each member. */
   get reports(): ReadonlyMap<PeerId, Report> {
-    return this.#latest
+    return this.#deps.reports.latest
   }
 
   /** The members that did not reply to the latest survey. Undefined if this peer has asked no other. */
   get unreachable(): readonly PeerId[] | undefined {
-    const reports = [...this.#latest.values()]
+    const reports = [...this.reports.values()]
     return reports.length < 2 ? undefined : reports.flatMap(({ peer, isReachable }) => (isReachable ? [] : [peer]))
   }
 
@@ -177,7 +176,7 @@ export class ReplicaObserver {
 
   /** Whether all other trusted peers refuse this peer's calls, and so ignore its writes too. */
   get isDistrusted(): boolean {
-    const others = [...this.#latest.values()].filter(
+    const others = [...this.reports.values()].filter(
       ({ peer, isReachable, isUntrusted }) => peer !== this.#deps.self && isReachable && !isUntrusted,
     )
     return others.length > 0 && others.every(({ isRefused }) => isRefused)
@@ -212,7 +211,7 @@ export class ReplicaObserver {
       this.#remember(reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const doAllConfirm = all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
-      const healthy = { peers, doAllConfirm, domains: this.#deps.domains() }
+      const healthy = { peers, doAllConfirm, domains: domainsOf(this.#deps) }
       return new Survey(this.#surveyDeps, { reports, healthy, revision, written, unpublished, release }, options)
     } catch (err) {
       release()
@@ -239,7 +238,7 @@ export class ReplicaObserver {
     const reports = new Map<PeerId, Report>()
     const written = new Set<PeerId>()
     for (const peer of members) {
-      const last = this.#latest.get(peer)
+      const last = this.reports.get(peer)
       if (last === undefined || (this.#deps.policy.rolesChangeUnannounced && last.role !== 'none')) continue
       if (last.revision < Math.max(this.#writtenAt.get(peer) ?? 0, this.#allWrittenAt)) written.add(peer)
       else if (last.isInSync && inSync?.has(peer) && this.#deps.isConnected(peer)) reports.set(peer, last)
@@ -261,7 +260,7 @@ export class ReplicaObserver {
 
   async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
     const { state, adminStates, policy } = this.#deps
-    const last = this.#latest.get(peer)
+    const last = this.reports.get(peer)
     const report = new Report(peer, listedMaxOf(state))
     report.revision = this.#revision
     report.ipfsId = last?.ipfsId
@@ -275,7 +274,7 @@ export class ReplicaObserver {
   }
 
   #remember(reports: ReadonlyMap<PeerId, Report>): void {
-    this.#latest = reports
+    this.#deps.reports.latest = reports
     this.lastSeen.record(reports)
     const before = this.#unreachableSince
     const { unreachable = [] } = this

@@ -14,6 +14,11 @@ import { cannotStoreReason } from '../tracker/cannot-store.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'
 
+/** The most recently collected report of each member. Only `ReplicaObserver` writes it. */
+export class LatestReports {
+  latest: ReadonlyMap<PeerId, Report> = new Map()
+}
+
 /** One member's report about its replicas. */
 export class Report {
   readonly peer: PeerId

@@ -12,6 +12,7 @@ import { pause, withMethods } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
+import { Reclaimer, type ReclaimerDeps } from '../../src/capacity/reclaimer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file, pieces } from '../support/uploads.ts'
@@ -84,11 +85,11 @@ class SmallIpfs extends FakeIpfs {
   }
 }
 
-function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) {
+function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'collect'>> = () => ({})) {
   const ipfs = new SmallIpfs()
   const { clock } = ipfs
   const collections: number[] = []
-  const capacity = new Capacity({
+  const deps = {
     self: 'self',
     ipfs,
     state: { get: async () => undefined },
@@ -105,7 +106,9 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) 
     random: new SeededRandom(1),
     logger: new MemoryLogger(),
     ...change(ipfs),
-  })
+  }
+  const capacity = new Capacity(deps)
+  new Reclaimer({ ...deps, capacity })
   /** Resolves to the error, or to undefined if the pin succeeds. */
   const attempt = (pin: Pin, options?: PinCallOptions) =>
     capacity.ipfs.pin(pin, options).then(

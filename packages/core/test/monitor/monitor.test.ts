@@ -1,6 +1,7 @@
-import type { Alert, Metric, PeerId } from '@cluster/interface'
+import type { Alert, Clock, Metric, PeerId } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { MetricStore } from '../../src/monitor/metric-store.ts'
 import { PubSubMonitor } from '../../src/monitor/monitor.ts'
 import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
@@ -27,6 +28,11 @@ beforeEach(async () => {
 
 /** Creates the monitor of a peer that uses these TTLs itself. */
 const use = async (ttlMs: ReadonlyMap<string, number>): Promise<void> => {
+  const pausable: Clock = {
+    now: () => clock.now() + pausedMs,
+    monotonic: () => clock.monotonic() + pausedMs,
+    schedule: (delayMs, run) => clock.schedule(delayMs, run),
+  }
   monitor = new PubSubMonitor({
     self: 'self',
     members: () => members,
@@ -41,11 +47,8 @@ const use = async (ttlMs: ReadonlyMap<string, number>): Promise<void> => {
     codec: jsonMetrics,
     checkIntervalMs: 15_000,
     ttlMs,
-    clock: {
-      now: () => clock.now() + pausedMs,
-      monotonic: () => clock.monotonic() + pausedMs,
-      schedule: (delayMs, run) => clock.schedule(delayMs, run),
-    },
+    clock: pausable,
+    store: new MetricStore('self', pausable),
     logger,
   })
   monitor.onAlert((alert) => alerts.push(alert))

@@ -3,9 +3,10 @@ import { pause, silentLogger } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { metricOf } from '../../src/monitor/informer/metric.ts'
+import { MetricStore } from '../../src/monitor/metric-store.ts'
 import { PubSubMonitor } from '../../src/monitor/monitor.ts'
 import { MonitorService } from '../../src/monitor/service.ts'
-import { AdminStates, decodePing, NEVER_EXPIRES, OwnIdentity } from '../../src/peers/index.ts'
+import { AdminRecords, AdminStates, decodePing, NEVER_EXPIRES, OwnIdentity } from '../../src/peers/index.ts'
 import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 
@@ -70,6 +71,7 @@ class Group {
     const storagePeers = () => (onlyGossips || !knowsMembers ? [self] : this.ids)
     const monitor = new PubSubMonitor({
       ...common,
+      store: new MetricStore(self, clock),
       pubsub: {
         publish: async (_, data) => this.deliver(self, data),
         subscribe: (_, handler) => void this.#handlers.set(self, handler),
@@ -78,7 +80,7 @@ class Group {
       checkIntervalMs: 1_000,
       ttlMs: new Map(NAMES.map((name) => [name, this.ttlMs])),
     })
-    const adminStates = new AdminStates({ ...common, store: undefined })
+    const adminStates = new AdminStates({ ...common, records: new AdminRecords(clock), store: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
     const service = new MonitorService({
       ipfs: {},

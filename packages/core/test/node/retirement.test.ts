@@ -24,7 +24,7 @@ async function afterCrash(...userAllocations: PeerId[]) {
 }
 const remove = async (peer: PeerId, isForced = false) =>
   (await world.run(Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced })))).flat().at(-1)
-const isRetiredOnSecond = () => world.peer(1).deps.adminStates.isRetired(third)
+const isRetiredOnSecond = () => world.peer(1).deps.adminStates.get('evict', third)?.isRetired === true
 
 it('`peers rm` retires an absent peer on all peers, and its pins move', async () => {
   await afterCrash(first, third)

@@ -5,7 +5,7 @@ import { type PeerDrain, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminStateFile } from '../../src/peers/admin-state-file.ts'
-import { AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/peers/admin-states.ts'
+import { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/peers/admin-states.ts'
 import { cidOf } from '../support/cids.ts'
 import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -127,6 +127,7 @@ describe('admin records', () => {
   const logger = new MemoryLogger()
   const open = async (clock = new VirtualClock()) => {
     const adminStates = new AdminStates({
+      records: new AdminRecords(clock),
       store: adminStateFile(folder),
       members: () => PEERS,
       policy: amongMembers(() => PEERS),
