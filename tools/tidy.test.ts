@@ -133,6 +133,16 @@ describe('the directories of core', () => {
     expect(wrong).toEqual([])
   })
 
+  it('make IPFS give up content only in retention, whose index lists every way', () => {
+    const removing = files.filter((file) => /\bipfs\.(unpin|repoGc)\(/.test(read(file)))
+    expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
+      'capacity/write-watch.ts',
+      'retention/collect.ts',
+      'retention/replicas.ts',
+      'retention/temporary-pins.ts',
+    ])
+  })
+
   it('do not import raft, except for node', () => {
     const importsRaft = (file: string) => importsOf(file).some((name) => /^@cluster\/(consensus-)?raft\b/.test(name))
     expect(files.filter((file) => directoryOf(file) !== 'node' && importsRaft(file))).toEqual([])

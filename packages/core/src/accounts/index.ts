@@ -1,3 +1,3 @@
 export { CredentialPolicy } from './credential-policy.ts'
+export { pinNeedsOf } from './pin-needs.ts'
 export { AccountService } from './service.ts'
-export { needsRoot } from './store.ts'

@@ -4,11 +4,8 @@ import {
   ADMIN_ACCOUNT,
   ClusterError,
   type ConsensusSession,
-  ownPinOf,
   type PeerSet,
-  type Pin,
   type Rows,
-  requestersOf,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable, type WritableDeps } from '../common/consensus.ts'
@@ -78,18 +75,6 @@ export class AccountStore {
     for (const batch of batchesOf([...update, ...commands]))
       for (const text of await log.commit(batch, signal && { signal })) outcomes.push(JSON.parse(text))
     return outcomes.slice(update.length)
-  }
-}
-
-/** Whether an account or the administrator has a direct pin among those that a recursive `pin` combines. */
-export function needsRoot({ accountLog }: Pick<ConsensusSession, 'accountLog'>, pin: Pin): boolean {
-  if (accountLog === undefined || pin.maxDepth >= 0 || requestersOf(pin).length === 0) return false
-  if (ownPinOf(pin)?.maxDepth === 0) return true
-  try {
-    return new Tables(accountLog.rows).needs(pin.cid).some(([, , , depth]) => depth === 0)
-  } catch {
-    // The tracker's state transitions must not throw. If the store is closed or corrupt, keeping the root is safe.
-    return true
   }
 }
 

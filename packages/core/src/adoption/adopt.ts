@@ -10,8 +10,7 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
-import { isPinMark, isUnnamedMark, type PinLedger } from '../tracker/ledger.ts'
-import { OwnPins } from '../tracker/own-pins.ts'
+import { isPin, Ledger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
 
@@ -20,7 +19,7 @@ const PINS_PER_YIELD = 200
 export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly ledger: PinLedger
+  readonly ledger: Ledger
   readonly ipfs: Pick<IpfsConnector, 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
 }
 
@@ -49,11 +48,8 @@ export type Disposition = 'retained' | 'unpinned' | 'orphan'
 interface Candidate {
   readonly cid: CidText
   readonly status: IpfsPinStatus
-  /**
-   * The state to record for this pin in the peer's ledger of IPFS pins. It is `adopted` if the pin may lack the name
-   * that the cluster gives to its pins in IPFS.
-   */
-  readonly mark: 'held' | 'adopted'
+  /** The pin may lack the name that the cluster gives to its pins in IPFS. */
+  readonly isAdopted: boolean
 }
 
 /**
@@ -66,7 +62,7 @@ export async function* adopt(
 ): AsyncIterable<{ cid: CidText; disposition: Disposition }> {
   const { self, state, ledger } = deps
   const { former, isSameHistory } = options
-  for await (const { cid, status, mark } of candidates(deps, options)) {
+  for await (const { cid, status, isAdopted } of candidates(deps, options)) {
     const pin = await state.get(cid)
     if (pin !== undefined && pinnedHere(pin, self)) continue
     let disposition: Disposition = 'orphan'
@@ -74,8 +70,8 @@ export async function* adopt(
     else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
-    const confirmed = status === IpfsPinStatus.direct ? (`${mark}-direct` as const) : mark
-    if (disposition !== 'orphan') await ledger.set(cid, confirmed)
+    const isDirect = status === IpfsPinStatus.direct
+    if (disposition !== 'orphan') await ledger.set(cid, { state: 'pinned', isAdopted, isDirect })
     yield { cid, disposition }
   }
 }
@@ -101,7 +97,7 @@ async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOp
     const list = ipfs.ownerOf === undefined ? ipfs.pinLs({ signal }) : (ipfs.namedPins?.({ signal }) ?? [])
     for await (const { cid, status } of list) {
       named.add(cid)
-      yield { cid, status, mark: 'held' }
+      yield { cid, status, isAdopted: false }
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
     if (former !== undefined && ipfs.ownerOf !== undefined) yield* formerCandidates(deps, former, named, signal)
@@ -119,7 +115,7 @@ async function* goCandidates(deps: AdoptDeps, named: CidSet, signal: AbortSignal
   let seen = 0
   for await (const { cid, status } of deps.ipfs.pinLs({ signal })) {
     const pin = named.has(cid) ? undefined : await deps.state.get(cid)
-    if (pin !== undefined && accountsFor(pin, status) && isGoPin(pin, deps)) yield { cid, status, mark: 'adopted' }
+    if (pin !== undefined && accountsFor(pin, status) && isGoPin(pin, deps)) yield { cid, status, isAdopted: true }
     if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
   }
 }
@@ -131,15 +127,14 @@ async function* formerCandidates(
   named: CidSet,
   signal: AbortSignal,
 ): AsyncIterable<Candidate> {
-  const own = new OwnPins({ ledger: former.ledger, ipfs })
-  for await (const entries of former.ledger.list({ signal })) {
-    for (const [cid, mark] of entries) {
-      if (!isPinMark(mark) || named.has(cid) || (await ledger.get(cid)) !== undefined) continue
+  const formerLedger = new Ledger(former.ledger)
+  for await (const entries of formerLedger.list(isPin, { signal })) {
+    for (const [cid, { isAdopted }] of entries) {
+      if (named.has(cid) || (await ledger.get(cid)) !== undefined) continue
       const pin = (await former.get(cid)) ?? (await state.get(cid))
-      if (!(await own.has(cid, { signal }))) continue
+      if (!(await formerLedger.ownsPin(ipfs, cid, { signal }))) continue
       const status = await ipfs.pinLsCid({ cid, maxDepth: pin?.maxDepth === 0 ? 0 : -1 }, { signal })
-      if (status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct)
-        yield { cid, status, mark: isUnnamedMark(mark) ? 'adopted' : 'held' }
+      if (status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct) yield { cid, status, isAdopted }
     }
   }
 }

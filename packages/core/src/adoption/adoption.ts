@@ -3,8 +3,7 @@ import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import { hasEntries, isUnused } from '../tracker/ledger.ts'
-import { OwnPins } from '../tracker/own-pins.ts'
+import { isPin, Ledger } from '../tracker/ledger.ts'
 import { claimWanted } from '../tracker/sweep.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
 import { withdrawClaims } from './claims.ts'
@@ -61,11 +60,11 @@ export class Adoption implements Startable {
     try {
       let stage = await store.stage()
       if (stage === undefined) {
-        stage = ledger.hasLost || !(await isUnused(ledger)) ? 'named' : 'former'
+        stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
       if (stage !== 'done') this.#running = this.#run(stage)
-      if (stage === 'former') await this.#inheritHolds()
+      if (stage === 'former') await this.#inheritTemporaryPins()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
@@ -77,12 +76,13 @@ export class Adoption implements Startable {
     await this.#running
   }
 
-  /** Copies the temporary pins of adds from the former ledger. `AddHolds`, which starts later, then removes them. */
-  async #inheritHolds(): Promise<void> {
+  /** Copies the temporary pins of adds from the former ledger. `TemporaryPins`, which starts later, then removes them. */
+  async #inheritTemporaryPins(): Promise<void> {
     const { store, ledger } = this.#deps
     await using former = await store.openFormer()
-    for await (const entries of former?.ledger.list() ?? [])
-      await Promise.all(entries.filter(([, mark]) => mark === 'adding').map(([cid]) => ledger.set(cid, 'adding')))
+    if (former === undefined) return
+    for await (const entries of new Ledger(former.ledger).list(({ state }) => state === 'temporary'))
+      await Promise.all(entries.map(([cid, entry]) => ledger.set(cid, entry)))
   }
 
   async #run(first: AdoptionStage): Promise<void> {
@@ -126,7 +126,7 @@ export class Adoption implements Startable {
     this.#orphans.clear()
     // Without a leader, the tracker can start before the pinset has arrived, and then has nothing to claim.
     if (sync !== undefined && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
-      await claimWanted({ ...this.#deps, own: new OwnPins(this.#deps), config: {} }, { signal })
+      await claimWanted({ ...this.#deps, config: {} }, { signal })
     await withdrawClaims(this.#deps, { signal })
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {
@@ -140,7 +140,7 @@ export class Adoption implements Startable {
         this.#warn(list, doubt ?? 'they are also missing from the pinset that this peer had before it rejoined')
     }
     // This call is made only for its side effect: reading the ledger flushes its buffered entries to disk.
-    await hasEntries(ledger)
+    await ledger.some(isPin)
     // Mark this peer's old pinset (from before it rejoined) as outdated, unless the current cluster is empty and has a
     // different history. Such a cluster may have been bootstrapped by mistake, and this peer may still return to its
     // old cluster.

@@ -1,25 +1,22 @@
 import type { AbortOptions, IpfsConnector } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { isUnnamedMark, type PinLedger } from '../tracker/ledger.ts'
-import { OwnPins } from '../tracker/own-pins.ts'
+import type { Ledger } from '../tracker/ledger.ts'
 
 /**
- * On its first start, the tracker marks the CIDs of Go's pins as `claimed`. An IPFS pin of such a CID belongs to the
- * cluster even if it has no name, since a Go peer may have created it. This function removes the mark from each CID
+ * On its first start, the tracker claims the CIDs of Go's pins. An IPFS pin of such a CID belongs to the
+ * cluster even if it has no name, since a Go peer may have created it. This function withdraws the claim of each CID
  * that has no unnamed pin in IPFS. Otherwise, if a user later ran `ipfs pin add` for that CID, the user's pin would be
  * mistaken for the cluster's.
  */
 export async function withdrawClaims(
-  { ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins' | 'ownerOf'> },
+  { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins'> },
   options: AbortOptions,
 ): Promise<void> {
   if (ipfs.namedPins === undefined) return
   const [pinned, named] = [new CidSet(), new CidSet()]
-  const own = new OwnPins({ ledger, ipfs })
   let isListed = false
   try {
-    for await (const entries of ledger.list(options)) {
-      const claims = entries.filter(([, mark]) => isUnnamedMark(mark))
+    for await (const claims of ledger.list(({ isAdopted }) => isAdopted, options)) {
       if (claims.length > 0 && !isListed) {
         // First list all pins, and then the named pins. The tracker may create a named pin between the two listings. In
         // the reverse order, that pin would be mistaken for an unnamed one.
@@ -28,7 +25,7 @@ export async function withdrawClaims(
         isListed = true
       }
       const withdrawn = claims.filter(([cid]) => named.has(cid) || !pinned.has(cid))
-      await Promise.all(withdrawn.map(([cid]) => own.withdrawClaim(cid)))
+      await Promise.all(withdrawn.map(([cid]) => ledger.withdrawClaim(cid)))
     }
   } finally {
     pinned.clear()

@@ -6,7 +6,7 @@ import { cidToBytes } from '@cluster/interface/forms'
 import type { Level } from '@cluster/pinset'
 import { computeDigest, damageIn, decodePinRecord, openIfIntact, readMeta } from '@cluster/pinset'
 import { onDisk, syncPath, writeDurably, writeStream } from '@cluster/runtime/files'
-import { hasEntries } from '../tracker/ledger.ts'
+import { isPin, Ledger } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
 
@@ -82,7 +82,7 @@ async function openFormer(backup: DataFolder, deps: Deps): Promise<FormerState |
   await using opened = new AsyncDisposableStack()
   const ledger = opened.adopt(new LevelLedger(backup.ledgerPath, deps), (open) => open.stop())
   await ledger.start()
-  if (!(await hasEntries(ledger))) return undefined
+  if (!(await new Ledger(ledger).some(isPin))) return undefined
   const level = opened.adopt(await openIfIntact(backup.statePath), (open) => open?.close())
   const known = await Promise.all([backup.clusterId(), level && pointOf(level)]).catch((err: unknown) => {
     deps.logger.warn(`cannot read the former pinset in ${backup.path}`, { err })

@@ -1,5 +1,5 @@
 import type { CidText, Pin, PinsetPoint } from '@cluster/interface'
-import type { PinLedger } from '../tracker/ledger.ts'
+import type { PinLedger } from '../tracker/ledger-store.ts'
 
 /**
  * The stages of the scan that fills a new ledger of cluster-made pins with the pins that the cluster created earlier.

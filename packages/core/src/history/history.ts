@@ -132,12 +132,12 @@ export class History implements StateJournal {
    * Whether IPFS must keep an unpinned CID so that the unpin can be undone. While history entries are missing, this is
    * true for every CID, because a missing entry could start a grace period for any of them.
    */
-  isHeld(cid: CidText): boolean {
+  isInGracePeriod(cid: CidText): boolean {
     return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
   }
 
   /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
-  heldPin(cid: CidText): Pin | undefined {
+  formerPin(cid: CidText): Pin | undefined {
     const hold = this.holds.get(cid)
     return hold && { ...pinOf(cid), maxDepth: hold.maxDepth }
   }

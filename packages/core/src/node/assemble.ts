@@ -69,7 +69,16 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const isProvisional = (): boolean => !cluster.accounts.isCaughtUp && !cluster.accounts.requiresCredentials
   const opened = { session, history, traced, credentials, isRestart, isProvisional, collect }
   const components = new Components(adapters, settings, opened)
-  const { adminStates, steadyClock, changes, capacity, ungatedTracker: tracker, holds, links, monitor } = components
+  const {
+    adminStates,
+    steadyClock,
+    changes,
+    capacity,
+    ungatedTracker: tracker,
+    temporaryPins,
+    links,
+    monitor,
+  } = components
   presentPeers = (name) => monitor.present(name)
   await adminStates.load()
   await components.peerNames.load()
@@ -79,7 +88,13 @@ export async function assemblePeer<Session extends ConsensusSession>(
   const cluster = new Cluster(services, new Tasks(components, services))
   const { pinset: state } = session
   const adoption = adoptionTasks(
-    { ...adapters, ...settings.tracker, clusterId: () => session.status().cluster, sync: session.sync },
+    {
+      ...adapters,
+      ...settings.tracker,
+      ledger: components.ledger,
+      clusterId: () => session.status().cluster,
+      sync: session.sync,
+    },
     { state, tracker, members: () => session.peers.storagePeers() },
   )
   const unsubscribe = state.onChange((changes: readonly StateChange[]) => {
@@ -113,7 +128,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   let starting = Promise.resolve()
   const startTasks = async () => {
     adminStates.settle(cluster.accounts)
-    for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
+    for (const task of [steadyClock, ...adoption, tracker, temporaryPins, links, cluster]) {
       // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
       // storage while the task is using it.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})

@@ -9,16 +9,14 @@ import type {
   PeerAddresses,
   PeerId,
   PeerSet,
-  Pin,
   PinsetView,
   Random,
   StateReader,
 } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
-import { type CredentialPolicy, needsRoot } from '../accounts/index.ts'
+import { type CredentialPolicy, pinNeedsOf } from '../accounts/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { catchUp, isLeaderless, isUntrusted, onlyFollows } from '../common/consensus.ts'
-import { AddHolds } from '../content/adder/add-holds.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import type { History } from '../history/history.ts'
@@ -39,11 +37,15 @@ import { InFlight } from '../placement/allocator/in-flight.ts'
 import { roleOf } from '../placement/reconciler/coordinator.ts'
 import { domainsOf } from '../replicas/domains.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
+import { Replicas, TemporaryPins } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { PinNeeds } from '../tracker/deps.ts'
+import { Ledger } from '../tracker/ledger.ts'
+import { Operations } from '../tracker/operations.ts'
 import { StatePinTracker } from '../tracker/pin-tracker.ts'
 import type { TracedPins } from '../tracker/traced-pins.ts'
 import { GatedState } from './gated-state.ts'
@@ -100,7 +102,9 @@ export class Components {
   readonly identity: OwnIdentity
   readonly ungatedTracker: StatePinTracker
   readonly tracker: ControlledTracker
-  readonly holds: AddHolds
+  readonly temporaryPins: TemporaryPins
+  readonly ledger: Ledger
+  readonly operations: Operations
   readonly intake: BlockIntake
   readonly informers: readonly Informer[]
   readonly monitor: PubSubMonitor
@@ -113,7 +117,7 @@ export class Components {
   readonly scrubber: Scrubber
   readonly metricsTimedOutAt = new Map<PeerId, number>()
   readonly awaitedOutages = new Map<PeerId, string>()
-  readonly needsRoot = (pin: Pin): boolean => needsRoot(this.consensus, pin)
+  readonly needs: PinNeeds
   readonly #members = () => this.peerSet.storagePeers()
 
   constructor(adapters: PeerPorts, settings: PeerSettings, opened: Opened) {
@@ -162,21 +166,21 @@ export class Components {
     })
     this.adminStates = adminStates
 
+    this.needs = pinNeedsOf(session)
+    this.ledger = new Ledger(adapters.ledger)
+    const ofTracker = { self, clock, logger: adapters.logger.child('pintracker'), config: settings.tracker }
+    this.operations = new Operations({ ...ofTracker, grace: this.history, needs: this.needs })
     this.capacity = this.#capacity(adapters, settings, opened)
     this.ipfs = traced?.ipfs(this.capacity.ipfs) ?? this.capacity.ipfs
     this.identity = new OwnIdentity(settings.cluster.peername, this.ipfs, clock, logger)
+    const { ipfs, ledger, operations } = this
+    this.temporaryPins = new TemporaryPins({ ...ofTracker, ipfs, ledger, operations, state: session.pinset })
+    operations.on('done', (cid) => this.capacity.sizes.completed(cid))
     const tracker = this.#tracker(adapters, settings)
     this.ungatedTracker = tracker
     this.tracker = gatedTracker(tracker, gate)
-    this.holds = new AddHolds({
-      ...adapters,
-      ipfs: this.ipfs,
-      state: session.pinset,
-      isBusy: (cid) => tracker.isBusy(cid),
-      logger: adapters.logger.child('pintracker'),
-    })
     const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
-    this.intake = new BlockIntake(this.ipfs, clock, { isRestart, onHold: this.holds.begin, isLeaving })
+    this.intake = new BlockIntake(this.ipfs, clock, { isRestart, onHold: this.temporaryPins.begin, isLeaving })
 
     this.informers = informersOf(settings, {
       ...adapters,
@@ -206,6 +210,12 @@ export class Components {
     this.allocator = new BalancedAllocator(settings.allocateBy, random)
     this.inFlight = new InFlight(clock)
     this.scrubber = new Scrubber({ ...this, store: adapters.scrub })
+    tracker.events.on('ipfsBack', () => {
+      this.links.connectNow()
+      this.scrubber.sampleWidely()
+    })
+    tracker.events.on('damage', (cid) => this.scrubber.lost(cid))
+    tracker.events.on('repair', (cid, blocks) => this.scrubber.countRepair(cid, blocks))
   }
 
   /** Without a leader, a peer must not reallocate pins if it has never been synced, or if nobody accepts its writes. */
@@ -223,49 +233,42 @@ export class Components {
         pinSizes: (peer, ...rest) =>
           isUntrusted(this, peer) ? Promise.resolve([]) : adapters.remote.pinSizes(peer, ...rest),
       },
-      isHeld: (cid) => this.history.isHeld(cid),
+      isHeld: (cid) => this.history.isInGracePeriod(cid),
       metrics: (name) => this.monitor.latest(name),
       isLive: (peer) => this.monitor.isValid('ping', peer) && this.#members().includes(peer),
-      isBusy: (cid) => this.ungatedTracker.isBusy(cid),
+      isBusy: (cid) => this.operations.has(cid),
       collect,
       logger: adapters.logger.child('diskinfo'),
     })
   }
 
-  #tracker({ self, remote, ledger, clock, logger }: PeerPorts, settings: PeerSettings): StatePinTracker {
+  #tracker({ self, remote, clock, logger }: PeerPorts, settings: PeerSettings): StatePinTracker {
     const others = { self, members: this.#members, remote, clock }
-    return new StatePinTracker({
-      self,
-      identity: () => this.identity.current,
-      state: this.consensus.pinset,
-      ipfs: this.ipfs,
-      ledger,
-      clock,
-      logger: logger.child('pintracker'),
-      config: settings.tracker,
-      isHeld: (cid) => this.history.isHeld(cid),
-      heldPin: (cid) => this.history.heldPin(cid),
-      needsRoot: this.needsRoot,
-      sync: this.consensus.sync,
+    const { ipfs, ledger, needs, history: grace, identity, temporaryPins } = this
+    const { pinset: state, sync } = this.consensus
+    const shared = { self, state, ipfs, ledger, grace, needs, sync }
+    const retention = new Replicas({
+      ...shared,
+      temporaryPins,
       catchUp: (options) => catchUp(this, options),
       // A follower cannot ask for confirmations. The coordinator does that before it takes the follower's allocation.
       handover: (pin, options) =>
         onlyFollows(this)
           ? Promise.resolve({ held: 0, needed: 0 })
           : this.replicas.guard.confirm(pin, { ...options, dropping: [self] }),
-      sources: { ...sourcesOf(others), connect: (peer, options) => this.links.connectTo(peer, options) },
-      copiesOf: replicaSourceOf(others),
-      onHold: (...hold) => this.holds.begin(...hold),
-      onDone: (cid) => {
-        this.holds.done(cid)
-        this.capacity.sizes.completed(cid)
+    })
+    return new StatePinTracker(this.operations, {
+      ...shared,
+      identity,
+      retention,
+      sources: {
+        ...sourcesOf(others),
+        connect: (peer, options) => this.links.connectTo(peer, options),
+        copiesOf: replicaSourceOf(others),
       },
-      onIpfsBack: () => {
-        this.links.connectNow()
-        this.scrubber.sampleWidely()
-      },
-      onDamage: (cid) => this.scrubber.lost(cid),
-      onRepair: (cid, blocks) => this.scrubber.countRepair(cid, blocks),
+      clock,
+      logger: logger.child('pintracker'),
+      config: settings.tracker,
     })
   }
 

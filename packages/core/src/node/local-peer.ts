@@ -18,14 +18,15 @@ import { encodeHoldings } from '../peers/sources.ts'
 import type { SwarmLinks } from '../peers/swarms.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
+import { hasContentToHandOver } from '../retention/index.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
-import { HOLDINGS } from '../tracker/holders.ts'
-import { hasContentToHandOver } from '../tracker/root-checks.ts'
+import { HOLDINGS, type PinNeeds } from '../tracker/deps.ts'
 import type { Services } from './services.ts'
 
 export interface LocalPeerDeps {
+  readonly needs: PinNeeds
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'sync' | 'accountLog' | 'peers'>
@@ -92,7 +93,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     },
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
-      return pin !== undefined && hasContentToHandOver(ipfs, pin, options)
+      return pin !== undefined && hasContentToHandOver(deps, pin, options)
     },
     async holdings(cids, options) {
       const holdings = await encodeHoldings((cid) => tracker.holding(cid, options), cids)

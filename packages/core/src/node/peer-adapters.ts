@@ -26,7 +26,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../rpc/supplied.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { TrackerConfig } from '../tracker/config.ts'
-import type { PinLedger } from '../tracker/ledger.ts'
+import type { PinLedger } from '../tracker/ledger-store.ts'
 
 export type RaftAdapters = Pick<
   RaftSessionDeps,

@@ -8,7 +8,7 @@ import {
 } from '@cluster/interface'
 import { nearestFirst, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import { HOLDINGS, type Holding, type Sources } from '../tracker/holders.ts'
+import { HOLDINGS, type Holding, type Sources } from '../tracker/deps.ts'
 
 /** Number of CIDs looked up concurrently. */
 const CONCURRENCY = 4
@@ -28,7 +28,7 @@ export interface SourcesDeps {
 type Query = (peer: PeerId, cids: readonly CidText[], options: AbortOptions) => Promise<readonly Holding[]>
 
 /** Queries which content other members hold, using the best RPC method that each one supports. */
-export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Sources {
+export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Pick<Sources, 'members' | 'holdings'> {
   const isPinned = async (peer: PeerId, cid: CidText, options: AbortOptions) =>
     (await remote.status(peer, cid, options)).status === TrackerStatus.pinned
   const batched: Query = async (peer, cids, options) =>

@@ -9,7 +9,6 @@ import type {
   PeerAddresses,
   PeerId,
   PeerSet,
-  Pin,
   StateReader,
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
@@ -22,6 +21,7 @@ import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import type { PinNeeds } from '../tracker/deps.ts'
 import type { InFlight } from './allocator/in-flight.ts'
 
 /** For choosing the peers of a pin. */
@@ -51,8 +51,7 @@ export interface MoveDeps extends AllocationDeps {
   readonly state: StateReader
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
-  /** Whether a recursive pin also stands for a direct one. */
-  readonly needsRoot: (pin: Pin) => boolean
+  readonly needs: PinNeeds
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }

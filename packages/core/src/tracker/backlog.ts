@@ -1,19 +1,19 @@
 import type { CidText } from '@cluster/interface'
 import { fingerprintOf, releasePages, withOwnPages } from '@cluster/pinset'
-import { NO_ACCOUNT, newOperation, type Operation, type OperationKind } from './operation.ts'
+import { NO_ACCOUNT, newOperation, type Operation, type Target } from './operation.ts'
 
-const KINDS: readonly OperationKind[] = ['pin', 'unpin', 'remote']
+const KINDS: readonly Target['kind'][] = ['pin', 'protect', 'unpin', 'remote']
 /**
  * Field offsets within a record. `before` is the position of the previous record in the same hash bucket, `next` that
  * of the account's next record, and `number` is a sequence number within the account, modulo 2^32. A record ends with
- * the CID, the operation's `shape` string and the account.
+ * the CID, the `shape` of a pin and the account.
  */
 const AT = {
   before: 0,
   next: 6,
   number: 12,
   createdAt: 16,
-  changedAt: 24,
+  since: 24,
   queuedAt: 32,
   cidBytes: 40,
   shapeBytes: 42,
@@ -74,11 +74,18 @@ export class Backlog {
     return this.#chains.keys()
   }
 
+  sizeOf(account: string): number {
+    return this.#chains.get(account)?.size ?? 0
+  }
+
   /**
    * Appends an operation, whose CID must not be in the backlog yet. Returns false if the operation is too large for a
    * record, or if the backlog has too many deleted records.
    */
-  push({ cid, shape, account, kind, priority, createdAt, changedAt, queuedAt }: Operation): boolean {
+  push({ cid, target, priority, state }: Operation): boolean {
+    if (state.phase !== 'queued') return false
+    const { kind, account, createdAt } = target
+    const shape = kind === 'pin' ? target.shape : ''
     const [cidBytes, shapeBytes, accountBytes] = [
       Buffer.byteLength(cid),
       Buffer.byteLength(shape),
@@ -94,8 +101,8 @@ export class Backlog {
     const bucket = bucketOf(cid)
     page.writeUIntLE(this.#buckets[bucket] ?? 0, at + AT.before, POSITION_BYTES)
     page.writeDoubleLE(createdAt, at + AT.createdAt)
-    page.writeDoubleLE(changedAt, at + AT.changedAt)
-    page.writeDoubleLE(queuedAt, at + AT.queuedAt)
+    page.writeDoubleLE(state.since, at + AT.since)
+    page.writeDoubleLE(state.queuedAt, at + AT.queuedAt)
     page.writeUInt32LE(this.#link(account, position) >>> 0, at + AT.number)
     page.writeUInt16LE(cidBytes, at + AT.cidBytes)
     page.writeUInt16LE(shapeBytes, at + AT.shapeBytes)
@@ -129,7 +136,7 @@ export class Backlog {
   }
 
   /** Removes and returns the account's oldest operation. */
-  shift(account = NO_ACCOUNT): Operation | undefined {
+  shift(account: string): Operation | undefined {
     const chain = this.#chains.get(account)
     if (chain === undefined) return undefined
     const operation = this.#read(chain.first)
@@ -206,19 +213,14 @@ export class Backlog {
   #read(position: number): Operation {
     const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
     const shapeAt = at + AT.cid + page.readUInt16LE(at + AT.cidBytes)
-    const operation = newOperation(
-      KINDS[page.readUInt8(at + AT.kind)] ?? 'pin',
-      this.#cidAt(position),
-      page.toString('utf8', shapeAt, shapeAt + page.readUInt16LE(at + AT.shapeBytes)),
-      page.readDoubleLE(at + AT.createdAt),
-      page.readDoubleLE(at + AT.changedAt),
-    )
-    return {
-      ...operation,
-      account: this.#accountAt(position),
-      queuedAt: page.readDoubleLE(at + AT.queuedAt),
-      priority: page[at + AT.priority] === 1,
-    }
+    const shape = page.toString('utf8', shapeAt, shapeAt + page.readUInt16LE(at + AT.shapeBytes))
+    const time = (field: number) => page.readDoubleLE(at + field)
+    const kind = KINDS[page.readUInt8(at + AT.kind)] ?? 'pin'
+    const [account, createdAt] = [this.#accountAt(position), time(AT.createdAt)]
+    const target: Target =
+      kind === 'pin' ? { kind, account, createdAt, shape, allocations: [] } : { kind, account, createdAt }
+    const operation = newOperation(this.#cidAt(position), target, time(AT.since), time(AT.queuedAt))
+    return { ...operation, priority: page[at + AT.priority] === 1 }
   }
 
   #cidAt(position: number): CidText {

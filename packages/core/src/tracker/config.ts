@@ -1,6 +1,9 @@
-import type { QueueConfig } from './account-queue.ts'
-
-export interface TrackerConfig extends QueueConfig {
+export interface TrackerConfig {
+  /** Maximum entries per queue and account. */
+  maxPinQueueSize: number
+  /** The age after which a queued pin loses its priority. */
+  priorityPinMaxAgeMs: number
+  priorityPinMaxRetries: number
   /**
    * Maximum number of concurrent pins, not counting stalled ones. The limit applies separately to three kinds of
    * content: stored locally, held by another member, and to be searched for in the IPFS network.

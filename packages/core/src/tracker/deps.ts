@@ -1,6 +1,7 @@
+/** The tracker's ports. It reaches other components only through these, and reports to them by events. */
+
 import type {
   AbortOptions,
-  BlockPutOptions,
   CidText,
   Clock,
   IpfsConnector,
@@ -13,58 +14,91 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import type { TrackerConfig } from './config.ts'
-import type { Sources } from './holders.ts'
-import type { PinLedger } from './ledger.ts'
+import type { Ledger } from './ledger.ts'
+import type { Outcome } from './run.ts'
 
 export interface TrackerDeps {
-  self: PeerId
-  /** This peer's names and addresses, which are included in every status. */
-  identity: () => Identity
-  state: StateReader
-  ipfs: IpfsConnector
-  ledger: PinLedger
-  clock: Clock
-  logger: Logger
-  config: TrackerConfig
-  /**
-   * For a pin that was reallocated away from this peer, counts how many other peers hold it and how many are needed.
-   * This peer unpins its own replica only once enough other peers hold the pin.
-   */
-  handover: (pin: Pin, options: { isRootOnly?: boolean } & AbortOptions) => Promise<{ held: number; needed: number }>
-  /** Set if the consensus provider has no leader. Nothing is unpinned on the basis of a pinset that is not synced. */
-  sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'> | undefined
-  /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
-  catchUp?: (options: AbortOptions) => Promise<void>
-  /** Whether a recursive pin also stands for a direct one, which is then made first. */
-  needsRoot?: (pin: Pin) => boolean
-  /** Whether a CID was removed from the pinset, but has to stay pinned in IPFS until its grace period ends. */
-  isHeld?: (cid: CidText) => boolean
-  /** For a CID that was removed from the pinset and is still in its grace period: the pin that it had, if known. */
-  heldPin?: (cid: CidText) => Pin | undefined
-  /**
-   * Asks the other members which content they hold. If omitted, IPFS searches the network for all content that is not
-   * local.
-   */
-  sources?: Sources
-  /** Returns a source from which to refetch a pin's lost blocks from other peers. */
-  copiesOf: (pin: Pin) => ReplicaSource
-  /**
-   * Called when the connector creates temporary pins, which protect blocks from garbage collection until the final pin
-   * exists.
-   */
-  onHold: NonNullable<BlockPutOptions['onHold']>
-  /** Called when the tracker has no more operations pending for a CID. */
-  onDone?: (cid: CidText) => void
-  /** Called when IPFS is reachable again after an outage. */
-  onIpfsBack: () => void
-  /** Called when a pin turns out to have lost blocks, but not again until it has been repaired. */
-  onDamage?: (cid: CidText) => void
-  /** Called after each attempt to repair a pin, with the blocks that were replaced and those that are still bad. */
-  onRepair?: (cid: CidText, blocks: { repaired: number; bad: number }) => void
+  readonly self: PeerId
+  readonly identity: { readonly current: Identity }
+  readonly state: StateReader
+  /** Without the methods that remove content: see `Retention`. */
+  readonly ipfs: Omit<IpfsConnector, 'unpin' | 'repoGc'>
+  readonly ledger: Ledger
+  readonly retention: Retention
+  readonly grace: GracePeriods
+  readonly needs: PinNeeds
+  readonly sources: Sources
+  /** Set if the consensus provider has no leader. */
+  readonly sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'> | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly config: TrackerConfig
 }
 
+/** This peer's names and addresses, which are included in every status. */
 export interface Identity {
   peername: string
   ipfsId: PeerId | undefined
   ipfsAddresses: readonly MultiaddrText[]
+}
+
+/** Decides whether an IPFS pin may be removed, and removes it. The rules are in `retention/replicas.ts`. */
+export interface Retention {
+  /** Whether `release` would certainly keep the IPFS pin, given the CID's entry in the pinset. */
+  isNeeded(cid: CidText, pin: Pin | undefined): boolean
+  /** Whether the blocks below the root stay pinned for now, although the CID's pin is direct. */
+  keepsWhole(cid: CidText): boolean
+  /** Removes the IPFS pin unless it is retained. `onUnpin` is called before the request. Throws COPIES_PENDING. */
+  release(cid: CidText, options: ReleaseOptions): Promise<Outcome>
+  /** Removes a recursive IPFS pin to make way for a direct one. Returns false if it stays. Throws PINNED_BY_USER. */
+  dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean>
+}
+
+export interface ReleaseOptions {
+  readonly signal: AbortSignal
+  /** Keeps the ledger entry, because IPFS may still complete an earlier pin request. */
+  readonly mayReappear: boolean
+  readonly onUnpin: () => void
+}
+
+/** The periods for which removed pins stay in IPFS, so that the removal can be undone. */
+export interface GracePeriods {
+  isInGracePeriod(cid: CidText): boolean
+  /** The pin that a CID in its grace period had, if that is known. */
+  formerPin(cid: CidText): Pin | undefined
+}
+
+/** What a pin needs beyond its options, if it stands for several requests. */
+export interface PinNeeds {
+  /** The accounts in whose turn the pin may run. */
+  accountsOf(pin: Pin): readonly string[]
+  /** Whether the root of a recursive pin must be pinned even if the rest of the DAG is unavailable. */
+  needsRoot(pin: Pin): boolean
+  /** What other peers must hold before a peer that has pinned only the root of `pin` drops that. */
+  rootHandover(pin: Pin): 'pin' | 'root' | 'nothing'
+}
+
+/** How much of a DAG a peer has: nothing useful, at least the `root` block, or a complete `pin`. */
+export const HOLDINGS = ['none', 'root', 'pin'] as const
+export type Holding = (typeof HOLDINGS)[number]
+
+/** The other members, as sources of content. */
+export interface Sources {
+  /** The members in the order in which to ask them. */
+  members(): readonly PeerId[]
+  /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
+  holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
+  /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
+  connect(peer: PeerId, options?: AbortOptions): Promise<boolean>
+  /** Returns a source from which to refetch a pin's lost blocks. */
+  copiesOf(pin: Pin): ReplicaSource
+}
+
+export interface TrackerEvents {
+  /** IPFS is reachable again after an outage. */
+  ipfsBack: []
+  /** A pin has lost blocks. This is not emitted again until it has been repaired. */
+  damage: [cid: CidText]
+  /** An attempt to repair a pin has replaced some blocks, and others are still bad. */
+  repair: [cid: CidText, blocks: { repaired: number; bad: number }]
 }

@@ -2,8 +2,8 @@ import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { cannotStore } from './cannot-store.ts'
 import type { TrackerDeps } from './deps.ts'
-import { confirms, isDamagedMark } from './ledger.ts'
-import { MOVED_SHAPE, type Operation } from './operation.ts'
+import { confirms, isDamaged } from './ledger.ts'
+import { type Operation, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
@@ -55,7 +55,7 @@ export async function* listDeviations(
   const lost = new Set(operations.lost)
   for (const operation of operations.values()) {
     const isLost = lost.delete(operation.cid)
-    const isAllocatedElsewhere = operation.kind === 'remote' || operation.shape === MOVED_SHAPE
+    const isAllocatedElsewhere = operation.target.kind === 'remote' || operation.target.kind === 'protect'
     const deviation = isAllocatedElsewhere ? await ofRemote(operation, { ledger, state }, isLost) : ofOther(operation)
     if (deviation !== undefined) chunk.push([operation.cid, deviation])
     if (++seen % CHUNK !== 0) continue
@@ -78,26 +78,26 @@ export async function* listDeviations(
 }
 
 async function ofRemote(
-  { cid, kind }: Operation,
+  { cid, target }: Operation,
   { ledger, state }: Pick<TrackerDeps, 'ledger' | 'state'>,
   isLost: boolean,
 ): Promise<Deviation | undefined> {
-  const mark = await ledger.get(cid)
-  if (mark === 'unpinned-damaged') return undefined
-  if (isDamagedMark(mark)) return 'damaged'
-  if (kind === 'pin') return 'unchecked'
-  if (mark === undefined) return undefined
-  return !isLost && confirms(mark, await state.get(cid)) ? 'retained' : 'unchecked'
+  const entry = await ledger.get(cid)
+  if (entry?.state === 'unpinned') return undefined
+  if (isDamaged(entry)) return 'damaged'
+  if (target.kind === 'protect') return 'unchecked'
+  if (entry === undefined) return undefined
+  return !isLost && confirms(entry, await state.get(cid)) ? 'retained' : 'unchecked'
 }
 
 function ofOther(operation: Operation): Deviation | undefined {
-  const { kind, fault, errorCode, isMissing, isDamaged, run, hasStalledAtMember } = operation
-  if (kind !== 'pin') return undefined
-  // If the repair of a damaged pin has timed out, report `failed` rather than `damaged`. Such a timeout occurs only if
-  // IPFS has lost the whole pin and is fetching the content from scratch.
-  if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
-  if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
+  const { target, state, fault, findings, attempts } = operation
+  if (target.kind !== 'pin') return undefined
+  // A repair times out only if IPFS has lost the whole pin, and is fetching the content from scratch.
+  if (operation.isDamaged && state.error?.code === 'IPFS_NO_PROGRESS') return 'failed'
+  if (operation.isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (cannotStore(fault)) return fault
-  if (!isMissing) return fault !== undefined && operation.attempts >= FAILING_ATTEMPTS ? 'failing' : 'unchecked'
-  return fault ?? (run?.stalled || (hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
+  if (!findings.isMissing) return fault !== undefined && attempts >= FAILING_ATTEMPTS ? 'failing' : 'unchecked'
+  const run = runOf(operation)
+  return fault ?? (run?.stalled || (findings.hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }

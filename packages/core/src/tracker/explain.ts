@@ -1,38 +1,21 @@
-import type { CidText, Clock, OperationExplanation, TrackerExplanation } from '@cluster/interface'
-import { isDamagedMark, isHeldMark, type PinLedger } from './ledger.ts'
-import { type Operation, type Progress, statusOf } from './operation.ts'
-import type { QueueName } from './queue.ts'
+import type { Clock, OperationExplanation } from '@cluster/interface'
+import { createsPin, type Operation, runOf, statusOf } from './operation.ts'
+import type { OperationQueue } from './queue.ts'
+import type { Reached } from './run.ts'
 
-export interface ExplainContext {
-  cid: CidText
-  queued: { queue: QueueName; position: number } | undefined
-  outage: { error: string; sinceMs: number } | undefined
-  paused: boolean
-  ledger: PinLedger
-  clock: Clock
-}
-
-/** Collects everything that the tracker knows about one CID. */
-export async function explain(
-  operation: Operation | undefined,
-  { cid, queued, outage, paused, ledger, clock }: ExplainContext,
-): Promise<TrackerExplanation> {
-  const described = operation === undefined ? undefined : describe(operation, queued, clock)
-  const mark = await ledger.get(cid)
-  const known = mark && (isHeldMark(mark) || isDamagedMark(mark) ? 'held' : 'started')
-  return { cid, ledger: known, ipfsAway: outage, paused, operation: described }
-}
-
-const describe = (operation: Operation, queued: ExplainContext['queued'], clock: Clock): OperationExplanation => {
-  const { run } = operation
-  const progress = run ?? operation.reached
+/** Describes an operation for `pin explain`. */
+export function explain(operation: Operation, queue: OperationQueue, clock: Clock): OperationExplanation {
+  const { target, state, route } = operation
+  const queued = queue.whereIs(operation)
+  const run = runOf(operation)
+  const progress = run ?? operation.progress.last
   return {
-    kind: operation.kind,
+    kind: target.kind === 'protect' ? 'pin' : target.kind,
     status: statusOf(operation),
     attempts: operation.attempts,
-    since: operation.changedAt,
+    since: state.since,
     queue: queued?.queue,
-    slot: operation.kind === 'pin' ? operation.route : undefined,
+    slot: createsPin(target) ? (route === 'batch' ? 'local' : route) : undefined,
     position: queued?.position,
     startedAt: run?.startedAt,
     blocks: progress?.blocks,
@@ -40,11 +23,11 @@ const describe = (operation: Operation, queued: ExplainContext['queued'], clock:
     blockRate: progress && rateOf(progress, run === undefined ? progress.lastProgressAt : clock.now()),
     lastProgressAt: progress?.blocks === undefined ? undefined : progress.lastProgressAt,
     stalled: run?.stalled === true && !run.isOffline,
-    lastError: operation.error,
-    lastErrorCode: operation.errorCode,
-    nextTryAt: operation.nextTryAt,
+    lastError: state.error?.text ?? '',
+    lastErrorCode: state.error?.code,
+    nextTryAt: state.phase === 'backoff' ? state.retryAt : undefined,
   }
 }
 
-const rateOf = ({ startedAt, blocks }: Progress, until: number): number | undefined =>
+const rateOf = ({ startedAt, blocks }: Reached, until: number): number | undefined =>
   blocks === undefined || until <= startedAt ? undefined : (blocks * 1000) / (until - startedAt)

@@ -2,7 +2,6 @@ import { type CidText, isAdopted, millisOf, type Pin, type StateChange } from '@
 import { CidSet } from '@cluster/pinset'
 import type { TrackerConfig } from './config.ts'
 import type { TrackerDeps } from './deps.ts'
-import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 export type GoConfig = Pick<TrackerConfig, 'keepsUnnamedPins' | 'goStoppedAt'>
@@ -14,19 +13,19 @@ export type GoConfig = Pick<TrackerConfig, 'keepsUnnamedPins' | 'goStoppedAt'>
 export const isGoPin = (pin: Pin, { keepsUnnamedPins, goStoppedAt }: GoConfig): boolean =>
   !keepsUnnamedPins && (isAdopted(pin) || (goStoppedAt !== undefined && millisOf(pin.timestamp ?? 0n) <= goStoppedAt))
 
+type Deps = Pick<TrackerDeps, 'self' | 'ledger' | 'config' | 'sync' | 'logger'>
+
 /** Claims Go's IPFS pins as they enter the pinset, so that the claim precedes any unpin. */
 export class ArrivingGoPins {
-  readonly #deps: Pick<TrackerDeps, 'self' | 'config' | 'sync' | 'logger'>
-  readonly #own: OwnPins
+  readonly #deps: Deps
   /**
    * The claims made during the current sync. A sync can pass through pins that Go removed long ago, and a user may have
    * pinned those CIDs in IPFS since.
    */
   #provisional: CidSet | undefined
 
-  constructor(deps: Pick<TrackerDeps, 'self' | 'config' | 'sync' | 'logger'>, own: OwnPins) {
+  constructor(deps: Deps) {
     this.#deps = deps
-    this.#own = own
   }
 
   apply(change: StateChange): void {
@@ -35,7 +34,7 @@ export class ArrivingGoPins {
     if (change.type === 'pin' && isGoPin(change.pin, config) && pinnedHere(change.pin, self))
       write = this.#claim(change.pin.cid)
     // After a rollback, Go has carried out such an unpin itself, so the claim from the earlier run is void.
-    else if (change.type === 'unpin' && sync?.isFirstSync) write = this.#own.withdrawClaim(change.cid)
+    else if (change.type === 'unpin' && sync?.isFirstSync) write = this.#deps.ledger.withdrawClaim(change.cid)
     else if (change.type === 'unpin' && this.#provisional !== undefined) write = this.#withdraw(change.cid)
     write?.catch((err: unknown) =>
       logger.warn('cannot record a pin of a Go peer; an unpin may leave it in IPFS', { err }),
@@ -52,10 +51,10 @@ export class ArrivingGoPins {
       this.#provisional = new CidSet()
       sync.whenSynced().then(end, end)
     }
-    return this.#own.claim(cid, config, () => this.#provisional?.add(cid))
+    return this.#deps.ledger.claim(cid, config, () => this.#provisional?.add(cid))
   }
 
   async #withdraw(cid: CidText): Promise<void> {
-    await this.#own.withdrawClaim(cid, () => this.#provisional?.has(cid) === true)
+    await this.#deps.ledger.withdrawClaim(cid, () => this.#provisional?.has(cid) === true)
   }
 }

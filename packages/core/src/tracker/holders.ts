@@ -1,10 +1,10 @@
-import type { AbortOptions, CidText, Clock, Logger, PeerId, Timer } from '@cluster/interface'
-import type { Operation } from './operation.ts'
-import { Ranked } from './ranked.ts'
-
-/** How much of a DAG a peer has: nothing useful, at least the `root` block, or a complete `pin`. */
-export const HOLDINGS = ['none', 'root', 'pin'] as const
-export type Holding = (typeof HOLDINGS)[number]
+import type { PeerId, Timer } from '@cluster/interface'
+import { OrderedMap } from '@js-sdsl/ordered-map'
+import type { TrackerDeps } from './deps.ts'
+import { type Operation, runOf } from './operation.ts'
+import type { Operations } from './operations.ts'
+import { isSearching } from './run.ts'
+import { needsHolder } from './step.ts'
 
 /** Maximum number of CIDs in one request that asks a member which content it holds. */
 export const HOLDINGS_MAX = 32
@@ -25,27 +25,13 @@ const ASK_ALL_AFTER_MS = 2_000
 /** The rest are asked at most this often, so that pins share requests. */
 const GATHER_MS = 500
 
-/** The other members, as sources of content. */
-export interface Sources {
-  /** The members in the order in which to ask them. */
-  members(): readonly PeerId[]
-  /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
-  holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
-  /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
-  connect?(peer: PeerId, options?: AbortOptions): Promise<boolean>
-}
-
-export interface HoldersDeps {
-  sources: Sources
-  clock: Clock
-  logger: Logger
-  /** Whether the pin operation would still benefit from learning that a member holds its content. */
-  isOpen: (operation: Operation) => boolean
-  onFound: (operation: Operation, holding: Exclude<Holding, 'none'>, peer: PeerId) => void
+export interface HoldersDeps extends Pick<TrackerDeps, 'sources' | 'clock' | 'logger'> {
+  readonly operations: Operations
 }
 
 interface Waiting {
-  readonly pins: Ranked<CidText, Operation>
+  /** By rank. */
+  readonly pins: OrderedMap<number, Operation>
   taken: number
 }
 
@@ -70,16 +56,18 @@ export class Holders {
 
   constructor(deps: HoldersDeps) {
     this.#deps = deps
+    deps.operations.on('search', (operation) => this.#find(operation))
   }
 
-  find(operation: Operation): void {
+  #find(operation: Operation): void {
     const { sources, clock } = this.#deps
     const members = sources.members()
     if (members.length <= ASKED_FIRST) {
       this.#ask(members, operation)
       return
     }
-    const allocated = operation.allocations?.filter((peer) => members.includes(peer)) ?? []
+    const { target } = operation
+    const allocated = target.kind === 'pin' ? target.allocations.filter((peer) => members.includes(peer)) : []
     const asked = [...new Set([...allocated, ...members.slice(0, ASKED_FIRST)])].slice(0, ASKED_FIRST)
     this.#ask(asked, operation)
     this.#partlyAsked.delete(operation)
@@ -88,7 +76,7 @@ export class Holders {
   }
 
   #askTheRest(): void {
-    const { sources, clock, isOpen } = this.#deps
+    const { sources, clock } = this.#deps
     const members = sources.members()
     const now = clock.monotonic()
     this.#timer = undefined
@@ -98,7 +86,7 @@ export class Holders {
         return
       }
       this.#partlyAsked.delete(operation)
-      if (isOpen(operation))
+      if (this.#isOpen(operation))
         this.#ask(
           members.filter((peer) => !asked.includes(peer)),
           operation,
@@ -109,10 +97,10 @@ export class Holders {
   #ask(peers: readonly PeerId[], operation: Operation): void {
     for (const peer of peers) {
       const { waiting } = this.#queries.get(peer) ?? this.#open(peer)
-      const own = waiting.get(operation.account) ?? { pins: new Ranked(), taken: 0 }
-      waiting.set(operation.account, own)
-      own.pins.push(operation.cid, operation, operation.rank)
-      if (own.pins.size > Math.ceil(WAITING_MAX / waiting.size)) own.pins.take('oldest')
+      const own = waiting.get(operation.target.account) ?? { pins: new OrderedMap(), taken: 0 }
+      waiting.set(operation.target.account, own)
+      own.pins.setElement(operation.rank, operation)
+      if (own.pins.size() > Math.ceil(WAITING_MAX / waiting.size)) own.pins.eraseElementByIterator(own.pins.begin())
     }
   }
 
@@ -132,7 +120,7 @@ export class Holders {
   }
 
   async #query(peer: PeerId, queries: Queries): Promise<void> {
-    const { sources, clock, logger, onFound } = this.#deps
+    const { sources, clock, logger } = this.#deps
     const { waiting, control } = queries
     const { signal } = control
     while (!signal.aborted && sources.members().includes(peer)) {
@@ -143,17 +131,35 @@ export class Holders {
         const holdings = await sources.holdings(peer, cids, { signal })
         for (const [i, operation] of batch.entries()) {
           const holding = holdings[i] ?? 'none'
-          if (holding !== 'none') onFound(operation, holding, peer)
+          if (holding !== 'none' && this.#isOpen(operation)) this.#found(operation, holding, peer)
         }
       } catch (err) {
         if (signal.aborted) return
         logger.debug('cannot ask another member which content it holds', { peer, err })
-        for (const operation of batch) if (this.#deps.isOpen(operation)) this.#ask([peer], operation)
+        for (const operation of batch) if (this.#isOpen(operation)) this.#ask([peer], operation)
         queries.retry = clock.schedule(RETRY_MS, () => void this.#query(peer, queries))
         return
       }
     }
     this.#queries.delete(peer)
+  }
+
+  /** Whether the pin would still benefit from learning that a member holds its content. */
+  #isOpen(operation: Operation): boolean {
+    return this.#deps.operations.isCurrent(operation) && needsHolder(operation)
+  }
+
+  #found(operation: Operation, holding: 'root' | 'pin', holder: PeerId): void {
+    const { operations, sources } = this.#deps
+    const run = runOf(operation)
+    const isKnown = holding === 'root' && operation.findings.holder !== undefined
+    operations.dispatch(operation, { type: 'found', holding, holder })
+    operations.wake()
+    if (isKnown || run === undefined || run.isOffline) return
+    // Kubo does not ask a newly connected node for content that it is already searching for, so restart the attempt.
+    void sources.connect(holder).then((isNew) => {
+      if (isNew && runOf(operation) === run && isSearching(run)) run.request.abort()
+    })
   }
 
   /**
@@ -165,10 +171,11 @@ export class Holders {
     // The iteration also reaches the accounts that it puts back at the end.
     for (const [account, own] of waiting) {
       if (batch.length === HOLDINGS_MAX) break
-      const operation = own.pins.take(own.taken % 2 === 0 ? 'newest' : 'oldest')
+      const [rank = 0, operation] = (own.taken % 2 === 0 ? own.pins.back() : own.pins.front()) ?? []
+      own.pins.eraseElementByKey(rank)
       waiting.delete(account)
-      if (own.pins.size > 0) waiting.set(account, own)
-      if (operation === undefined || !this.#deps.isOpen(operation)) continue
+      if (own.pins.size() > 0) waiting.set(account, own)
+      if (operation === undefined || !this.#isOpen(operation)) continue
       batch.push(operation)
       own.taken++
     }

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { type Clock, errorText, type IpfsConnector, type Logger, type Timer } from '@cluster/interface'
 
 const FIRST_PROBE_MS = 1_000
@@ -9,11 +10,10 @@ const PROBE_TIMEOUT_MS = 10_000
  * requests and exponential backoff from 1 s to 30 s. The Kubo connector also detects outages (`circuit.ts`), but
  * only to fail calls fast.
  */
-export class IpfsWatch {
+export class IpfsWatch extends EventEmitter<{ back: [] }> {
   readonly #ipfs: Pick<IpfsConnector, 'id'>
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #onBack: () => void
   #error: string | undefined
   #sinceMs = 0
   #delayMs = FIRST_PROBE_MS
@@ -21,11 +21,11 @@ export class IpfsWatch {
   #probe: AbortController | undefined
   #stopped = false
 
-  constructor(ipfs: Pick<IpfsConnector, 'id'>, clock: Clock, logger: Logger, onBack: () => void) {
+  constructor(ipfs: Pick<IpfsConnector, 'id'>, clock: Clock, logger: Logger) {
+    super()
     this.#ipfs = ipfs
     this.#clock = clock
     this.#logger = logger
-    this.#onBack = onBack
   }
 
   /** Why and since when IPFS is unreachable; undefined while it is reachable. */
@@ -61,7 +61,7 @@ export class IpfsWatch {
       if (error !== '') throw new Error(error)
       this.#error = undefined
       this.#logger.info('IPFS is reachable again', { awayMs: this.#clock.now() - this.#sinceMs })
-      this.#onBack()
+      this.emit('back')
     } catch (err) {
       if (this.#stopped) return
       this.#error = errorText(err)

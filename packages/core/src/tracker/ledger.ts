@@ -1,80 +1,166 @@
-import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { AbortOptions, CidText, IpfsConnector, Pin } from '@cluster/interface'
+import type { TrackerConfig } from './config.ts'
+import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } from './ledger-store.ts'
 
-/**
- * The state of a CID in the ledger of cluster-made pins. The cluster never unpins a CID that has no entry.
- * - `started`: a pin or unpin request was sent to IPFS, and its outcome is unknown.
- * - `held`: IPFS has confirmed the pin.
- * - `claimed`, `adopted`: like `started` and `held`, for pins that lack the cluster's pin name because they were
- * created by an earlier release, or by the Go peer that this peer replaced.
- * - `held-direct`, `adopted-direct`: like `held` and `adopted`, but only the root block is known to be pinned.
- * - `adding`: not in the pinset, but a temporary pin that protects the blocks of an add (`adder/add-holds.ts`).
- * - `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin.
- * - `unpinned-damaged`: no longer pinned, but IPFS may still store corrupt blocks and would reuse them for a new pin.
- */
-export type LedgerMark =
-  | 'started'
-  | 'held'
-  | 'claimed'
-  | 'adopted'
-  | 'held-direct'
-  | 'adopted-direct'
-  | 'adding'
-  | 'damaged'
-  | 'adopted-damaged'
-  | 'unpinned-damaged'
+export type Entry = LedgerEntry | undefined
 
-/**
- * Whether a ledger entry stands for an IPFS pin made for the pinset, rather than a temporary pin or an unpinned CID.
- */
-export const isPinMark = (mark: LedgerMark | undefined): boolean =>
-  mark !== undefined && mark !== 'adding' && mark !== 'unpinned-damaged'
-export const isDirectMark = (mark: LedgerMark | undefined): boolean =>
-  mark === 'held-direct' || mark === 'adopted-direct'
-export const isHeldMark = (mark: LedgerMark | undefined): boolean =>
-  mark === 'held' || mark === 'adopted' || isDirectMark(mark)
+/** Whether an entry stands for an IPFS pin that was made for the pinset. */
+export const isPin = (entry: Entry): boolean =>
+  entry !== undefined && entry.state !== 'temporary' && entry.state !== 'unpinned'
+
+export const isDamaged = (entry: Entry): boolean => entry?.state === 'damaged' || entry?.state === 'unpinned'
+
 /** Whether an entry stands for a complete replica of `pin`, which may have become recursive since. */
-export const confirms = (mark: LedgerMark | undefined, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
-  isDirectMark(mark) ? pin?.maxDepth === 0 : isHeldMark(mark)
-/** Whether the IPFS pin belongs to the cluster even without the cluster's pin name. */
-export const isUnnamedMark = (mark: LedgerMark | undefined): boolean =>
-  mark === 'claimed' || mark === 'adopted' || mark === 'adopted-direct' || mark === 'adopted-damaged'
-export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
-  mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
+export const confirms = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
+  entry?.state === 'pinned' && (!entry.isDirect || pin?.maxDepth === 0)
+
+/** Whether `pin` is direct, but its IPFS pin may still be recursive. */
+export const mayBeRecursive = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
+  pin?.maxDepth === 0 && entry?.state === 'pinned' && !entry.isDirect
 
 /**
- * Records which pins in the IPFS daemon were created by the cluster. Pins that users created with `ipfs pin add` have
- * no entry, so the cleanup of unwanted pins leaves them alone. An entry is written before the pin request and removed
- * after the unpin. A crash therefore leaves at most a stale entry, which the next cleanup removes.
+ * Records which IPFS pins the cluster has created, since it may remove only those
+ * (docs/content.md#which-pins-the-cluster-removes). An entry is written before the pin request and removed after the
+ * unpin, so a crash leaves at most a stale entry. Only `repaired` and `forget` end the state `damaged`.
  */
-export interface PinLedger {
+export class Ledger {
+  readonly #store: PinLedger
   /**
-   * Whether ledger entries were lost to disk corruption. If so, an IPFS pin that has no entry counts as cluster-made
-   * only if it has the cluster's pin name, since any other pin may have been made by a user.
+   * The CIDs that were found to have lost blocks since startup. A pin request that started before the loss was found
+   * may still succeed, and must not mark the CID as intact.
    */
-  readonly hasLost?: boolean
-  get(cid: CidText): Promise<LedgerMark | undefined>
-  /** False only if the CID certainly has no entry. Never throws. Without it, any CID may have one. */
-  mayHave?(cid: CidText): boolean
+  readonly #damaged = new Set<CidText>()
+
+  constructor(store: PinLedger) {
+    this.#store = store
+  }
+
+  get hasLost(): boolean {
+    return this.#store.hasLost === true
+  }
+
+  async get(cid: CidText): Promise<Entry> {
+    return entryOf(await this.#store.get(cid))
+  }
+
+  /** False only if the CID certainly has no entry. */
+  mayHave(cid: CidText): boolean {
+    return this.#store.mayHave?.(cid) ?? true
+  }
+
+  /** Yields the entries that `includes` accepts, in the order of the pinset. Buffered entries are flushed first. */
+  async *list(
+    includes: (entry: LedgerEntry) => boolean,
+    options?: AbortOptions,
+  ): AsyncIterable<readonly (readonly [CidText, LedgerEntry])[]> {
+    for await (const marks of this.#store.list(options))
+      yield marks.map(([cid, mark]) => [cid, ENTRIES[mark]] as const).filter(([, entry]) => includes(entry))
+  }
+
+  async some(includes: (entry: LedgerEntry) => boolean): Promise<boolean> {
+    for await (const entries of this.list(includes)) if (entries.length > 0) return true
+    return false
+  }
+
+  /** Whether the peer has yet to pin anything. Claims do not count, since they can precede the tracker's start. */
+  async isUnused(): Promise<boolean> {
+    return !(await this.some((entry) => isPin(entry) && !(entry.state === 'requested' && entry.isAdopted)))
+  }
+
   /**
-   * Records the state of a CID, and resolves once it is on disk. The `held` and `adopted` states are an exception: they
-   * are readable immediately, but written to disk later.
+   * Whether IPFS has a pin of the CID that the cluster has created, and no user has taken over since. If IPFS cannot
+   * report a pin's owner, an entry suffices.
    */
-  set(cid: CidText, mark: LedgerMark): Promise<void>
-  /** Deletes the entry of a CID. May resolve before the deletion is on disk. */
-  delete(cid: CidText): Promise<void>
-  /** Yields all entries in chunks, in the byte order of the CIDs, which is also the order of the pinset. */
-  list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
+  async ownsPin(ipfs: Pick<IpfsConnector, 'ownerOf'>, cid: CidText, options: AbortOptions): Promise<boolean> {
+    const entry = await this.get(cid)
+    if (entry === undefined || entry.state === 'unpinned') return false
+    const owner = ipfs.ownerOf === undefined ? 'cluster' : await ipfs.ownerOf(cid, options)
+    return owner === 'cluster' || (owner === 'unnamed' && entry.isAdopted)
+  }
+
+  async isDamaged(cid: CidText): Promise<boolean> {
+    return this.#damaged.has(cid) || isDamaged(await this.get(cid))
+  }
+
+  /** Await this before sending a pin or unpin request, so that after a crash the peer knows of its uncertain outcome. */
+  async requested(cid: CidText): Promise<void> {
+    await this.#advance(cid, await this.get(cid), 'requested')
+  }
+
+  async pinned({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>): Promise<void> {
+    await this.#advance(cid, await this.get(cid), 'pinned', maxDepth === 0)
+  }
+
+  /** Does what `requested` and `pinned` do around `pin`, for a batch of recursive pins. Returns the damaged ones. */
+  async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
+    // The entries are read again after the request, during which a claim may have changed them.
+    const advance = async (state: 'requested' | 'pinned') => {
+      const before = (await Promise.all(cids.map((cid) => this.#store.get(cid)))).map(entryOf)
+      await Promise.all(new Set(cids.map((cid, i) => this.#advance(cid, before[i], state))))
+      return before
+    }
+    await advance('requested')
+    await pin()
+    const before = await advance('pinned')
+    return cids.filter((cid, i) => isDamaged(before[i]) || this.#damaged.has(cid))
+  }
+
+  /** Records that a confirmed pin is direct. Earlier releases did not record the mode. */
+  async markDirect(cid: CidText): Promise<void> {
+    const entry = await this.get(cid)
+    if (entry?.state === 'pinned') await this.#advance(cid, entry, 'pinned', true)
+  }
+
+  async damaged(cid: CidText): Promise<void> {
+    this.#damaged.add(cid)
+    await this.set(cid, { ...(await this.get(cid)), state: 'damaged' })
+  }
+
+  /** Records that all blocks of the pin were read back intact. */
+  async repaired(cid: CidText): Promise<void> {
+    const entry = await this.get(cid)
+    this.#damaged.delete(cid)
+    await this.set(cid, { ...entry, state: 'requested' })
+  }
+
+  /**
+   * Records that an IPFS pin of this CID is the cluster's even without its pin name, since a Go peer may have created
+   * it. If entries were lost to corruption, the name is still required, because the cluster's unnamed pins can then no
+   * longer be told from users' pins. `onNew` is called unless the CID was claimed before.
+   */
+  async claim(
+    cid: CidText,
+    { keepsUnnamedPins }: Pick<TrackerConfig, 'keepsUnnamedPins'> = {},
+    onNew?: () => void,
+  ): Promise<void> {
+    const before = await this.get(cid)
+    const isAdopted = !this.hasLost && !keepsUnnamedPins
+    if (before !== undefined && (before.isAdopted || !isAdopted || !isPin(before))) return
+    onNew?.()
+    await this.set(cid, { state: 'requested', ...before, isAdopted })
+  }
+
+  /** Reverts `claim`, if `isDue` still holds once the entry has been read. */
+  async withdrawClaim(cid: CidText, isDue = () => true): Promise<void> {
+    const entry = await this.get(cid)
+    if (entry?.isAdopted && isDue()) await this.set(cid, { ...entry, isAdopted: false })
+  }
+
+  /** Records that the cluster no longer has an IPFS pin of the CID. */
+  async forget(cid: CidText): Promise<void> {
+    await ((await this.isDamaged(cid)) ? this.set(cid, { state: 'unpinned' }) : this.#store.delete(cid))
+    this.#damaged.delete(cid)
+  }
+
+  set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>): Promise<void> {
+    const { state, isAdopted = false, isDirect = false } = entry
+    return this.#store.set(cid, markOf({ state, isAdopted, isDirect }))
+  }
+
+  #advance(cid: CidText, before: Entry, next: 'requested' | 'pinned', isDirect = false): Promise<void> {
+    const state = isDamaged(before) || this.#damaged.has(cid) ? 'damaged' : next
+    return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect })
+  }
 }
 
-/** Whether the peer has yet to pin anything. Claims do not count, since they can precede the tracker's start. */
-export const isUnused = async (ledger: PinLedger): Promise<boolean> =>
-  !(await hasEntries(ledger, (mark) => isPinMark(mark) && mark !== 'claimed'))
-
-/**
- * Whether the ledger has at least one entry for an IPFS pin that was made for the pinset. The temporary pins that
- * protect an upload do not count.
- */
-export async function hasEntries(ledger: PinLedger, counts = isPinMark): Promise<boolean> {
-  for await (const entries of ledger.list()) if (entries.some(([, mark]) => counts(mark))) return true
-  return false
-}
+const entryOf = (mark: LedgerMark | undefined): Entry => mark && ENTRIES[mark]

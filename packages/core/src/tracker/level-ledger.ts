@@ -6,7 +6,7 @@ import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import { damageIn, damageInOpen, WriteBuffer } from '@cluster/pinset'
 import { writeDurably } from '@cluster/runtime/files'
 import { ClassicLevel } from 'classic-level'
-import { isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
+import { ENTRIES, type LedgerMark, type PinLedger } from './ledger-store.ts'
 
 const LIST_CHUNK = 500
 /** Bytes that an iterator reads ahead. */
@@ -152,7 +152,7 @@ export class LevelLedger implements PinLedger, Startable {
 
   set(cid: CidText, mark: LedgerMark): Promise<void> {
     this.#buffer.put(cid, mark)
-    return isHeldMark(mark) ? this.#buffer.room() : this.#buffer.flush()
+    return ENTRIES[mark].state === 'pinned' ? this.#buffer.room() : this.#buffer.flush()
   }
 
   async delete(cid: CidText): Promise<void> {

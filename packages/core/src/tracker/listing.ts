@@ -1,28 +1,23 @@
 import {
   type AbortOptions,
   type CidText,
-  type Clock,
   errorText,
-  type IpfsConnector,
-  IpfsPinStatus,
   matchesFilter,
   nanosOf,
-  type PeerId,
   type Pin,
   type PinInfo,
   PinType,
-  type StateReader,
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import { CidSet } from '@cluster/pinset'
-import { asError, yieldToEventLoop } from '@cluster/runtime'
-import type { Identity, TrackerDeps } from './deps.ts'
-import { isDamagedMark, type PinLedger } from './ledger.ts'
-import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
+import { yieldToEventLoop } from '@cluster/runtime'
+import type { Comparison } from './comparison.ts'
+import type { TrackerDeps } from './deps.ts'
+import { type IpfsPins, isPinned, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
+import { isDamaged } from './ledger.ts'
+import { hasFailed, OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
-import { isHeldWhole, isPinnedRecursively } from './root-checks.ts'
 
 /**
  * When listing statuses, query IPFS individually for this many pins before requesting its full pin list. An individual
@@ -34,25 +29,10 @@ const OPERATIONS_PER_YIELD = 2_000
 const PROGRESS_INTERVAL_MS = 5_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
-/** The dependencies for computing pin statuses. */
-export interface ListingDeps extends Pick<TrackerDeps, 'isHeld' | 'heldPin'> {
-  self: PeerId
-  identity: () => Identity
-  state: StateReader
-  ipfs: IpfsConnector
-  ledger: PinLedger
-  clock: Clock
-  operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'markLost'>
-  /**
-   * Whether the tracker has queued a repair for every pin that is recorded on disk as having lost blocks. This is false
-   * just after startup.
-   */
-  knowsDamage: () => boolean
-  /**
-   * Listeners that are called each time IPFS completes a pin. While statuses are being listed, a listener adds each new
-   * pin to the cached IPFS pin list, which may predate that pin.
-   */
-  finished: Set<(cid: CidText) => void>
+export interface ListingDeps
+  extends Pick<TrackerDeps, 'self' | 'identity' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'clock'> {
+  readonly operations: Operations
+  readonly comparison: Pick<Comparison, 'hasEverFinished'>
 }
 
 /**
@@ -101,7 +81,7 @@ export async function* listStatuses(
   yield* scanPinset(deps, filter, options)
   // CIDs that are being unpinned are no longer in the pinset, so list them separately.
   if ((filter & OPERATION_STATUSES) !== 0 || filter === 0)
-    yield* listOperations(deps, filter, (operation) => operation.kind === 'unpin')
+    yield* listOperations(deps, filter, (operation) => operation.target.kind === 'unpin')
 }
 
 const IPFS_STATUSES = TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned | TrackerStatus.clusterError
@@ -112,7 +92,7 @@ async function* scanPinset(
   options: AbortOptions,
 ): AsyncIterable<readonly PinInfo[]> {
   const needsIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
-  let list: HeldList | undefined
+  let list: PendingList | undefined
   let queries = 0
   let reportedAt = deps.clock.monotonic()
   const isProgressDue = () => {
@@ -122,7 +102,7 @@ async function* scanPinset(
     return true
   }
   const askIpfs = (pin: Pin) => {
-    if (queries++ === QUERIES_BEFORE_LIST) list = new HeldList(deps, options)
+    if (queries++ === QUERIES_BEFORE_LIST) list = new PendingList(deps, options)
     return statusFromIpfs(deps, pin, options)
   }
   using _ = { [Symbol.dispose]: () => list?.release() }
@@ -130,7 +110,8 @@ async function* scanPinset(
     const infos: PinInfo[] = []
     for (const pin of chunk) {
       let info = ofPin(deps, pin, list)
-      if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
+      if (info?.status === TrackerStatus.pinned && !deps.comparison.hasEverFinished)
+        info = (await ofDamaged(deps, pin)) ?? info
       if (info === undefined && needsIpfs) {
         // Yield the statuses known so far before waiting for IPFS.
         if (infos.length > 0 || isProgressDue()) yield infos.splice(0)
@@ -175,17 +156,17 @@ async function* listOperations(
   }
 }
 
-/** Loads the list of all pins in IPFS in the background. `held` is undefined until the whole list has arrived. */
-class HeldList {
-  held: Held | undefined
+/** Loads the list of all pins in IPFS in the background. `pins` is undefined until the whole list has arrived. */
+class PendingList {
+  pins: IpfsPins | undefined
   readonly #control = new AbortController()
 
   constructor(deps: ListingDeps, { signal }: AbortOptions) {
     const joined = signal === undefined ? this.#control.signal : AbortSignal.any([signal, this.#control.signal])
-    heldByIpfs(deps, { signal: joined }).then(
-      (held) => {
-        if (joined.aborted) held.release()
-        else this.held = held
+    listIpfsPins(deps, { signal: joined }).then(
+      (pins) => {
+        if (joined.aborted) pins.release()
+        else this.pins = pins
       },
       // Ignore a rejection: it means that loading the list was aborted, and nothing waits for the result.
       () => {},
@@ -194,20 +175,20 @@ class HeldList {
 
   release(): void {
     this.#control.abort()
-    this.held?.release()
+    this.pins?.release()
   }
 }
 
 /** The status of a pin, if it can be determined without a request to IPFS. */
-const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo | undefined => {
+const ofPin = (deps: ListingDeps, pin: Pin, list: PendingList | undefined): PinInfo | undefined => {
   const operation = deps.operations.get(pin.cid)
   if (operation !== undefined) return ofOperation(deps, operation, pin)
   const elsewhere = withoutIpfs(deps, pin)
-  const held = list?.held
-  if (elsewhere !== undefined || held === undefined) return elsewhere
-  if (held.failure !== undefined)
-    return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.clusterError, error: held.failure.message })
-  return held.has(pin) ? pinned(deps, pin) : missing(deps, pin)
+  const pins = list?.pins
+  if (elsewhere !== undefined || pins === undefined) return elsewhere
+  if (pins.failure !== undefined)
+    return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.clusterError, error: pins.failure.message })
+  return pins.has(pin) ? pinned(deps, pin) : missing(deps, pin)
 }
 
 /**
@@ -215,7 +196,7 @@ const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo
  * returns undefined.
  */
 const ofDamaged = async (deps: ListingDeps, pin: Pin): Promise<PinInfo | undefined> =>
-  isDamagedMark(await deps.ledger.get(pin.cid))
+  isDamaged(await deps.ledger.get(pin.cid))
     ? pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinQueued })
     : undefined
 
@@ -237,11 +218,11 @@ const withoutIpfs = (deps: ListingDeps, pin: Pin): PinInfo | undefined => {
 
 async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions): Promise<PinInfo> {
   try {
-    const held = await deps.ipfs.pinLsCid(pin, options)
-    const damaged = deps.knowsDamage() ? undefined : await ofDamaged(deps, pin)
+    const isInIpfs = await isPinned(deps.ipfs, pin, options)
+    const damaged = deps.comparison.hasEverFinished ? undefined : await ofDamaged(deps, pin)
     if (damaged !== undefined) return damaged
-    if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(deps, pin)
-    const mayBeKept = pin.maxDepth === 0 && isHeldWhole(deps, pin.cid)
+    if (isInIpfs) return pinned(deps, pin)
+    const mayBeKept = pin.maxDepth === 0 && deps.retention.keepsWhole(pin.cid)
     if (mayBeKept && (await isPinnedRecursively(deps.ipfs, pin.cid, options))) return pinned(deps, pin)
     // An operation may have started during the request to IPFS.
     const operation = deps.operations.get(pin.cid)
@@ -253,48 +234,12 @@ async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions
   }
 }
 
-/** The set of pins in IPFS. Pins that complete later are added to the set, until `release` is called. */
-export interface Held {
-  /** Set if IPFS failed to list its pins. The set is then meaningless. */
-  readonly failure: Error | undefined
-  has(pin: Pin): boolean
-  release(): void
-}
-
-export async function heldByIpfs({ ipfs, finished }: ListingDeps, options: AbortOptions): Promise<Held> {
-  const recursive = new CidSet()
-  const direct = new CidSet()
-  const onFinished = (cid: CidText) => recursive.add(cid)
-  finished.add(onFinished)
-  const release = () => {
-    finished.delete(onFinished)
-    recursive.clear()
-    direct.clear()
-  }
-  let failure: Error | undefined
-  try {
-    for await (const { cid, status } of ipfs.pinLs(options)) {
-      if (status === IpfsPinStatus.recursive) recursive.add(cid)
-      else if (status === IpfsPinStatus.direct) direct.add(cid)
-    }
-  } catch (err) {
-    release()
-    options.signal?.throwIfAborted()
-    failure = asError(err)
-  }
-  return {
-    failure,
-    has: ({ cid, maxDepth }) => recursive.has(cid) || (maxDepth === 0 && direct.has(cid)),
-    release,
-  }
-}
-
 const ofOperation = (deps: ListingDeps, operation: Operation, pin: Pin | undefined): PinInfo => ({
   ...pinInfo(deps, operation.cid, pin, {
     status: statusOf(operation),
-    error: operation.phase === 'error' ? operation.error : '',
+    error: hasFailed(operation.state) ? operation.state.error.text : '',
   }),
-  timestamp: nanosOf(operation.changedAt),
+  timestamp: nanosOf(operation.state.since),
   attemptCount: operation.attempts,
   priorityPin: operation.priority,
 })
@@ -305,7 +250,7 @@ const pinInfo = (
   pin: Pin | undefined,
   of: { status: TrackerStatus; error?: string },
 ): PinInfo => {
-  const { peername, ipfsId, ipfsAddresses } = identity()
+  const { peername, ipfsId, ipfsAddresses } = identity.current
   return {
     cid,
     name: pin?.name ?? '',

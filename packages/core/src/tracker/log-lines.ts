@@ -1,5 +1,6 @@
-import { type Clock, errorText, formatGoDuration, type Logger } from '@cluster/interface'
-import type { Operation, Run } from './operation.ts'
+import { type Clock, formatGoDuration, type Logger } from '@cluster/interface'
+import { createsPin, type Operation, type StateIn } from './operation.ts'
+import type { Run } from './run.ts'
 
 interface Deps {
   readonly logger: Logger
@@ -7,8 +8,7 @@ interface Deps {
 }
 
 /** Logs a completed pin or unpin. For an unpin, logs nothing if IPFS had no pin to remove. */
-export function logDone({ logger, clock }: Deps, operation: Operation, run: Run): void {
-  const { kind, cid, attempts } = operation
+export function logDone({ logger, clock }: Deps, { cid, target: { kind }, attempts }: Operation, run: Run): void {
   if (kind === 'pin') {
     const took = formatGoDuration(clock.now() - run.startedAt)
     logger.info('IPFS: pinned', {
@@ -22,19 +22,20 @@ export function logDone({ logger, clock }: Deps, operation: Operation, run: Run)
   }
 }
 
-/**
- * Logs a failed operation. Operations are retried indefinitely, so an error that equals the previous one (`before`) is
- * logged only at debug level.
- */
-export function logFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
-  const { kind, cid, attempts, errorCode, nextTryAt } = operation
-  if (errorCode === 'COPIES_PENDING') {
+/** Operations are retried indefinitely, so an error that equals the previous one is logged only at debug level. */
+export function logFailure(
+  { logger }: Deps,
+  operation: Operation,
+  { error, retryAt, since }: StateIn<'backoff'>,
+  err: unknown,
+): void {
+  const { cid, target, attempts, state } = operation
+  if (error.code === 'COPIES_PENDING') {
     logger.debug('keeping a reallocated pin in IPFS until its new peers have pinned it', { cid, err })
     return
   }
-  const text = kind === 'pin' ? 'IPFS: cannot pin, will retry' : 'IPFS: cannot unpin, will retry'
-  const next = nextTryAt === undefined ? {} : { in: formatGoDuration(nextTryAt - clock.now()) }
-  const fields = { cid, err, attempts, ...next }
-  if (errorText(err) === before) logger.debug(text, fields)
+  const text = createsPin(target) ? 'IPFS: cannot pin, will retry' : 'IPFS: cannot unpin, will retry'
+  const fields = { cid, err, attempts, in: formatGoDuration(retryAt - since) }
+  if (error.text === state.error?.text) logger.debug(text, fields)
   else logger.warn(text, fields)
 }

@@ -1,6 +1,6 @@
 import type { CidText, Startable } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import type { LedgerMark, PinLedger } from './ledger.ts'
+import type { LedgerMark, PinLedger } from './ledger-store.ts'
 
 /**
  * An in-memory ledger of cluster-made pins. It can be passed to a restarted tracker, just as files outlive a process.

@@ -7,160 +7,136 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import type { CannotStore } from './cannot-store.ts'
-import type { RequestShare } from './request.ts'
-
-/**
- * What to do with a CID. `pin`: pin it in IPFS. `unpin`: it has left the pinset. `remote`: it is still in the pinset
- * but allocated to other peers, so this peer unpins it.
- */
-export type OperationKind = 'pin' | 'unpin' | 'remote'
-export type OperationPhase = 'queued' | 'running' | 'error'
-
-/**
- * The concurrency pool that a pin runs in. `local`: an offline request, for content that may already be stored.
- * `member`: a member holds the content. `search`: IPFS has to find it in the network.
- */
-export type Slot = 'local' | 'member' | 'search'
-/**
- * What a queued pin is waiting for: a concurrency pool (`Slot`), or `check`. With `check`, the tracker first asks IPFS
- * whether the root block is local, and then chooses the pool.
- */
-export type Route = Slot | 'check'
+import type { Progress, Run } from './run.ts'
 
 /** The `account` of all operations that no account has requested. */
 export const NO_ACCOUNT = ''
 
-/**
- * One attempt to carry out an operation. `superseded` means that the desired state has changed since the attempt
- * started, so that its outcome is ignored.
- */
-export interface Run {
-  readonly request: RequestShare
-  readonly startedAt: number
-  superseded: boolean
-  /** Blocks that IPFS has so far; undefined if it does not report progress. */
-  blocks: number | undefined
-  bytes: number | undefined
-  /** When the attempt started or last received a block, in monotonic milliseconds. */
-  lastProgress: number
-  lastProgressAt: number
+/** What has to be done for a CID. */
+export type Target = {
+  /** The account in whose turn the operation runs. */
+  readonly account: string
+  /** When the pin was created, in wall-clock milliseconds. Determines the priority. */
+  readonly createdAt: number
+} & (
+  | /** Pin the CID. If its `shape` changes, a running attempt is restarted. `allocations` are a hint, and may be empty. */
+  { readonly kind: 'pin'; readonly shape: string; readonly allocations: readonly PeerId[] }
   /**
-   * Whether the attempt has received no block for a while. A stalled attempt keeps running, but no longer counts
-   * against the concurrency limit.
+   * The pin was reallocated, or removed with a grace period, before this peer had pinned it. An upload may have stored
+   * the content only here, so pin it if it is local. Then go on with `remote` or `unpin`.
    */
-  stalled: boolean
-  /**
-   * Whether this attempt has sent an unpin request to IPFS. The next attempt for the CID has to wait for that request
-   * to finish, since aborting the request might not stop the unpin.
-   */
-  isUnpinning: boolean
-  /** The attempt was aborted because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
-  hasTimedOut: boolean
-  readonly isDeferred: boolean
-  /** IPFS must not use the network for this attempt, so it succeeds only if all content is already stored locally. */
-  readonly isOffline: boolean
+  | { readonly kind: 'protect' }
+  /** Unpin the CID, which has left the pinset (`unpin`) or is allocated to other peers (`remote`). */
+  | { readonly kind: 'unpin' | 'remote' }
+)
+
+export interface Failure {
+  readonly text: string
+  readonly code: ErrorCode | undefined
 }
 
-/** How far an attempt to pin has got. */
-export type Progress = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgressAt'>
+/** Where an operation is. It is in exactly one of these places. */
+export type State = {
+  /** When the phase began, in wall-clock milliseconds. */
+  readonly since: number
+  /** Why the last attempt for this target has failed, if it has. */
+  readonly error: Failure | undefined
+} & (
+  | /** In `OperationQueue`, since `queuedAt` in monotonic milliseconds. */
+  { readonly phase: 'queued'; readonly queuedAt: number }
+  /** With a worker. */
+  | { readonly phase: 'running'; readonly run: Run }
+  /** A worker still runs an attempt for an earlier target. Its outcome is ignored, and the operation is then queued. */
+  | { readonly phase: 'superseded'; readonly run: Run }
+  /** In `Retries`, until `retryAt` in wall-clock milliseconds. */
+  | { readonly phase: 'backoff'; readonly error: Failure; readonly retryAt: number }
+  /** An attempt has found IPFS unreachable. The operation is queued when IPFS is back. */
+  | { readonly phase: 'outage'; readonly error: Failure }
+)
+export type StateIn<Phase extends State['phase']> = State & { readonly phase: Phase }
 
 /**
- * The work that is pending for one CID until IPFS matches the pinset. Each CID has at most one operation. Only the
- * `Operations` class mutates operations.
+ * How the next attempt looks for the content. A pin starts with `batch` if it can, and never returns to it.
+ * - `batch`: offline, in one request with other pins.
+ * - `local`: offline, in a request of its own. This is the route of all operations but `pin`.
+ * - `check`: no attempt yet. IPFS is first asked whether it has the root block.
+ * - `member`: online, and a member holds the content.
+ * - `search`: online, and IPFS has to find the content in the network.
+ */
+export type Route = 'batch' | 'local' | 'check' | 'member' | 'search'
+
+/** What the attempts have found out about the content. It is forgotten when the pin is written again. */
+export interface Findings {
+  /** IPFS lacks some of the content. */
+  readonly isMissing: boolean
+  /**
+   * The pin waits behind all that are on their first attempt, because it is a retry, or because its only known source is
+   * a member that may have just the root block.
+   */
+  readonly isDeferred: boolean
+  /** A download from a member has stalled. From now on, a member counts as a source only if it has the whole pin. */
+  readonly hasStalledAtMember: boolean
+  /** The member that has reported having the content. */
+  readonly holder?: PeerId
+}
+export const NO_FINDINGS: Findings = { isMissing: false, isDeferred: false, hasStalledAtMember: false }
+
+/**
+ * The work that is pending for one CID until IPFS matches the pinset. Only `Operations` mutates it, and it maintains
+ * these invariants:
+ * - A CID has at most one operation, and so at most one attempt at a time.
+ * - While an operation is queued, nothing changes that decides its place: kind, account, route, `isDeferred`, priority
+ *   and rank.
  */
 export interface Operation {
   readonly cid: CidText
-  readonly kind: OperationKind
-  /** The account in whose turn the operation runs. It must not change while the operation is in a queue. */
-  readonly account: string
-  readonly phase: OperationPhase
-  readonly attempts: number
-  readonly priority: boolean
-  /** When the pin was created, in wall-clock milliseconds. Determines the priority. */
-  readonly createdAt: number
-  /** The pin options that matter to IPFS, as a string from `shapeOf`. If they change, a running pin is restarted. */
-  readonly shape: string
-  /** When the phase last changed, in wall-clock milliseconds. */
-  readonly changedAt: number
-  /** When the operation was queued, in monotonic milliseconds. */
-  readonly queuedAt: number
-  readonly error: string
-  readonly errorCode: ErrorCode | undefined
-  /** When the next automatic retry is due, in wall-clock milliseconds. */
-  readonly nextTryAt: number | undefined
-  readonly run: Run | undefined
-  /** How far the last finished attempt got, for `pin explain`. */
-  readonly reached: Progress | undefined
-  /**
-   * Whether the pin needs its own IPFS request instead of a batched one. That is the case if content is missing, or if
-   * the pin has options that a batched request cannot carry.
-   */
-  readonly isSingle: boolean
+  readonly target: Target
+  readonly state: State
   readonly route: Route
-  /**
-   * The operation's sequence number, in arrival order. The operation keeps this number when it moves to another queue,
-   * and gets a new one when it is retried.
-   */
+  readonly findings: Findings
+  /** The sequence number in arrival order. It stays when the route changes, and is renewed for a retry. */
   readonly rank: number
-  /**
-   * Whether the pin has to wait behind all pins that are on their first attempt. Retries are deferred in this way. So
-   * are pins whose only known source is a member that may have just the root block.
-   */
-  readonly isDeferred: boolean
-  /**
-   * An attempt to fetch the content from a member has stalled. From now on, a member counts as a source only if it has
-   * the whole pin, not just the root block.
-   */
-  readonly hasStalledAtMember: boolean
-  /** The member that has reported having the content, if any. */
-  readonly holder?: PeerId
-  /** An attempt or a check has found that IPFS lacks some of the content. Reset when the pin is written again. */
-  readonly isMissing: boolean
-  /**
-   * How an earlier attempt has failed, if any has. Unlike the `error` phase, this stays set while a retry is running.
-   */
+  readonly priority: boolean
+  readonly attempts: number
+  readonly progress: Progress
+  /** How the pin has failed before. Unlike `state.error`, this outlasts a repeated pin request. */
   readonly fault: 'failed' | CannotStore | undefined
-  /**
-   * The total time that earlier attempts spent without progress, in milliseconds. The next field, `mostBlocks`, is the
-   * highest number of blocks that any of them reached.
-   */
-  readonly stalledMs: number
-  readonly mostBlocks: number
-  /**
-   * The peers that the pin is allocated to. Undefined if the operation has waited in a `Backlog` (the compact overflow
-   * of a long queue), which does not store allocations.
-   */
-  readonly allocations: readonly PeerId[] | undefined
-  /** IPFS has the pin, but has lost some of its blocks. This is also recorded on disk, so it survives a restart. */
+  /** IPFS has lost blocks of the pin, as the ledger records too. The next `pin` attempt repairs them. */
   readonly isDamaged: boolean
-  /**
-   * A pin request was aborted, but IPFS may still complete it. The pin could then reappear even after a later unpin.
-   */
+  /** IPFS may still complete a pin request that was aborted, even after a later unpin. */
   readonly mayReappear: boolean
 }
 
-/**
- * Read access to the pending operations. An operation that is packed into a backlog (the overflow of a long queue) is
- * returned as a copy, which does not reflect later changes.
- */
-export interface OperationsReader {
-  get(cid: CidText): Operation | undefined
-  has(cid: CidText): boolean
-  /** Yields each operation once, even if operations change during the iteration. */
-  values(): Iterable<Operation>
-}
+const NO_PROGRESS: Progress = { last: undefined, stalledMs: 0, mostBlocks: 0 }
 
-export const statusOf = (operation: Operation): TrackerStatus => {
-  if (operation.kind === 'remote' || operation.shape === MOVED_SHAPE) return TrackerStatus.remote
-  const pin = operation.kind === 'pin'
-  switch (operation.phase) {
-    case 'queued':
-      return pin ? TrackerStatus.pinQueued : TrackerStatus.unpinQueued
-    case 'running':
-      return pin ? TrackerStatus.pinning : TrackerStatus.unpinning
-    case 'error':
-      return pin ? TrackerStatus.pinError : TrackerStatus.unpinError
-  }
+export const newOperation = (cid: CidText, target: Target, since: number, queuedAt: number): Operation => ({
+  cid,
+  target,
+  state: { phase: 'queued', since, error: undefined, queuedAt },
+  route: isPlain(target) ? 'batch' : 'local',
+  findings: NO_FINDINGS,
+  rank: 0,
+  priority: false,
+  attempts: 0,
+  progress: NO_PROGRESS,
+  fault: undefined,
+  isDamaged: false,
+  mayReappear: false,
+})
+
+/** Whether the operation creates an IPFS pin, rather than removing one. */
+export const createsPin = ({ kind }: Target): boolean => kind === 'pin' || kind === 'protect'
+
+export const runOf = ({ state }: Operation): Run | undefined => ('run' in state ? state.run : undefined)
+
+export const hasFailed = (state: State): state is StateIn<'backoff' | 'outage'> =>
+  state.phase === 'backoff' || state.phase === 'outage'
+
+export function statusOf({ target: { kind }, state }: Operation): TrackerStatus {
+  if (kind === 'remote' || kind === 'protect') return TrackerStatus.remote
+  if (hasFailed(state)) return kind === 'pin' ? TrackerStatus.pinError : TrackerStatus.unpinError
+  if (state.phase === 'running') return kind === 'pin' ? TrackerStatus.pinning : TrackerStatus.unpinning
+  return kind === 'pin' ? TrackerStatus.pinQueued : TrackerStatus.unpinQueued
 }
 
 /**
@@ -175,62 +151,15 @@ export const OPERATION_STATUSES: StatusFilter =
   TrackerStatus.pinQueued |
   TrackerStatus.unpinQueued
 
-/**
- * Returns the "shape" of a pin: its options that matter to IPFS, as a string. Two pins of one CID with the same shape
- * need the same IPFS request.
- */
-export const shapeOf = (pin: Pin, needsRoot = false): string =>
+/** The options of a pin that matter to IPFS. Two pins of one CID with the same shape need the same IPFS request. */
+export const shapeOf = (pin: Pin, needsRoot: boolean): string =>
   `${pin.maxDepth}${needsRoot ? '+root' : ''} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
 
-/** What `shapeOf` returns for most pins: recursive, with no origins, and not an update of another pin. */
+/** The shape of most pins: recursive, with no origins, and not an update of another pin. */
 export const PLAIN_SHAPE = '-1  '
 
-/**
- * A special value of `Operation.shape`, for a pin that was reallocated to other peers before this peer had pinned it.
- * An upload may have stored the content only on this peer. So this peer still pins the content if it is local, and
- * unpins it once the other peers hold it.
- */
-export const MOVED_SHAPE = 'moved'
+/** Whether a batched request can carry the options of the pin. */
+export const isPlain = (target: Target): boolean => target.kind === 'pin' && target.shape === PLAIN_SHAPE
 
-/** Whether the operation is a `pin update` from another CID, which IPFS performs without reading all of the content. */
-export const isUpdate = ({ shape }: Pick<Operation, 'shape'>): boolean => Boolean(shape.split(' ')[1])
-
-/** Whether this is a pin that is queued or waiting for a retry. */
-export const isWaitingPin = ({ kind, phase, run }: Operation): boolean =>
-  kind === 'pin' && phase !== 'running' && run === undefined
-
-export const newOperation = (
-  kind: OperationKind,
-  cid: CidText,
-  shape: string,
-  createdAt: number,
-  now: number,
-): Operation => ({
-  cid,
-  kind,
-  account: NO_ACCOUNT,
-  phase: 'queued',
-  attempts: 0,
-  priority: false,
-  createdAt,
-  shape,
-  changedAt: now,
-  queuedAt: Number.POSITIVE_INFINITY,
-  error: '',
-  errorCode: undefined,
-  nextTryAt: undefined,
-  run: undefined,
-  reached: undefined,
-  isSingle: shape !== PLAIN_SHAPE,
-  route: 'local',
-  rank: 0,
-  isDeferred: false,
-  hasStalledAtMember: false,
-  isMissing: false,
-  fault: undefined,
-  stalledMs: 0,
-  mostBlocks: 0,
-  allocations: undefined,
-  isDamaged: false,
-  mayReappear: false,
-})
+/** Whether the target is a `pin update` from another CID, which IPFS performs without reading all of the content. */
+export const isUpdate = (target: Target): boolean => target.kind === 'pin' && Boolean(target.shape.split(' ')[1])

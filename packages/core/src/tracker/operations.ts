@@ -1,75 +1,72 @@
-import type { CidText, PeerId, Pin } from '@cluster/interface'
+import { EventEmitter } from 'node:events'
+import { type CidText, millisOf, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { hasPriority } from './account-queue.ts'
 import type { TrackerDeps } from './deps.ts'
-import { Holders, type Holding } from './holders.ts'
 import { logDone, logFailure } from './log-lines.ts'
-import { NO_ACCOUNT, newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
+import {
+  createsPin,
+  type Failure,
+  hasFailed,
+  NO_ACCOUNT,
+  newOperation,
+  type Operation,
+  runOf,
+  shapeOf,
+  type Target,
+} from './operation.ts'
+import { pinnedHere } from './pinned-here.ts'
 import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
-import { isSearching, type Outcome, reachedBy, stalledMsOf } from './run.ts'
-import { needsHolder, step, type Target, type TrackerEvent, targetOf } from './step.ts'
+import { type Outcome, progressAfter, type Run } from './run.ts'
+import { type Step, step, type TrackerEvent } from './step.ts'
 
 const LOST_MAX = 10_000
+const QUEUE_FULL: Failure = {
+  text: 'pin/unpin operation queue is full. Try increasing max_pin_queue_size',
+  code: undefined,
+}
 
-/**
- * Owns the pending IPFS operations, one per CID. `step` decides each state transition, and this class carries it out.
- * An operation is always in exactly one place: queued, running in a worker, or parked until its next retry or until
- * IPFS is back.
- */
-export class Operations implements OperationsReader {
+export type OperationsDeps = Pick<TrackerDeps, 'self' | 'grace' | 'needs' | 'config' | 'clock' | 'logger'>
+
+interface Events {
+  /** Operations may have been queued. */
+  work: []
+  /** A pin was queued for a search of the network. */
+  search: [operation: Operation]
+  /** IPFS has completed a pin. */
+  pinned: [cid: CidText]
+  /** Nothing is pending for the CID any more. */
+  done: [cid: CidText]
+}
+
+/** The pending IPFS operations, one per CID. `step` decides each transition, and this class carries it out. */
+export class Operations extends EventEmitter<Events> {
   readonly queue: OperationQueue
-  readonly #deps: TrackerDeps
-  /** The operations that exist as objects, by CID: all except those packed into the queue's compact backlogs. */
+  /** Pins that were found missing in IPFS, but are not queued. They count as failed until `recover` queues them. */
+  readonly lost = new Set<CidText>()
+  readonly #deps: OperationsDeps
+  /** All operations except those that are packed into a backlog. */
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
-  /**
-   * Pins that failed because IPFS was unreachable. They are requeued when IPFS is back. Operations that had not started
-   * are not in this set: they stay queued, since `IpfsWatch` pauses the workers.
-   */
+  /** The operations in the phase `outage`. Those that had not started stay queued, since the workers are paused. */
   readonly #awaitingIpfs = new Set<Operation>()
-  readonly #holders: Holders | undefined
-  /**
-   * Pins that were found missing in IPFS, but are not queued to be pinned again. They count as failed until the
-   * `recover` operation queues them.
-   */
-  readonly lost = new Set<CidText>()
-  readonly #onPinned: (cid: CidText) => void
-  readonly #wake: () => void
   #stopped = false
   #arrivals = 0
 
-  /** `wake` is called when work may have been queued, and `onPinned` when IPFS has completed a pin. */
-  constructor(deps: TrackerDeps, { wake, onPinned }: { wake: () => void; onPinned: (cid: CidText) => void }) {
+  constructor(deps: OperationsDeps) {
+    super()
+    // Each running status listing has a listener.
+    this.setMaxListeners(0)
     this.#deps = deps
-    this.#wake = wake
-    this.#onPinned = onPinned
-    this.queue = new OperationQueue(deps.config, (operation) => {
+    this.queue = new OperationQueue(deps.config.maxPinQueueSize, (operation) => {
       change(operation, { rank: ++this.#arrivals })
       this.#objects.set(operation.cid, operation)
     })
-    this.#retries = new Retries(deps.clock, (operation) => {
-      // Retry the operation only if it is still waiting in the `error` phase. It may already have been started early,
-      // to pin its content before a garbage collection. In that case it is requeued when that attempt ends.
-      if (operation.phase === 'error') this.retry(operation)
-    })
-    const { sources, clock, logger } = deps
-    const isOpen = (operation: Operation) =>
-      !this.#stopped && this.#objects.get(operation.cid) === operation && needsHolder(operation)
-    this.#holders =
-      sources &&
-      new Holders({
-        sources,
-        clock,
-        logger,
-        isOpen,
-        onFound: (operation, holding, peer) => {
-          if (isOpen(operation)) this.#found(operation, holding, peer)
-          wake()
-        },
-      })
+    // An operation that was started early for a garbage collection is requeued when that attempt ends.
+    this.#retries = new Retries(deps.clock, (operation) => hasFailed(operation.state) && this.retry(operation))
   }
 
+  /** An operation in a backlog is returned as a copy, which does not reflect later changes. */
   get(cid: CidText): Operation | undefined {
     let found = this.#objects.get(cid)
     for (const backlog of this.queue.backlogs) found ??= backlog.get(cid)
@@ -80,6 +77,12 @@ export class Operations implements OperationsReader {
     return this.get(cid) !== undefined
   }
 
+  /** Whether an operation is still pending, and not a copy. */
+  isCurrent(operation: Operation): boolean {
+    return !this.#stopped && this.#objects.get(operation.cid) === operation
+  }
+
+  /** Yields each operation once, even if operations change during the iteration. */
   *values(): Generator<Operation> {
     // Iterate over the backlogs first. An operation that leaves a backlog meanwhile is then still found in `#objects`.
     const backlogs = this.queue.backlogs.filter(({ size }) => size > 0)
@@ -97,41 +100,40 @@ export class Operations implements OperationsReader {
     }
   }
 
-  /** Yields the failed operations, which are waiting for a retry. Only `#objects` has to be searched for them. */
   *failed(): Generator<Operation> {
-    for (const operation of this.#objects.values()) if (operation.phase === 'error') yield operation
+    for (const operation of this.#objects.values()) if (hasFailed(operation.state)) yield operation
   }
 
-  /**
-   * Yields every operation as a live object that can be passed to `take`. Operations that are packed into a compact
-   * backlog have no such object, so they are unpacked as the iteration proceeds. Operations added during the iteration
-   * are yielded too.
-   */
+  /** Like `values`, but unpacks the backlogs as it proceeds, so that each operation can be passed to `take`. */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
       yield operation
-      this.queue.moveUp()
+      this.queue.unpackSome()
     }
   }
 
   stop(): void {
     this.#stopped = true
     this.#retries.stop()
-    this.#holders?.stop()
   }
 
-  /**
-   * Creates or updates the operation for a CID, given its current pinset entry. The caller must then wake the workers.
-   */
-  want(cid: CidText, pin: Pin | undefined, target = this.#targetOf(cid, pin)): void {
+  /** Creates or updates the operation for a CID, given its entry in the pinset. The caller must then call `wake`. */
+  want(cid: CidText, pin: Pin | undefined): void {
     if (this.#stopped) return
     const operation = this.get(cid)
-    if (operation === undefined) {
-      const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#deps.clock.now())
-      change(added, { allocations: target.allocations, account: target.account ?? NO_ACCOUNT })
-      this.#add(added)
-    } else if (this.#objects.has(cid)) this.#dispatch(operation, { type: 'wanted', target })
-    else this.#wantInBacklog(operation, target)
+    const target = this.#targetOf(cid, pin, operation?.target)
+    if (operation !== undefined && this.#objects.has(cid)) this.dispatch(operation, { type: 'wanted', target })
+    else if (operation !== undefined && step(operation, { type: 'wanted', target }).move === 'stay')
+      for (const backlog of this.queue.backlogs) backlog.setCreatedAt(cid, target.createdAt)
+    else {
+      // An operation in a backlog has never been attempted, so it can simply be replaced.
+      if (operation !== undefined) this.queue.delete(operation)
+      this.#add(cid, target)
+    }
+  }
+
+  wake(): void {
+    this.emit('work')
   }
 
   /**
@@ -140,191 +142,156 @@ export class Operations implements OperationsReader {
    */
   repair(pin: Pin, { isKnown }: { isKnown: boolean }): void {
     if (this.#stopped) return
-    const operation = this.#objects.get(pin.cid)
-    if (operation !== undefined) {
-      this.#dispatch(operation, { type: 'damaged' })
-      return
+    const { cid } = pin
+    const operation = this.get(cid)
+    if (operation !== undefined && this.#objects.has(cid)) this.dispatch(operation, { type: 'damaged' })
+    else {
+      if (operation !== undefined) this.queue.delete(operation)
+      const target = { ...this.#targetOf(cid, pin), createdAt: this.#deps.clock.now() }
+      this.#add(cid, target, { route: 'member', isDamaged: true, fault: isKnown ? 'failed' : undefined })
     }
-    const copy = this.get(pin.cid)
-    if (copy !== undefined) this.queue.delete(copy)
-    const now = this.#deps.clock.now()
-    const added = { ...newOperation('pin', pin.cid, shapeOf(pin), now, now), account: this.queue.accountFor(pin) }
-    this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
   }
 
-  /**
-   * Adds a pin that is missing in IPFS to the `lost` set. If that set already has `LOST_MAX` entries, queues the pin to
-   * be pinned again instead, since the queue needs less memory per pin.
-   */
+  /** Adds a pin to `lost`. If that set is full, queues the pin instead, since the queue needs less memory per pin. */
   markLost(pin: Pin): void {
     if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
     else if (!this.lost.has(pin.cid)) {
       this.want(pin.cid, pin)
-      this.#wake()
+      this.wake()
     }
   }
 
-  checked(operation: Operation, mayBeHere: boolean): void {
-    if (!this.#stopped) this.#dispatch(operation, { type: 'checked', mayBeHere })
+  dispatch(operation: Operation, event: TrackerEvent): void {
+    if (!this.#stopped) this.#carryOut(operation, step(operation, event))
   }
 
   retry(operation: Operation): void {
-    this.#dispatch(operation, { type: 'retried' })
-    this.#wake()
+    this.#carryOut(operation, { changes: {}, move: 'queue' })
+    this.wake()
   }
 
-  /** Requeues the pins that failed during an outage, now that IPFS is reachable again. */
-  retryPromptly(): void {
+  /** Call this when IPFS is reachable again. */
+  retryAfterOutage(): void {
     for (const operation of this.#awaitingIpfs) this.retry(operation)
   }
 
-  /**
-   * Removes an operation from the queue, so that a worker can start it immediately. If the operation has failed before,
-   * its scheduled retry stays in place.
-   */
+  /** Lets a worker start an operation out of turn. A scheduled retry stays in place. */
   take(operation: Operation): void {
-    if (operation.phase === 'queued') this.queue.delete(operation)
+    if (operation.state.phase === 'queued') this.queue.delete(operation)
     this.#awaitingIpfs.delete(operation)
   }
 
-  /** Records that a worker has started an attempt (`run`) of the operation. */
   begun(operation: Operation, run: Run): void {
-    change(operation, { run, phase: 'running', changedAt: run.startedAt, attempts: operation.attempts + 1 })
-  }
-
-  ended(operation: Operation, run: Run, outcome: Outcome): void {
-    change(operation, { run: undefined, reached: reachedBy(run) })
-    if (this.#stopped) return
-    if (!run.isOffline) {
-      const stalledMs = stalledMsOf(operation, run, this.#deps.clock)
-      change(operation, { stalledMs, mostBlocks: Math.max(operation.mostBlocks, run.blocks ?? 0) })
-    }
-    const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
-    if (run.superseded) this.#dispatch(operation, { type: 'retried' })
-    // This attempt was started early, to pin local content before a garbage collection, and failed. Keep the scheduled
-    // retry time. Otherwise a pin that is too large for the disk would fill it again after every garbage collection.
-    else if (isBorrowed && this.#retries.has(operation))
-      change(operation, { phase: 'error', attempts: operation.attempts - 1 })
-    else if (outcome.type !== 'outdated') this.#dispatch(operation, { type: 'ended', run, outcome }, run)
-    else this.want(operation.cid, outcome.pin, this.#targetOf(operation.cid, outcome.pin, true))
-  }
-
-  #targetOf(cid: CidText, pin: Pin | undefined, hasTried = false): Target {
-    const { self, clock, heldPin } = this.#deps
-    const before = this.get(cid)
-    const isHeld = pin === undefined && before?.kind === 'pin' && heldPin?.(cid) !== undefined
-    const account = pin && this.queue.accountFor(pin)
-    const needsRoot = pin && this.#deps.needsRoot?.(pin)
-    return targetOf(pin, { self, before, hasTried, isHeld, needsRoot, account, now: clock.now() })
-  }
-
-  #add(operation: Operation): void {
-    // Keep the repair of a damaged pin out of the compact backlog, whose records cannot store `isDamaged`.
-    const place = this.#enqueue(operation, { isNew: !operation.isDamaged })
-    if (place !== 'backlog') this.#objects.set(operation.cid, operation)
-  }
-
-  /**
-   * Like `want`, but for an operation that is packed into a `Backlog`, the compact overflow of a long queue. Such an
-   * operation has never been attempted, so it can simply be replaced if the desired state has changed.
-   */
-  #wantInBacklog(copy: Operation, target: Target): void {
-    if (step(copy, { type: 'wanted', target }).move === 'nothing') {
-      for (const backlog of this.queue.backlogs) backlog.setCreatedAt(copy.cid, target.createdAt)
-      return
-    }
-    this.queue.delete(copy)
-    this.want(copy.cid, undefined, target)
-  }
-
-  #found(operation: Operation, holding: Exclude<Holding, 'none'>, holder: PeerId): void {
-    this.#dispatch(operation, { type: 'found', holding })
-    if (holding === 'root' && operation.holder !== undefined) return
-    change(operation, { holder })
-    const { run } = operation
-    if (run === undefined || run.isOffline) return
-    // Kubo does not ask a newly connected node for content that it is already searching for, so restart the attempt.
-    void this.#deps.sources?.connect?.(holder).then((isNew) => {
-      if (isNew && operation.run === run && isSearching(run)) run.request.abort()
+    const { state, attempts } = operation
+    change(operation, {
+      state: { phase: 'running', since: run.startedAt, error: state.error, run },
+      attempts: attempts + 1,
     })
   }
 
-  #dispatch(operation: Operation, event: TrackerEvent, run = operation.run): void {
-    const { changes, move } = step(operation, event)
-    const before = operation.error
-    if (move !== 'nothing' && move !== 'renew' && move !== 'supersede') this.#release(operation)
-    change(operation, changes)
-    switch (move) {
-      case 'nothing':
-        break
-      case 'queue':
-        this.#enqueue(operation, { isNew: false })
-        break
-      case 'reroute':
-        this.#enqueue(operation, { isNew: false }, operation.rank)
-        if (operation.route === 'search') this.#holders?.find(operation)
-        break
-      case 'renew':
-        run?.request.abort()
-        break
-      case 'supersede':
-        this.#supersede(operation)
-        break
-      case 'forget':
-        this.#objects.delete(operation.cid)
-        this.lost.delete(operation.cid)
-        if (run !== undefined) logDone(this.#deps, operation, run)
-        if (operation.kind === 'pin') this.#onPinned(operation.cid)
-        this.#deps.onDone?.(operation.cid)
-        break
-      case 'await IPFS':
-        this.#park(operation)
-        this.#awaitingIpfs.add(operation)
-        break
-      case 'try later':
-        this.#park(operation)
-        change(operation, { nextTryAt: this.#retries.add(operation) })
-        logFailure(this.#deps, operation, errorOf(event) ?? operation.error, before)
+  ended(operation: Operation, run: Run, outcome: Outcome): void {
+    if (this.#stopped) return
+    const { cid, target, state, attempts } = operation
+    const progress = progressAfter(operation.progress, run, this.#deps.clock)
+    change(operation, { progress })
+    // If an attempt for a garbage collection has failed, the scheduled retry stays. Otherwise a pin that is too large for
+    // the disk would fill it again after every collection.
+    const scheduled = outcome.type === 'aborted' && outcome.why !== undefined && this.#retries.stateOf(cid)
+    if (state.phase === 'superseded')
+      this.#carryOut(operation, { changes: { progress: { ...progress, last: undefined } }, move: 'queue' })
+    else if (scheduled) change(operation, { state: scheduled, attempts: attempts - 1 })
+    else if (outcome.type === 'outdated') {
+      // `protect` is attempted only once.
+      const next = this.#targetOf(cid, outcome.pin, target.kind === 'protect' ? undefined : target)
+      this.dispatch(operation, { type: 'ended', run, outcome: { type: 'outdated', target: next } })
+    } else {
+      if (outcome.type === 'done') logDone(this.#deps, operation, run)
+      this.dispatch(operation, { type: 'ended', run, outcome })
     }
   }
 
-  /**
-   * Removes an operation from the queue, from the scheduled retries, and from the set of operations that are waiting
-   * for IPFS to come back.
-   */
-  #release(operation: Operation): void {
+  /** Derives from the pinset what this peer has to do for a CID. `before` is the target of its pending operation. */
+  #targetOf(cid: CidText, pin: Pin | undefined, before?: Target): Target {
+    const { self, clock, grace, needs } = this.#deps
+    const createdAt = pin?.timestamp === undefined ? clock.now() : millisOf(pin.timestamp)
+    if (pin !== undefined && pinnedHere(pin, self)) {
+      // The shortest queue, so that an account cannot delay the pin of another by requesting the same CID.
+      const account = needs.accountsOf(pin).reduce((a, b) => (this.queue.pinsOf(b) < this.queue.pinsOf(a) ? b : a))
+      return {
+        kind: 'pin',
+        account,
+        createdAt,
+        shape: shapeOf(pin, needs.needsRoot(pin)),
+        allocations: pin.allocations,
+      }
+    }
+    if (before !== undefined && createsPin(before) && (pin ?? grace.formerPin(cid)) !== undefined)
+      return { kind: 'protect', account: before.account, createdAt: before.createdAt }
+    return { kind: pin === undefined ? 'unpin' : 'remote', account: NO_ACCOUNT, createdAt }
+  }
+
+  /** An operation with `changes` stays out of the backlog, whose records cannot store them. */
+  #add(cid: CidText, target: Target, changes?: Step['changes']): void {
+    const { clock } = this.#deps
+    const operation = newOperation(cid, target, clock.now(), clock.monotonic())
+    if (changes !== undefined) change(operation, changes)
+    if (this.#enqueue(operation, { isNew: changes === undefined }) !== 'packed') this.#objects.set(cid, operation)
+  }
+
+  #carryOut(operation: Operation, next: Step): void {
+    const { cid, state, rank } = operation
+    const run = runOf(operation)
+    if (next.move === 'stay' || next.move === 'renew' || (next.move === 'replace' && run !== undefined)) {
+      change(operation, next.changes)
+      if (next.move === 'stay' || run === undefined) return
+      if (next.move === 'replace')
+        change(operation, { state: { phase: 'superseded', since: this.#deps.clock.now(), error: undefined, run } })
+      if (!run.isUnpinning) run.request.abort()
+      return
+    }
     this.take(operation)
-    if (operation.nextTryAt === undefined) return
-    this.#retries.delete(operation)
-    change(operation, { nextTryAt: undefined })
+    this.#retries.delete(cid)
+    change(operation, next.changes)
+    if (next.move === 'backoff') this.#backOff(operation, next.error, next.cause)
+    else if (next.move === 'outage') {
+      change(operation, { state: { phase: 'outage', since: this.#deps.clock.now(), error: next.error } })
+      this.#awaitingIpfs.add(operation)
+    } else if (next.move === 'forget') this.#forget(operation)
+    else {
+      change(operation, { state: this.#queued(next.move === 'replace' ? undefined : state.error) })
+      this.#enqueue(operation, { isNew: false }, next.move === 'reroute' ? rank : undefined)
+      if (next.move === 'reroute' && operation.route === 'search') this.emit('search', operation)
+    }
+  }
+
+  #queued(error: Failure | undefined) {
+    const { clock } = this.#deps
+    return { phase: 'queued', since: clock.now(), error, queuedAt: clock.monotonic() } as const
   }
 
   #enqueue(operation: Operation, options: { isNew: boolean }, rank = ++this.#arrivals) {
-    const { clock, config } = this.#deps
-    const now = clock.now()
-    const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
-    change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority, rank })
+    const { priorityPinMaxAgeMs, priorityPinMaxRetries } = this.#deps.config
+    const { target, state, attempts } = operation
+    const isRecent = state.since < target.createdAt + priorityPinMaxAgeMs
+    change(operation, { rank, priority: createsPin(target) && isRecent && attempts <= priorityPinMaxRetries })
     const place = this.queue.push(operation, options)
-    if (place === 'full') this.#dispatch(operation, { type: 'refused' })
+    if (place === 'full') this.#backOff(operation, QUEUE_FULL)
     return place
   }
 
-  #park(operation: Operation): void {
-    change(operation, { phase: 'error', changedAt: this.#deps.clock.now() })
+  #backOff(operation: Operation, error: Failure, cause: unknown = error.text): void {
+    const state = this.#retries.add(operation, error)
+    logFailure(this.#deps, operation, state, cause)
+    change(operation, { state })
   }
 
-  #supersede(operation: Operation): void {
-    change(operation, { phase: 'queued', changedAt: this.#deps.clock.now() })
-    const { run } = operation
-    if (run === undefined) return
-    run.superseded = true
-    // Abort the running attempt, unless it is an unpin. An abort might not stop an unpin, so it has to finish first.
-    if (!run.isUnpinning) run.request.abort()
+  #forget({ cid, target }: Operation): void {
+    this.#objects.delete(cid)
+    this.lost.delete(cid)
+    if (target.kind === 'pin') this.emit('pinned', cid)
+    this.emit('done', cid)
   }
 }
 
-/** Mutates an operation. The fields of `Operation` are `readonly` so that no other file can mutate them. */
+/** The fields of `Operation` are `readonly`, so that no other file can mutate them. */
 const change = (operation: Operation, changes: Partial<Operation>): void => void Object.assign(operation, changes)
-
-const errorOf = (event: TrackerEvent): unknown =>
-  event.type === 'ended' && event.outcome.type === 'failed' ? event.outcome.err : undefined

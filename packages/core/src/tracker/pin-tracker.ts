@@ -1,10 +1,9 @@
+import { EventEmitter } from 'node:events'
 import {
   type AbortOptions,
   type CidText,
   ClusterError,
   errorText,
-  IpfsPinStatus,
-  isOneOf,
   type PeerWork,
   type Pin,
   type PinInfo,
@@ -15,21 +14,21 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
-import { CidSet } from '@cluster/pinset'
-import type { TrackerDeps } from './deps.ts'
+import { isUnpinnable } from './attempt.ts'
+import { Comparison } from './comparison.ts'
+import type { Holding, TrackerDeps, TrackerEvents } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import { ArrivingGoPins } from './go-pins.ts'
-import type { Holding } from './holders.ts'
-import { confirms, isUnused } from './ledger.ts'
-import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
-import { isWaitingPin } from './operation.ts'
-import { Operations } from './operations.ts'
-import { OwnPins } from './own-pins.ts'
+import { Holders } from './holders.ts'
+import { hasRoot, isPinnedRecursively } from './ipfs-pins.ts'
+import { IpfsWatch } from './ipfs-watch.ts'
+import { confirms, isDamaged } from './ledger.ts'
+import { type ListingDeps, listStatuses, statusOfCid, statusOfPin } from './listing.ts'
+import { createsPin, hasFailed, runOf } from './operation.ts'
+import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { ReleasedPins } from './released-pins.ts'
-import { hasRoot } from './root-checks.ts'
-import { claimWanted, compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
@@ -45,70 +44,55 @@ const MISSING_FOR_MS = 10_000
  * operations on one CID never overlap, and lost or duplicate events are harmless.
  */
 export class StatePinTracker implements PinTracker, Startable {
+  readonly events = new EventEmitter<TrackerEvents>()
   readonly released: ReleasedPins
   readonly #deps: TrackerDeps
   readonly #operations: Operations
+  readonly #watch: IpfsWatch
+  readonly #comparison: Comparison
+  readonly #holders: Holders
   readonly #workers: Workers
-  #pinsCompleted = 0
-  readonly #finished = new Set<(cid: CidText) => void>()
-  readonly #own: OwnPins
   readonly #goPins: ArrivingGoPins
-  /** Set if Go has run here since the last start, and may have made unnamed pins in place of those in the ledger. */
-  readonly #followsGo: boolean
-  #isFirst = false
-  #resync: AbortController | undefined
+  readonly #listing: ListingDeps
+  #pinsCompleted = 0
   #started = false
-  /**
-   * Which comparison is still needed before the tracker knows all pending work. The pinset has to be compared with the
-   * ledger of cluster-made pins (`ledger`) or with the actual pins in IPFS (`ipfs`). Undefined if no comparison is
-   * needed.
-   */
-  #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
-  #knowsDamage = false
 
-  constructor(deps: TrackerDeps) {
+  constructor(operations: Operations, deps: TrackerDeps) {
+    const watch = new IpfsWatch(deps.ipfs, deps.clock, deps.logger)
+    const comparison = new Comparison({ ...deps, operations })
+    const parts = { ...deps, operations, watch, comparison, events: this.events }
     this.#deps = deps
-    this.#followsGo = deps.sync?.isFirstSync === true && deps.config.goStoppedAt !== undefined
-    this.#own = new OwnPins(deps)
-    this.#goPins = new ArrivingGoPins(deps, this.#own)
-    this.#operations = new Operations(deps, {
-      wake: () => this.#workers.wake(),
-      onPinned: (cid) => {
-        this.#pinsCompleted++
-        for (const finished of this.#finished) finished(cid)
-      },
-    })
-    this.#workers = new Workers({ ...deps, operations: this.#operations, own: this.#own }, () => {
-      this.#operations.retryPromptly()
-      // IPFS is back after an outage. Compare its pins with the pinset, since it may have crashed and lost the latest
-      // ones.
-      this.#compareAll({ verify: true })
-      deps.onIpfsBack()
-    })
-    this.released = new ReleasedPins(deps, this.#operations, {
-      wake: () => this.#workers.wake(),
-      sweep: (options) => this.#queueAll({ verify: false }, options),
-      outage: () => this.#workers.watch.outage,
+    this.#operations = operations
+    this.#watch = watch
+    this.#comparison = comparison
+    this.#holders = new Holders(parts)
+    this.#workers = new Workers(parts)
+    this.#goPins = new ArrivingGoPins(deps)
+    this.#listing = parts
+    this.released = new ReleasedPins(parts)
+    operations.on('pinned', () => this.#pinsCompleted++)
+    watch.on('back', () => {
+      operations.retryAfterOutage()
+      // IPFS may have crashed, and lost its latest pins.
+      comparison.restart('ipfs')
+      this.events.emit('ipfsBack')
+      operations.wake()
     })
   }
 
   /** Starts the workers, and resumes any work left unfinished at the last stop. */
   async start(): Promise<void> {
     this.#started = true
-    const { ipfs, logger, ledger } = this.#deps
-    // Claim Go's pins before the workers use the ledger, and before the peer is ready: a pin that has left the pinset
-    // can no longer be recognized. The comparison below reports a failure.
-    const claim = async () => (this.#followsGo || (await isUnused(ledger))) && claimWanted(this.#listing(), {})
-    this.#isFirst = await claim().catch(() => false)
+    const { ipfs, logger } = this.#deps
+    await this.#comparison.claimGoPins()
     if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()
-    this.#compareAll({ verify: false })
+    this.#comparison.restart('ledger')
   }
 
   /** Aborts all running operations. They are resumed at the next start. */
   async stop(): Promise<void> {
-    this.#resync?.abort()
-    this.#operations.stop()
+    for (const part of [this.#comparison, this.#operations, this.#holders, this.#watch]) part.stop()
     await this.#workers.stop()
   }
 
@@ -122,18 +106,18 @@ export class StatePinTracker implements PinTracker, Startable {
       } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
       // The whole pinset was replaced, so compare all pins. Before `start` this is not needed, since `start` does the
       // same.
-      else if (this.#started) this.#compareAll({ verify: false })
+      else if (this.#started) this.#comparison.restart('ledger')
     }
     // Wake the workers only after queuing all changes, so that the pins can be batched into one request.
-    this.#workers.wake()
+    this.#operations.wake()
   }
 
   status(cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
-    return statusOfCid(this.#listing(), cid, options)
+    return statusOfCid(this.#listing, cid, options)
   }
 
   statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<readonly PinInfo[]> {
-    return listStatuses(this.#listing(), filter, options)
+    return listStatuses(this.#listing, filter, options)
   }
 
   async recover(cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
@@ -150,8 +134,8 @@ export class StatePinTracker implements PinTracker, Startable {
       await this.#recover(cid, options)
       yield [await this.status(cid, options)]
     }
-    for await (const { cid, pin } of this.#queueDifferences({ verify: true }, options))
-      yield [await statusOfPin(this.#listing(), cid, pin, options)]
+    for await (const { cid, pin } of this.#comparison.queueDifferences('ipfs', options))
+      yield [await statusOfPin(this.#listing, cid, pin, options)]
   }
 
   /**
@@ -162,14 +146,14 @@ export class StatePinTracker implements PinTracker, Startable {
     const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
-    if (!this.isRepairing(cid)) this.#deps.onDamage?.(cid)
+    if (!this.isRepairing(cid)) this.events.emit('damage', cid)
     // Queue the repair before recording the damage on disk, so that the CID stops counting as pinned even if that write
     // fails.
     this.#operations.repair(pin, { isKnown: false })
     try {
-      await this.#own.damaged(cid)
+      await this.#deps.ledger.damaged(cid)
     } finally {
-      this.#workers.wake()
+      this.#operations.wake()
     }
   }
 
@@ -177,11 +161,11 @@ export class StatePinTracker implements PinTracker, Startable {
   async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
     const { ipfs, ledger, state, clock } = this.#deps
     const operation = this.#operations.get(cid)
-    if (operation?.isMissing && clock.now() - operation.changedAt < MISSING_FOR_MS) return 'none'
+    if (operation?.findings.isMissing && clock.now() - operation.state.since < MISSING_FOR_MS) return 'none'
     if (confirms(await ledger.get(cid), await state.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
     if (!(await hasRoot(ipfs, cid, options))) return 'none'
-    if ((await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive) return 'pin'
-    return operation?.isMissing ? 'none' : 'root'
+    if (await isPinnedRecursively(ipfs, cid, options)) return 'pin'
+    return operation?.findings.isMissing ? 'none' : 'root'
   }
 
   /**
@@ -195,11 +179,6 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Whether IPFS has been waiting for the content of some pin for a while. */
   get hasStalledPins(): boolean {
     return this.#workers.hasStalledPins
-  }
-
-  /** Whether an operation for the CID is queued, running or waiting for a retry. */
-  isBusy(cid: CidText): boolean {
-    return this.#operations.has(cid)
   }
 
   pinQueueSize(): number {
@@ -216,12 +195,12 @@ export class StatePinTracker implements PinTracker, Startable {
    * whole pinset has been compared with what is pinned.
    */
   get hasCompared(): boolean {
-    return this.#toCompare === undefined && this.#workers.watch.outage === undefined
+    return this.#comparison.isDone && this.#watch.outage === undefined
   }
 
   /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
   async verify(options: AbortOptions): Promise<void> {
-    await this.#queueAll({ verify: true }, options)
+    await this.#comparison.run('ipfs', options)
   }
 
   /** How many pins IPFS has completed since this peer started. */
@@ -236,11 +215,12 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** Everything this peer knows about one CID, for `pin explain`. */
   async explain(cid: CidText): Promise<TrackerExplanation> {
-    const { outage } = this.#workers.watch
     const { ledger, clock } = this.#deps
-    const operation = this.#operations.get(cid)
-    const queued = operation && this.#operations.queue.whereIs(operation)
-    return explain(operation, { queued, outage, paused: this.#workers.paused, ledger, clock, cid })
+    const pending = this.#operations.get(cid)
+    const operation = pending && explain(pending, this.#operations.queue, clock)
+    const entry = await ledger.get(cid)
+    const known = entry && (entry.state === 'pinned' || isDamaged(entry) ? 'held' : 'started')
+    return { cid, ledger: known, ipfsAway: this.#watch.outage, paused: this.#workers.paused, operation }
   }
 
   isRepairing(cid: CidText): boolean {
@@ -268,7 +248,7 @@ export class StatePinTracker implements PinTracker, Startable {
    * GC_MUST_WAIT.
    */
   async pinLocalContent(options: AbortOptions): Promise<void> {
-    await this.#queueAll({ verify: true }, options).catch((err: unknown) => {
+    await this.#comparison.run('ipfs', options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
     })
@@ -278,13 +258,17 @@ export class StatePinTracker implements PinTracker, Startable {
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
         // Loop, because the operation is queued again if its pin changes during the attempt.
-        while (isWaitingPin(operation)) {
+        while (
+          this.#operations.isCurrent(operation) &&
+          createsPin(operation.target) &&
+          runOf(operation) === undefined
+        ) {
           if (refusal !== undefined || options.signal?.aborted) return
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
           if (failure === undefined) continue
-          // IPFS cannot pin these blocks. `content/gc.ts` keeps them if they may be the only copy.
-          if (isOneOf(failure, ['CONTENT_NOT_HERE', 'IPFS_REJECTED', 'PINNED_BY_USER'])) break
+          // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.
+          if (isUnpinnable(failure)) break
           refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
         }
       }
@@ -301,18 +285,13 @@ export class StatePinTracker implements PinTracker, Startable {
   #concerns(pin: Pin): boolean {
     const { self, ledger } = this.#deps
     const { cid } = pin
-    return (
-      pinnedHere(pin, self) ||
-      this.#operations.has(cid) ||
-      this.#operations.lost.has(cid) ||
-      (ledger.mayHave?.(cid) ?? true)
-    )
+    return pinnedHere(pin, self) || this.#operations.has(cid) || this.#operations.lost.has(cid) || ledger.mayHave(cid)
   }
 
   async #recover(cid: CidText, options: AbortOptions): Promise<void> {
     const operation = this.#operations.get(cid)
     if (operation !== undefined) {
-      if (operation.phase === 'error') this.#operations.retry(operation)
+      if (hasFailed(operation.state)) this.#operations.retry(operation)
       return
     }
     const { state, self, ledger } = this.#deps
@@ -324,77 +303,7 @@ export class StatePinTracker implements PinTracker, Startable {
     } else if ((await ledger.get(cid)) !== undefined) {
       this.#operations.want(cid, pin)
     }
-    this.#workers.wake()
-  }
-
-  /**
-   * Compares the whole pinset in the background with the ledger of cluster-made pins, or, if `verify` is set, with the
-   * actual pins in IPFS.
-   */
-  #compareAll({ verify }: { verify: boolean }): void {
-    this.#resync?.abort()
-    // If the aborted comparison was against the actual pins in IPFS, the new one must be too, even without `verify`.
-    if (verify || this.#toCompare !== 'ipfs') this.#toCompare = verify ? 'ipfs' : 'ledger'
-    const control = new AbortController()
-    this.#resync = control
-    void this.#compareUntil(control.signal, this.#toCompare === 'ipfs')
-  }
-
-  async #compareUntil(signal: AbortSignal, verify: boolean): Promise<void> {
-    const { logger } = this.#deps
-    try {
-      const found = await this.#queueAll({ verify }, { signal })
-      if (found > 0) logger.info('found pins that are out of sync with the pinset', { found })
-    } catch (err) {
-      if (!signal.aborted)
-        logger.error('cannot compare the pinset with IPFS; the next `recover` run will retry', { err })
-    }
-  }
-
-  /** Queues an operation for each CID that is out of sync with the pinset, and returns how many there are. */
-  async #queueAll({ verify }: { verify: boolean }, options: AbortOptions): Promise<number> {
-    let found = 0
-    for await (const _ of this.#queueDifferences({ verify }, options)) found++
-    return found
-  }
-
-  async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
-    const resync = this.#resync
-    // Collect the pins that IPFS completes during the comparison. The comparison reads a snapshot taken when it starts,
-    // so it would wrongly report those pins as missing.
-    const pinnedSince = new CidSet()
-    const onPinned = (cid: CidText) => pinnedSince.add(cid)
-    this.#finished.add(onPinned)
-    try {
-      for await (const difference of compare({ ...this.#listing(), verify, isFirst: this.#isFirst }, options)) {
-        const { cid, pin, isDamaged } = difference
-        // Skip CIDs that already have a running or pending operation.
-        if ((verify || isDamaged) && this.#operations.has(cid)) continue
-        if (isDamaged && pin !== undefined) this.#operations.repair(pin, { isKnown: true })
-        else if (pin !== undefined && pinnedHere(pin, this.#deps.self) && pinnedSince.has(cid)) continue
-        else this.#operations.want(cid, pin)
-        this.#workers.wake()
-        yield difference
-      }
-    } finally {
-      this.#finished.delete(onPinned)
-      pinnedSince.clear()
-    }
-    options.signal?.throwIfAborted()
-    this.#knowsDamage = true
-    this.#isFirst = false
-    // Mark the comparison as done, unless a snapshot or an IPFS outage has started a newer one meanwhile.
-    if (resync === this.#resync) this.#toCompare = undefined
-  }
-
-  #listing() {
-    return {
-      ...this.#deps,
-      operations: this.#operations,
-      finished: this.#finished,
-      own: this.#own,
-      knowsDamage: () => this.#knowsDamage,
-    }
+    this.#operations.wake()
   }
 }
 

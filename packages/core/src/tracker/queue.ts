@@ -1,136 +1,132 @@
-import { ownPinOf, type Pin, requestersOf } from '@cluster/interface'
-import { AccountQueue, type Backlogs, isShareable, type QueueConfig } from './account-queue.ts'
 import { Backlog } from './backlog.ts'
-import { FRONT_MAX } from './lane.ts'
-import { NO_ACCOUNT, type Operation, type Route } from './operation.ts'
+import { type Admits, type End, FairQueue, LEVELS, type Level } from './fair-queue.ts'
+import { createsPin, NO_ACCOUNT, type Operation } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
-/** Whether a pin of the account may start now. */
-export type Admits = (account: string) => boolean
+const FETCHES = ['check', 'member', 'search'] as const
+type Fetch = (typeof FETCHES)[number]
+/**
+ * The kinds of worker. Reallocated pins (`remote`) have their own, because each unpin first waits for other peers to
+ * confirm their replicas.
+ */
+type Pool = 'local' | Fetch | 'unpin' | 'remote'
 
-const ROUTES: readonly Route[] = ['local', 'check', 'member', 'search']
+/** The levels of the pool `local`. */
+const [BATCHED, SINGLE, LATER] = LEVELS
+/** The levels of the other pools for pins. */
+const [PRIORITY, NORMAL, DEFERRED] = LEVELS
+const FIRST_ATTEMPTS = [PRIORITY, NORMAL] as const
 
 /**
- * Operations waiting for a worker. Each account has its own queue, and in each route the accounts are served
- * round-robin (docs/content.md#fairness-between-accounts).
+ * The scheduling order (docs/content.md#pin-scheduling). Recent pins go first, and first attempts before retries. Among
+ * pins with local content, those that can be batched go before those that need their own request.
  */
+function placeOf({ target: { kind }, route, priority, findings: { isDeferred } }: Operation): [Pool, Level] {
+  if (kind === 'unpin' || kind === 'remote') return [kind, 0]
+  if (route !== 'batch' && route !== 'local') return [route, isDeferred ? DEFERRED : priority ? PRIORITY : NORMAL]
+  if (!priority || isDeferred) return ['local', LATER]
+  return ['local', route === 'batch' ? BATCHED : SINGLE]
+}
+
+const anyAccount: Admits = () => true
+
+/** The operations that wait for a worker, in one `FairQueue` for each kind of worker. */
 export class OperationQueue {
-  readonly #backlogs: Backlogs = {
-    shared: new Backlog(),
-    single: new Backlog(),
-    normal: new Backlog(),
-    unpin: new Backlog(),
-    remote: new Backlog(),
-  }
-  readonly backlogs: readonly Backlog[] = Object.values(this.#backlogs)
-  readonly #newQueue: (account: string) => AccountQueue
-  /** The queue of `NO_ACCOUNT`, which also holds all unpins. The others exist only while they have pins. */
-  readonly #own: AccountQueue
-  readonly #queues = new Map<string, AccountQueue>()
-  /** The queues that have pins for each route. The first one has the next turn. */
-  readonly #turns: Readonly<Record<Route, Set<AccountQueue>>> = {
-    local: new Set(),
-    check: new Set(),
-    member: new Set(),
-    search: new Set(),
-  }
-  /** Pins for which IPFS is being asked whether it has the root block. They still count as queued. */
-  readonly #checking = new Set<Operation>()
-  #pins = 0
-  #sharing = 0
+  /** One for each level that new operations enter. */
+  readonly backlogs: readonly Backlog[] = Array.from({ length: 5 }, () => new Backlog())
   /**
-   * Whether the last offline pin attempt failed because IPFS lacked some blocks. While this is true, offline attempts
-   * alternate between the oldest and the newest queued pin. Otherwise the oldest pin goes first.
+   * Whether the last offline attempt has failed because IPFS lacked some blocks. While this is true, offline attempts
+   * alternate between the oldest and the newest pin.
    */
   isMissingContent = false
+  readonly #pools: Readonly<Record<Pool, FairQueue>>
+  readonly #maxSize: number
+  /** Pins for which IPFS is being asked whether it has the root block. They still count as queued. */
+  readonly #checking = new Set<Operation>()
 
-  /** `onMovedUp` is called when an operation is unpacked from a compact backlog into an object. */
-  constructor(config: QueueConfig, onMovedUp: (operation: Operation) => void) {
-    this.#newQueue = (account) => {
-      const queue = new AccountQueue(account, config, this.#backlogs, onMovedUp)
-      this.#queues.set(account, queue)
-      return queue
+  constructor(maxSize: number, onUnpacked: (operation: Operation) => void) {
+    const pool = (from = 0, to = 0) => new FairQueue(this.backlogs.slice(from, to), onUnpacked)
+    this.#maxSize = maxSize
+    this.#pools = {
+      local: pool(0, 3),
+      unpin: pool(3, 4),
+      remote: pool(4, 5),
+      check: pool(),
+      member: pool(),
+      search: pool(),
     }
-    this.#own = this.#newQueue(NO_ACCOUNT)
   }
 
-  /** The number of queued pin operations. */
+  /** The number of queued pins. */
   get pins(): number {
-    return this.#pins + this.#checking.size
+    const { local, check, member, search } = this.#pools
+    return local.size + check.size + member.size + search.size + this.#checking.size
   }
 
-  /** An estimate of how many queued pins can be batched into shared requests. */
-  get sharing(): number {
-    return this.#sharing
+  /** An upper bound for the queued pins that can be batched. */
+  get batchable(): number {
+    return this.#pools.local.sizeAt(BATCHED) + this.#pools.local.sizeAt(LATER)
   }
 
-  /** Whether any pin waits for the route; with `admits`, any pin of an account that it accepts. */
-  isWaiting(route: Route, admits?: Admits): boolean {
-    const turns = this.#turns[route]
-    return admits === undefined ? turns.size > 0 : turns.values().some(({ account }) => admits(account))
+  pinsOf(account: string): number {
+    return FETCHES.reduce((sum, pool) => sum + this.#pools[pool].sizeOf(account), this.#pools.local.sizeOf(account))
   }
 
-  /**
-   * The account in whose queue a pin should wait. If several need the pin, it is the one with the shortest queue, so
-   * that an account cannot move the pin of another behind its own long queue by requesting the same CID.
-   */
-  accountFor(pin: Pin): string {
-    const requesters = requestersOf(pin)
-    if (requesters.length === 0) return NO_ACCOUNT
-    const lengthOf = (account: string) => this.#queues.get(account)?.pins ?? 0
-    const accounts = ownPinOf(pin) === undefined ? requesters : [...requesters, NO_ACCOUNT]
-    return accounts.reduce((best, account) => (lengthOf(account) < lengthOf(best) ? account : best))
+  isWaiting(pool: Pool, admits?: Admits): boolean {
+    return admits === undefined ? this.#pools[pool].size > 0 : this.#pools[pool].accounts().some(admits)
   }
 
-  /**
-   * Returns where the operation was queued, or `full` if its queue is full. Only a new operation may go into a compact
-   * backlog, whose records cannot store attempts and errors.
-   */
-  push(operation: Operation, { isNew }: { isNew: boolean }): 'front' | 'backlog' | 'full' {
-    const queue = this.#queues.get(operation.account) ?? this.#newQueue(operation.account)
-    return this.#change(queue, () => queue.push(operation, isNew ? FRONT_MAX / this.#queues.size : undefined))
+  /** Only a new operation may be packed into a backlog, whose records cannot store attempts and errors. */
+  push(operation: Operation, { isNew }: { isNew: boolean }): 'queued' | 'packed' | 'full' {
+    const [pool, level] = placeOf(operation)
+    if (this.#isFull(operation, pool)) return 'full'
+    return this.#pools[pool].push(operation, level, isNew) ? 'packed' : 'queued'
   }
 
   delete(operation: Operation): void {
-    const queue = this.#queues.get(operation.account)
-    if (!this.#checking.delete(operation) && queue !== undefined) this.#change(queue, () => queue.delete(operation))
+    const [pool, level] = placeOf(operation)
+    if (!this.#checking.delete(operation)) this.#pools[pool].delete(operation, level)
   }
 
-  /** Unpacks one operation from each compact backlog. */
-  moveUp(): void {
-    for (const backlog of this.backlogs) {
-      const [account] = backlog.accounts
-      if (account !== undefined) this.#queues.get(account)?.moveUp(backlog)
-    }
+  unpackSome(): void {
+    for (const pool of Object.values(this.#pools)) pool.unpackSome()
   }
 
   /**
-   * Takes the next pin whose content may be local, plus queued pins that can be batched with it, up to `max` pins in
-   * total. Other accounts fill up the batch without losing their turn.
+   * Takes the next pin whose content may be local, and pins that can be batched with it, up to `max` in total. Other
+   * accounts fill up the batch without losing their turn.
    */
   nextLocal(max: number, admits: Admits): readonly Operation[] {
-    const batch = this.#next('local', admits, (queue) => queue.nextLocal(max, this.isMissingContent)) ?? []
-    if (batch[0] === undefined || !isShareable(batch[0])) return batch
-    for (const queue of this.#turns.local) {
+    const { local } = this.#pools
+    const account = local.nextAccount(admits)
+    if (account === undefined) return []
+    const level = local.nextLevel(account)
+    const end = this.#localEnd(account, level)
+    const first = local.take(account, level, end)
+    const batch = first === undefined ? [] : [first]
+    if (first?.route !== 'batch') return batch
+    this.#fill(batch, max, account, [level, BATCHED, LATER], end)
+    for (const other of local.accounts()) {
       if (batch.length >= max) break
-      if (queue.account !== batch[0].account) this.#change(queue, () => queue.fill(batch, max))
+      if (other !== account) this.#fill(batch, max, other, [BATCHED, LATER], 'oldest')
     }
     return batch
   }
 
-  /** Like `nextLocal`, but only takes a pin that needs its own request rather than a batched one. */
+  /** Like `nextLocal`, but takes only a pin that needs its own request. */
   nextSingle(admits: Admits): readonly Operation[] {
-    // Most pins can be batched, so do not ask every account in vain.
-    const mayHaveOne = (account: string) => this.#queues.get(account)?.mayHaveSingle === true && admits(account)
-    const operation = this.#next('local', mayHaveOne, (queue) => queue.nextSingle(this.isMissingContent))
+    const { local } = this.#pools
+    const levelOf = (account: string) =>
+      [SINGLE, LATER].find((level) => local.peek(account, level, 'oldest')?.route === 'local')
+    const account = local.nextAccount((each) => levelOf(each) !== undefined && admits(each))
+    if (account === undefined) return []
+    const level = levelOf(account) ?? SINGLE
+    const operation = local.take(account, level, level === SINGLE ? this.#localEnd(account, level) : 'oldest')
     return operation === undefined ? [] : [operation]
   }
 
-  /**
-   * Takes the next pin for which IPFS has to be asked whether it has the root block. The pin still counts as queued
-   * until `delete` is called.
-   */
+  /** Takes the next pin whose root block has to be looked up. It still counts as queued until `delete` is called. */
   nextCheck(): Operation | undefined {
     const operation = this.nextFetch('check', anyAccount)
     if (operation !== undefined) this.#checking.add(operation)
@@ -141,64 +137,52 @@ export class OperationQueue {
     return this.#checking.has(operation)
   }
 
-  nextFetch(
-    route: Exclude<Route, 'local'>,
-    admits: Admits,
-    admitsDeferred: Admits = anyAccount,
-  ): Operation | undefined {
-    return this.#next(route, admits, (queue) =>
-      queue.nextFetch(route, { mayBeDeferred: admitsDeferred(queue.account) }),
-    )
+  nextFetch(pool: Fetch, admits: Admits, admitsDeferred = anyAccount): Operation | undefined {
+    const queue = this.#pools[pool]
+    const levelsOf = (account: string) => (admitsDeferred(account) ? LEVELS : FIRST_ATTEMPTS)
+    const account = queue.nextAccount((each) => admits(each) && queue.sizeOf(each, levelsOf(each)) > 0)
+    if (account === undefined) return undefined
+    const level = queue.nextLevel(account, levelsOf(account))
+    // Pins that a member holds complete quickly, and the most urgent repairs are queued first.
+    const isInOrder = pool === 'member' || level === DEFERRED
+    return queue.take(account, level, isInOrder ? 'oldest' : queue.alternate(account, level))
   }
 
-  nextUnpin(): Operation | undefined {
-    return this.#own.nextUnpin()
+  nextUnpin(kind: 'unpin' | 'remote'): Operation | undefined {
+    return this.#pools[kind].take(NO_ACCOUNT, 0, 'oldest')
   }
 
-  nextRemote(): Operation | undefined {
-    return this.#own.nextRemote()
-  }
-
-  /** The queue that an operation is in, and about how many operations are ahead of it for the same concurrency pool. */
+  /** The queue that an operation is in, and about how many operations are ahead of it for the same workers. */
   whereIs(operation: Operation): { queue: QueueName; position: number } | undefined {
-    const { kind, account, route, priority } = operation
-    const queue = kind !== 'pin' ? 'unpin' : priority ? 'priority' : 'normal'
-    if (this.#checking.has(operation)) return { queue, position: 0 }
-    const ahead = this.#queues.get(account)?.positionOf(operation)
-    if (ahead === undefined) return undefined
-    let position = ahead
-    for (const other of kind === 'pin' ? this.#turns[route] : [])
-      if (other.account !== account) position += Math.min(other.waitingFor(route), ahead + 1)
-    return { queue, position }
+    if (operation.state.phase !== 'queued') return undefined
+    const queue = !createsPin(operation.target) ? 'unpin' : operation.priority ? 'priority' : 'normal'
+    const [pool, level] = placeOf(operation)
+    return { queue, position: this.#checking.has(operation) ? 0 : this.#pools[pool].positionOf(operation, level) }
   }
 
-  /** Takes from the first admitted account for which `take` returns something. That account then has the last turn. */
-  #next<T>(route: Route, admits: Admits, take: (queue: AccountQueue) => T | undefined): T | undefined {
-    const turns = this.#turns[route]
-    for (const queue of turns) {
-      const taken = admits(queue.account) ? this.#change(queue, () => take(queue)) : undefined
-      if (taken === undefined) continue
-      if (turns.size > 1 && turns.delete(queue)) turns.add(queue)
-      return taken
+  #fill(batch: Operation[], max: number, account: string, levels: readonly Level[], end: End): void {
+    const { local } = this.#pools
+    for (const level of levels) {
+      while (batch.length < max) {
+        const next = local.peek(account, level, end)
+        if (next?.route !== 'batch') break
+        local.delete(next, level)
+        batch.push(next)
+      }
     }
-    return undefined
   }
 
-  /** Changes an account's queue, and updates the totals and the turns. */
-  #change<T>(queue: AccountQueue, change: () => T): T {
-    const { pins: before, sharing } = queue
-    const result = change()
-    const { pins } = queue
-    if (pins === before) return result
-    this.#pins += pins - before
-    this.#sharing += queue.sharing - sharing
-    for (const route of ROUTES) {
-      if (queue.waitingFor(route) > 0) this.#turns[route].add(queue)
-      else this.#turns[route].delete(queue)
-    }
-    if (pins === 0 && queue !== this.#own) this.#queues.delete(queue.account)
-    return result
+  #localEnd(account: string, level: Level): End {
+    return this.isMissingContent ? this.#pools.local.alternate(account, level) : 'oldest'
+  }
+
+  /** As in Go, the limit applies to an account's priority pins, and again to its other pins. */
+  #isFull({ target, priority, findings }: Operation, pool: Pool): boolean {
+    if (!createsPin(target)) return this.#pools[pool].size >= this.#maxSize
+    if (this.pins < this.#maxSize) return false
+    const { account } = target
+    let recent = this.#pools.local.sizeOf(account, [BATCHED, SINGLE])
+    for (const fetch of FETCHES) recent += this.#pools[fetch].sizeOf(account, [PRIORITY])
+    return (priority && !findings.isDeferred ? recent : this.pinsOf(account) - recent) >= this.#maxSize
   }
 }
-
-const anyAccount: Admits = () => true

@@ -1,8 +1,10 @@
 import { type AbortOptions, type CidText, ClusterError } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import type { Comparison } from './comparison.ts'
 import type { TrackerDeps } from './deps.ts'
-import { isDirectMark, isHeldMark, isPinMark } from './ledger.ts'
-import type { Operation } from './operation.ts'
+import type { IpfsWatch } from './ipfs-watch.ts'
+import { isPin, mayBeRecursive } from './ledger.ts'
+import { hasFailed, type Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
@@ -10,11 +12,10 @@ const POLL_MS = 20
 /** Covers one retry of a handover. The allocated peers cannot confirm a pin while they release its blocks too. */
 const HANDOVER_MS = 40_000
 
-interface Tracker {
-  wake(): void
-  sweep(options: AbortOptions): Promise<unknown>
-  /** Returns a value while IPFS is unreachable, and undefined otherwise. */
-  outage(): unknown
+interface Deps extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'grace' | 'clock'> {
+  readonly operations: Operations
+  readonly comparison: Comparison
+  readonly watch: IpfsWatch
 }
 
 /**
@@ -22,28 +23,26 @@ interface Tracker {
  * ended.
  */
 export class ReleasedPins {
-  readonly #deps: TrackerDeps
-  readonly #operations: Operations
-  readonly #tracker: Tracker
-  /** Queues unpins for all cluster pins in IPFS that are neither in the pinset nor in a grace period. */
-  readonly unpinAll: (options: AbortOptions) => Promise<unknown>
+  readonly #deps: Deps
 
-  constructor(deps: TrackerDeps, operations: Operations, tracker: Tracker) {
+  constructor(deps: Deps) {
     this.#deps = deps
-    this.#operations = operations
-    this.#tracker = tracker
-    this.unpinAll = tracker.sweep
+  }
+
+  /** Queues unpins for all cluster pins in IPFS that are neither in the pinset nor in a grace period. */
+  async unpinAll(options: AbortOptions): Promise<void> {
+    await this.#deps.comparison.run('ledger', options)
   }
 
   async isInIpfs(cid: CidText): Promise<boolean> {
-    return isPinMark(await this.#deps.ledger.get(cid))
+    return isPin(await this.#deps.ledger.get(cid))
   }
 
   /** Yields the CIDs that the cluster has pinned in IPFS but that are not in the pinset. */
   async *unwanted(options: AbortOptions): AsyncGenerator<CidText> {
     const { ledger, state } = this.#deps
-    for await (const chunk of ledger.list(options))
-      for (const [cid, mark] of chunk) if (isPinMark(mark) && (await state.get(cid)) === undefined) yield cid
+    for await (const chunk of ledger.list(isPin, options))
+      for (const [cid] of chunk) if ((await state.get(cid)) === undefined) yield cid
   }
 
   /**
@@ -51,20 +50,19 @@ export class ReleasedPins {
    * moved to other peers, or the blocks below a direct pin.
    */
   async unpin(cids: readonly CidText[]): Promise<{ queued: number; inPinset: readonly CidText[] }> {
-    const { state, self, ipfs, ledger } = this.#deps
+    const { state, self, ipfs, ledger, operations } = this.#deps
     const inPinset: CidText[] = []
     let queued = 0
     for (const cid of ipfs.keepsPins ? [] : cids) {
-      const mark = await ledger.get(cid)
-      if (!isPinMark(mark)) continue
+      const entry = await ledger.get(cid)
+      if (!isPin(entry)) continue
       const pin = await state.get(cid)
-      const isKeptWhole = pin?.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)
-      if (pin !== undefined && pinnedHere(pin, self) && !isKeptWhole) continue
-      this.#operations.want(cid, pin)
+      if (pin !== undefined && pinnedHere(pin, self) && !mayBeRecursive(entry, pin)) continue
+      operations.want(cid, pin)
       queued++
       if (pin !== undefined) inPinset.push(cid)
     }
-    this.#tracker.wake()
+    operations.wake()
     return { queued, inPinset }
   }
 
@@ -74,18 +72,19 @@ export class ReleasedPins {
    * retrying in the background.
    */
   async whenUnpinned(inPinset: readonly CidText[], options: AbortOptions): Promise<void> {
-    const { clock, isHeld } = this.#deps
+    const { operations, watch, grace, clock } = this.#deps
     const handoverEnd = clock.monotonic() + HANDOVER_MS
     const whenDone = async (cid: CidText, isAwaited: (operation: Operation) => boolean) => {
-      for (let run = this.#operations.get(cid); run !== undefined && isAwaited(run); run = this.#operations.get(cid)) {
-        const isHandingOver = run.errorCode === 'COPIES_PENDING' && clock.monotonic() < handoverEnd
-        if ((run.phase === 'error' && !isHandingOver) || this.#tracker.outage() !== undefined)
-          throw new ClusterError('IPFS_FAILED', { why: `cannot unpin ${cid} yet: ${run.error || 'IPFS is down'}` })
+      for (let next = operations.get(cid); next !== undefined && isAwaited(next); next = operations.get(cid)) {
+        const { error } = next.state
+        const isHandingOver = error?.code === 'COPIES_PENDING' && clock.monotonic() < handoverEnd
+        if ((hasFailed(next.state) && !isHandingOver) || watch.outage !== undefined)
+          throw new ClusterError('IPFS_FAILED', { why: `cannot unpin ${cid} yet: ${error?.text ?? 'IPFS is down'}` })
         await pause(clock, POLL_MS, options.signal)
       }
     }
     for await (const cid of this.unwanted(options))
-      if (!isHeld?.(cid)) await whenDone(cid, ({ kind }) => kind === 'unpin')
-    for (const cid of inPinset) await whenDone(cid, ({ isMissing }) => !isMissing)
+      if (!grace.isInGracePeriod(cid)) await whenDone(cid, ({ target }) => target.kind === 'unpin')
+    for (const cid of inPinset) await whenDone(cid, ({ findings }) => !findings.isMissing)
   }
 }

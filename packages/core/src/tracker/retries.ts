@@ -1,95 +1,91 @@
 import type { CidText, Clock, Timer } from '@cluster/interface'
-import { Fifo } from './fifo.ts'
-import type { Operation } from './operation.ts'
+import { OrderedMap } from '@js-sdsl/ordered-map'
+import type { Failure, Operation, StateIn } from './operation.ts'
 
 /** The retry delay after the first, second, ... failure. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
 /**
- * A shorter backoff for unpins that are waiting for other peers to confirm their replicas, so that this peer unpins
- * soon after the confirmation. The delay of such an unpin grows only up to `DELAYS_MS[step]`. At most `max` operations
- * wait with that delay; any further ones use the normal backoff.
+ * An unpin that waits for other peers to confirm their replicas backs off only up to `delayMs`, so that this peer unpins
+ * soon after the confirmation. Once `max` operations wait with that delay, further ones use the normal backoff.
  */
-const RETAINED = { step: 2, max: 3_000 }
+const HANDOVER = { delayMs: DELAYS_MS[1], max: 3_000 }
 /** Maximum operations requeued per event-loop iteration. */
 const BATCH = 500
 
-/**
- * Holds failed operations until their next retry. There are only a few distinct delays, and operations with the same
- * delay become due in arrival order. So one FIFO per delay and a single timer are enough.
- */
+interface Retry {
+  readonly operation: Operation
+  readonly state: StateIn<'backoff'>
+  readonly delayMs: number
+  /** In monotonic milliseconds. */
+  readonly due: number
+}
+
+/** Keeps failed operations until their next retry, with one timer for all. */
 export class Retries {
   readonly #clock: Clock
   readonly #onDue: (operation: Operation) => void
-  readonly #lists = DELAYS_MS.map((delayMs) => ({ delayMs, waiting: new Fifo<CidText, Waiting>() }))
-  #timer: Timer | undefined
-  /** When the timer fires, in monotonic milliseconds. */
-  #timerDue = 0
+  readonly #byCid = new Map<CidText, Retry>()
+  readonly #byTime = new OrderedMap<Retry, undefined>(
+    [],
+    (a, b) => a.due - b.due || a.operation.rank - b.operation.rank,
+  )
+  #withHandoverDelay = 0
+  #timer: { readonly timer: Timer; readonly due: number } | undefined
 
   constructor(clock: Clock, onDue: (operation: Operation) => void) {
     this.#clock = clock
     this.#onDue = onDue
   }
 
-  /** Schedules a retry, and returns the wall-clock time at which it is due. */
-  add(operation: Operation): number | undefined {
-    const isPrompt =
-      operation.errorCode === 'COPIES_PENDING' && (this.#lists[RETAINED.step - 1]?.waiting.size ?? 0) < RETAINED.max
-    const list = this.#lists[Math.min(Math.max(operation.attempts, 1), isPrompt ? RETAINED.step : DELAYS_MS.length) - 1]
-    if (list === undefined) return undefined
-    const { delayMs } = list
-    list.waiting.push(operation.cid, { operation, due: this.#clock.monotonic() + delayMs })
+  /** Schedules a retry, and returns the operation's state until then. */
+  add(operation: Operation, error: Failure): StateIn<'backoff'> {
+    const isPrompt = error.code === 'COPIES_PENDING' && this.#withHandoverDelay < HANDOVER.max
+    const backoffMs = DELAYS_MS[Math.min(operation.attempts, DELAYS_MS.length) - 1] ?? DELAYS_MS[0]
+    const delayMs = isPrompt ? Math.min(backoffMs, HANDOVER.delayMs) : backoffMs
+    const since = this.#clock.now()
+    const state = { phase: 'backoff', since, error, retryAt: since + delayMs } as const
+    const retry = { operation, state, delayMs, due: this.#clock.monotonic() + delayMs }
+    this.#byCid.set(operation.cid, retry)
+    this.#byTime.setElement(retry, undefined)
+    if (delayMs === HANDOVER.delayMs) this.#withHandoverDelay++
     this.#arm()
-    return this.#clock.now() + delayMs
+    return state
   }
 
-  has({ cid }: Operation): boolean {
-    return this.#lists.some(({ waiting }) => waiting.has(cid))
+  /** The state that `add` has returned, while the retry is scheduled. */
+  stateOf(cid: CidText): StateIn<'backoff'> | undefined {
+    return this.#byCid.get(cid)?.state
   }
 
-  delete(operation: Operation): void {
-    for (const { waiting } of this.#lists) if (waiting.delete(operation.cid)) return
+  delete(cid: CidText): void {
+    const retry = this.#byCid.get(cid)
+    if (retry === undefined) return
+    this.#byCid.delete(cid)
+    this.#byTime.eraseElementByKey(retry)
+    if (retry.delayMs === HANDOVER.delayMs) this.#withHandoverDelay--
   }
 
   stop(): void {
-    this.#timer?.cancel()
+    this.#timer?.timer.cancel()
     this.#timer = undefined
   }
 
   #arm(): void {
-    const due = this.#earliest()
-    if (due === undefined || (this.#timer !== undefined && this.#timerDue <= due)) return
-    this.#timer?.cancel()
-    this.#timerDue = due
-    this.#timer = this.#clock.schedule(due - this.#clock.monotonic(), () => {
-      this.#timer = undefined
-      this.#requeueDue()
-      this.#arm()
-    })
-  }
-
-  #earliest(): number | undefined {
-    let earliest: number | undefined
-    for (const { waiting } of this.#lists) {
-      const due = waiting.peek()?.due
-      if (due !== undefined && (earliest === undefined || due < earliest)) earliest = due
-    }
-    return earliest
+    const due = this.#byTime.front()?.[0].due
+    if (due === undefined || (this.#timer !== undefined && this.#timer.due <= due)) return
+    this.stop()
+    this.#timer = { due, timer: this.#clock.schedule(due - this.#clock.monotonic(), () => this.#requeueDue()) }
   }
 
   #requeueDue(): void {
+    this.#timer = undefined
     const now = this.#clock.monotonic()
-    let left = BATCH
-    for (const { waiting } of this.#lists) {
-      for (let next = waiting.peek(); next !== undefined && next.due <= now && left > 0; next = waiting.peek()) {
-        left--
-        waiting.shift()
-        this.#onDue(next.operation)
-      }
+    for (let left = BATCH; left > 0; left--) {
+      const retry = this.#byTime.front()?.[0]
+      if (retry === undefined || retry.due > now) break
+      this.delete(retry.operation.cid)
+      this.#onDue(retry.operation)
     }
+    this.#arm()
   }
-}
-
-interface Waiting {
-  operation: Operation
-  due: number
 }

@@ -1,5 +1,4 @@
-import { type Clock, isOneOf, type Pin, type PinProgress } from '@cluster/interface'
-import type { Operation, Progress, Run } from './operation.ts'
+import type { Clock, Pin, PinProgress } from '@cluster/interface'
 import type { RequestShare } from './request.ts'
 
 /**
@@ -12,9 +11,37 @@ const STALL_AFTER_MS = 5_000
  */
 const UNREPORTED_STALL_AFTER_MS = 120_000
 
-export interface Running {
-  readonly operation: Operation
-  readonly run: Run
+/** One attempt to carry out an operation. */
+export interface Run {
+  readonly request: RequestShare
+  /** When the operation was queued, in monotonic milliseconds. */
+  readonly queuedAt: number
+  readonly startedAt: number
+  readonly isDeferred: boolean
+  /** IPFS must not use the network, so the attempt succeeds only if all content is stored locally. */
+  readonly isOffline: boolean
+  /** Blocks that IPFS has so far; undefined if it does not report progress. */
+  blocks: number | undefined
+  bytes: number | undefined
+  /** When the attempt started or last received a block, in monotonic milliseconds. */
+  lastProgress: number
+  lastProgressAt: number
+  stalled: boolean
+  /** An unpin request was sent. An abort might not stop it, so the next attempt for the CID waits for its end. */
+  isUnpinning: boolean
+  /** The attempt was aborted because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
+  hasTimedOut: boolean
+}
+
+export type Reached = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgressAt'>
+
+/** How far the finished attempts of an operation have got. */
+export interface Progress {
+  /** The last attempt, if it has received a block. */
+  readonly last: Reached | undefined
+  /** The total time without progress, in milliseconds. */
+  readonly stalledMs: number
+  readonly mostBlocks: number
 }
 
 /** How an attempt to pin or unpin ended. */
@@ -37,13 +64,18 @@ export type Outcome =
    * read all of its content.
    */
   | { type: 'update' }
-  /** Nothing was done, because the pinset has changed. `pin` is its current entry for the CID, if any. */
+  /** The target no longer matches the pinset. `pin` is its current entry for the CID, if any. */
   | { type: 'outdated'; pin: Pin | undefined }
 
-export const newRun = (request: RequestShare, kind: Pick<Run, 'isDeferred' | 'isOffline'>, clock: Clock): Run => ({
+export const newRun = (
+  { request, queuedAt, isDeferred, isOffline }: Pick<Run, 'request' | 'queuedAt' | 'isDeferred' | 'isOffline'>,
+  clock: Clock,
+): Run => ({
   request,
+  queuedAt,
   startedAt: clock.now(),
-  superseded: false,
+  isDeferred,
+  isOffline,
   blocks: 0,
   bytes: undefined,
   lastProgress: clock.monotonic(),
@@ -51,8 +83,6 @@ export const newRun = (request: RequestShare, kind: Pick<Run, 'isDeferred' | 'is
   stalled: false,
   isUnpinning: false,
   hasTimedOut: false,
-  isDeferred: kind.isDeferred,
-  isOffline: kind.isOffline,
 })
 
 export const recordProgress = (run: Run, { blocks, bytes }: PinProgress, clock: Clock): void => {
@@ -80,17 +110,17 @@ export const checkForStall = (run: Run, clock: Clock): void => {
  * already stored blocks again. So an attempt makes progress only once its block count exceeds that of all earlier
  * attempts.
  */
-export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, clock: Clock): number => {
+export const stalledMsOf = ({ stalledMs, mostBlocks }: Progress, run: Run, clock: Clock): number => {
   if (run.isOffline || run.blocks === undefined) return stalledMs
   return clock.monotonic() - run.lastProgress + (run.blocks > mostBlocks ? 0 : stalledMs)
 }
 
-/** How far a finished attempt got; undefined if no block arrived, or if a pinset change made the attempt obsolete. */
-export const reachedBy = ({ superseded, startedAt, blocks, bytes, lastProgressAt }: Run): Progress | undefined =>
-  superseded || !blocks ? undefined : { startedAt, blocks, bytes, lastProgressAt }
-
-/** Awaits a pin request, ignoring its failure if the content is not local or is rejected, or a user has pinned it. */
-export const unlessNotHere = (pin: Promise<void>): Promise<void> =>
-  pin.catch((err: unknown) => {
-    if (!isOneOf(err, ['CONTENT_NOT_HERE', 'IPFS_REJECTED', 'PINNED_BY_USER'])) throw err
-  })
+/** Adds an attempt that has ended. */
+export function progressAfter(before: Progress, run: Run, clock: Clock): Progress {
+  const { startedAt, blocks, bytes, lastProgressAt, isOffline } = run
+  return {
+    last: blocks ? { startedAt, blocks, bytes, lastProgressAt } : undefined,
+    stalledMs: stalledMsOf(before, run, clock),
+    mostBlocks: isOffline ? before.mostBlocks : Math.max(before.mostBlocks, blocks ?? 0),
+  }
+}

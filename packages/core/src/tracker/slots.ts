@@ -1,5 +1,6 @@
-import type { Operation, Run } from './operation.ts'
-import type { Admits } from './queue.ts'
+import type { Admits } from './fair-queue.ts'
+import type { Operation } from './operation.ts'
+import type { Run } from './run.ts'
 
 /**
  * The number of stalled pins that may keep running in addition to the active ones, as a multiple of `concurrentPins`.
@@ -41,12 +42,12 @@ export class Slots {
    */
   preemptStalled(): void {
     if (this.runs.keys().some(({ request }) => request.isAborted)) return
-    const held = this.#heldBy(() => true)
+    const running = this.#runsByAccount(() => true)
     const [victim] = [...this.runs]
       .filter(([{ stalled }]) => stalled)
       .sort(([a], [b]) => a.lastProgress - b.lastProgress)
       .slice(this.#count)
-      .sort(([, a], [, b]) => (held.get(b.account) ?? 0) - (held.get(a.account) ?? 0))
+      .sort(([, a], [, b]) => (running.get(b.target.account) ?? 0) - (running.get(a.target.account) ?? 0))
     victim?.[0].request.abort()
   }
 
@@ -61,25 +62,26 @@ export class Slots {
    */
   #admission(limit: number, counts: (run: Run) => boolean): Admits {
     if (this.runs.size < limit) return () => true
-    const held = this.#heldBy(counts)
+    const running = this.#runsByAccount(counts)
     const admits = (account: string | undefined): boolean => {
-      const own = (account === undefined ? undefined : held.get(account)) ?? 0
-      const accounts = held.size + (own === 0 ? 1 : 0)
+      const own = (account === undefined ? undefined : running.get(account)) ?? 0
+      const accounts = running.size + (own === 0 ? 1 : 0)
       // Even if there is only one slot, a single account does not keep out all others.
       if (own === 0 && accounts === 2) return true
       // Count in fractions of a slot, so that a share is a whole number.
       let used = own * accounts
-      for (const [other, runs] of held)
+      for (const [other, runs] of running)
         if (other !== account) used += Math.min(runs * accounts, Math.max(limit, accounts))
       return used <= (limit - 1) * accounts
     }
     const admitsNewcomer = admits(undefined)
-    return (account) => (held.has(account) ? admits(account) : admitsNewcomer)
+    return (account) => (running.has(account) ? admits(account) : admitsNewcomer)
   }
 
-  #heldBy(counts: (run: Run) => boolean): ReadonlyMap<string, number> {
-    const held = new Map<string, number>()
-    for (const [run, { account }] of this.runs) if (counts(run)) held.set(account, (held.get(account) ?? 0) + 1)
-    return held
+  #runsByAccount(counts: (run: Run) => boolean): ReadonlyMap<string, number> {
+    const running = new Map<string, number>()
+    for (const [run, { target }] of this.runs)
+      if (counts(run)) running.set(target.account, (running.get(target.account) ?? 0) + 1)
+    return running
   }
 }

@@ -1,19 +1,11 @@
 import type { AbortOptions, CidText, Pin, StateReader } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import type { TrackerDeps } from './deps.ts'
 import { type GoConfig, isGoPin } from './go-pins.ts'
-import {
-  confirms,
-  isDamagedMark,
-  isDirectMark,
-  isHeldMark,
-  isPinMark,
-  type LedgerMark,
-  type PinLedger,
-} from './ledger.ts'
-import { type Held, heldByIpfs, type ListingDeps } from './listing.ts'
-import type { OwnPins } from './own-pins.ts'
+import { type IpfsPins, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
+import { confirms, type Entry, isDamaged, isPin, type Ledger, mayBeRecursive } from './ledger.ts'
+import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
-import { isHeldWhole, isPinnedRecursively } from './root-checks.ts'
 
 export interface Difference {
   cid: CidText
@@ -22,13 +14,16 @@ export interface Difference {
   isDamaged?: boolean
 }
 
-export interface CompareDeps extends ListingDeps {
-  own: OwnPins
-  config: GoConfig
-  /** Whether to ask IPFS for its actual pins, instead of trusting the ledger of cluster-made pins. */
-  verify: boolean
+export interface CompareDeps
+  extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'sync' | 'config' | 'logger'> {
+  readonly operations: Operations
+}
+
+interface CompareOptions extends AbortOptions {
+  /** Whether to ask IPFS for its actual pins, instead of trusting the ledger. */
+  readonly verify: boolean
   /** Set if `claimWanted` has just filled the ledger. */
-  isFirst?: boolean
+  readonly hasNewClaims: boolean
 }
 
 /**
@@ -36,23 +31,26 @@ export interface CompareDeps extends ListingDeps {
  * cluster-made pins are sorted the same way, so one merge pass reads both. Concurrent changes are harmless, since each
  * operation rereads the pinset before it acts.
  */
-export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncIterable<Difference> {
-  let marks = new Marks(deps.ledger, options)
-  let listsIpfs = deps.verify || deps.isFirst === true
-  if (!listsIpfs && (await marks.more())) listsIpfs = deps.ipfs.listsAtOnce === true
+export async function* compare(
+  deps: CompareDeps,
+  { verify, hasNewClaims, ...options }: CompareOptions,
+): AsyncIterable<Difference> {
+  let cursor = new Cursor(deps.ledger, options)
+  let listsIpfs = verify || hasNewClaims
+  if (!listsIpfs && (await cursor.more())) listsIpfs = deps.ipfs.listsAtOnce === true
   else if (!listsIpfs) {
     listsIpfs = await claimWanted(deps, options)
     // Read the claims, to find the CIDs that were unpinned while they were being claimed.
-    marks = new Marks(deps.ledger, options)
+    cursor = new Cursor(deps.ledger, options)
   }
-  const held = listsIpfs ? await heldByIpfs(deps, options) : undefined
+  const listed = listsIpfs ? await listIpfsPins(deps, options) : undefined
   try {
     // Fail if IPFS could not list its pins, since without that list there is no way to verify which pins are missing.
-    if (deps.verify && held?.failure !== undefined) throw held.failure
-    yield* differences(deps, marks, held?.failure === undefined ? held : undefined, options)
+    if (verify && listed?.failure !== undefined) throw listed.failure
+    yield* differences(deps, cursor, listed?.failure === undefined ? listed : undefined, options)
   } finally {
-    held?.release()
-    await marks.close()
+    listed?.release()
+    await cursor.close()
   }
 }
 
@@ -63,11 +61,16 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
  * never be unpinned. Unless it is known when Go last ran here, all of these pins count as Go's.
  */
 export async function claimWanted(
-  { state, self, own, config }: Pick<CompareDeps, 'self' | 'own' | 'config'> & { state: Pick<StateReader, 'list'> },
+  {
+    state,
+    self,
+    ledger,
+    config,
+  }: Pick<CompareDeps, 'self' | 'ledger'> & { state: Pick<StateReader, 'list'>; config: GoConfig },
   options: AbortOptions,
 ): Promise<boolean> {
   const record = (pin: Pin) =>
-    own.claim(pin.cid, config.goStoppedAt === undefined ? config : { keepsUnnamedPins: !isGoPin(pin, config) })
+    ledger.claim(pin.cid, config.goStoppedAt === undefined ? config : { keepsUnnamedPins: !isGoPin(pin, config) })
   let wantsAny = false
   for await (const chunk of state.list(options)) {
     const wanted = chunk.filter((pin) => pinnedHere(pin, self))
@@ -79,23 +82,22 @@ export async function claimWanted(
 
 async function* differences(
   deps: CompareDeps,
-  marks: Marks,
-  held: Held | undefined,
+  cursor: Cursor,
+  listed: IpfsPins | undefined,
   options: AbortOptions,
 ): AsyncIterable<Difference> {
   const isStillRecursive = modeCheck(deps, options)
   for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
-      while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(pin.cid))
-        yield* leftOver(deps, marks.take())
-      const mark = marks.takeMarkOf(pin.cid)
+      while ((cursor.next !== undefined || (await cursor.more())) && cursor.isBefore(pin.cid))
+        yield* leftOver(deps, cursor.take())
+      const entry = cursor.takeEntryOf(pin.cid)
       // Most pins are in order. Skip them without an `await`, since there may be millions.
-      const isModeUnknown = pin.maxDepth === 0 && isHeldMark(mark) && !isDirectMark(mark)
-      if (isModeUnknown && (await isStillRecursive(pin, mark))) yield { cid: pin.cid, pin }
-      else if (!isSettled(deps, pin, mark, held)) yield* differenceOf(deps, pin, mark, held)
+      if (mayBeRecursive(entry, pin) && (await isStillRecursive(pin, entry))) yield { cid: pin.cid, pin }
+      else if (!isSettled(deps, pin, entry, listed)) yield* differenceOf(deps, pin, entry, listed)
     }
   }
-  while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
+  while (cursor.next !== undefined || (await cursor.more())) yield* leftOver(deps, cursor.take())
 }
 
 /**
@@ -104,77 +106,70 @@ async function* differences(
  */
 function modeCheck(deps: CompareDeps, options: AbortOptions) {
   let isIpfsDown = false
-  return async (pin: Pin, mark: LedgerMark | undefined): Promise<boolean> => {
-    if (isHeldWhole(deps, pin.cid)) return false
-    if (mark === 'held' && pinnedHere(pin, deps.self)) {
+  return async (pin: Pin, entry: Entry): Promise<boolean> => {
+    if (deps.retention.keepsWhole(pin.cid)) return false
+    if (!entry?.isAdopted && pinnedHere(pin, deps.self)) {
       // A later comparison asks again.
       if (isIpfsDown) return false
       const isRecursive = await isPinnedRecursively(deps.ipfs, pin.cid, options).catch(() => undefined)
       isIpfsDown = isRecursive === undefined
       if (isRecursive !== false) return isRecursive === true
     }
-    await deps.own.markDirect(pin.cid)
+    await deps.ledger.markDirect(pin.cid)
     return false
   }
 }
 
 /** Returns whether a pin certainly needs no work, and updates the set of lost pins from what IPFS has listed. */
-function isSettled({ self, operations }: CompareDeps, pin: Pin, mark: LedgerMark | undefined, held: Held | undefined) {
+function isSettled({ self, operations }: CompareDeps, pin: Pin, entry: Entry, listed: IpfsPins | undefined) {
   if (!pinnedHere(pin, self)) {
     // This peer may be keeping a replica until other peers confirm theirs. If IPFS has lost that replica, stop counting
     // it now, rather than at the next retry of its unpin.
-    if (held?.has(pin)) operations.lost.delete(pin.cid)
-    else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
-    return mark === undefined
+    if (listed?.has(pin)) operations.lost.delete(pin.cid)
+    else if (listed !== undefined && entry?.state === 'pinned') operations.markLost(pin)
+    return entry === undefined
   }
-  if (isDamagedMark(mark) || !confirms(mark, pin) || held?.has(pin) === false) return false
-  if (held !== undefined && !operations.has(pin.cid)) operations.lost.delete(pin.cid)
+  if (isDamaged(entry) || !confirms(entry, pin) || listed?.has(pin) === false) return false
+  if (listed !== undefined && !operations.has(pin.cid)) operations.lost.delete(pin.cid)
   return true
 }
 
 async function* differenceOf(
   deps: CompareDeps,
   pin: Pin,
-  mark: LedgerMark | undefined,
-  held: Held | undefined,
+  entry: Entry,
+  listed: IpfsPins | undefined,
 ): AsyncIterable<Difference> {
-  const { self, own, operations } = deps
+  const { self, ledger, operations } = deps
   const { cid } = pin
   if (!pinnedHere(pin, self)) yield* leftOver(deps, cid)
-  else if (mark === undefined && isGoPin(pin, deps.config)) {
+  else if (entry === undefined && isGoPin(pin, deps.config)) {
     // The pin has come in a snapshot, or before the tracker's start. Its operation reads the pinset again.
-    await own.claim(cid, deps.config)
+    await ledger.claim(cid, deps.config)
     yield { cid, pin }
-  } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
-  else if (held === undefined ? !confirms(mark, pin) : !held.has(pin)) yield { cid, pin }
+  } else if (isDamaged(entry) && (await ledger.isDamaged(cid))) yield { cid, pin, isDamaged: true }
+  else if (listed === undefined ? !confirms(entry, pin) : !listed.has(pin)) yield { cid, pin }
   else if (!operations.has(cid)) {
-    if (held !== undefined) operations.lost.delete(cid)
-    if (!confirms(mark, pin)) await own.held(pin)
+    if (listed !== undefined) operations.lost.delete(cid)
+    if (!confirms(entry, pin)) await ledger.pinned(pin)
   }
 }
 
-/**
- * Given a CID that the cluster has pinned in IPFS, yields it if it is no longer allocated to this peer. Yields nothing
- * if unpinning is disabled.
- */
-async function* leftOver({ state, self, ipfs, isHeld }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
-  if (ipfs.keepsPins) return
+/** Given a CID that the cluster has pinned in IPFS, yields it unless it is still needed. */
+async function* leftOver({ state, retention }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   const pin = await state.get(cid)
-  if (pin === undefined ? !isHeld?.(cid) : !pinnedHere(pin, self)) yield { cid, pin }
+  if (!retention.isNeeded(cid, pin)) yield { cid, pin }
 }
 
-/**
- * A cursor over the ledger of cluster-made pins. It skips the temporary pins that protect uploads, and CIDs that are no
- * longer pinned.
- */
-class Marks {
-  readonly #chunks: AsyncIterator<readonly (readonly [CidText, LedgerMark])[]>
-  #chunk: readonly (readonly [CidText, LedgerMark])[] = []
+/** A cursor over the ledger's entries for pins. */
+class Cursor {
+  readonly #chunks: AsyncIterator<readonly (readonly [CidText, Entry])[]>
+  #chunk: readonly (readonly [CidText, Entry])[] = []
   #at = 0
   #bytes: Uint8Array | undefined
 
-  constructor(ledger: PinLedger, options: AbortOptions) {
-    this.#chunks = ledger.list(options)[Symbol.asyncIterator]()
+  constructor(ledger: Ledger, options: AbortOptions) {
+    this.#chunks = ledger.list(isPin, options)[Symbol.asyncIterator]()
   }
 
   /** The CID of the next entry. Undefined if `more` has to load the next chunk first. */
@@ -182,11 +177,11 @@ class Marks {
     return this.#chunk[this.#at]?.[0]
   }
 
-  /** Consumes the next entry if it belongs to `cid`, and returns its mark. */
-  takeMarkOf(cid: CidText): LedgerMark | undefined {
-    const mark = this.next === cid ? this.#chunk[this.#at]?.[1] : undefined
-    if (mark !== undefined) this.take()
-    return mark
+  /** Consumes and returns the next entry if it belongs to `cid`. */
+  takeEntryOf(cid: CidText): Entry {
+    const entry = this.next === cid ? this.#chunk[this.#at]?.[1] : undefined
+    if (entry !== undefined) this.take()
+    return entry
   }
 
   take(): CidText {
@@ -209,7 +204,7 @@ class Marks {
     while (this.next === undefined) {
       const { done, value } = await this.#chunks.next()
       if (done) return false
-      this.#chunk = value.filter(([, mark]) => isPinMark(mark))
+      this.#chunk = value
       this.#at = 0
     }
     return true

@@ -1,13 +1,13 @@
 import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { isShareable } from './account-queue.ts'
-import { type AttemptDeps, attempt, attemptTogether } from './attempt.ts'
-import { IpfsWatch } from './ipfs-watch.ts'
-import type { Operation, Slot } from './operation.ts'
+import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
+import { type AttemptDeps, attempt, attemptTogether, type Running } from './attempt.ts'
+import { hasRoot } from './ipfs-pins.ts'
+import type { IpfsWatch } from './ipfs-watch.ts'
+import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { IpfsRequest } from './request.ts'
-import { RootChecks } from './root-checks.ts'
-import { checkForStall, isSearching, newRun, type Outcome, type Running, stalledMsOf } from './run.ts'
+import { checkForStall, isSearching, newRun, type Outcome, type Run, stalledMsOf } from './run.ts'
 import { Slots } from './slots.ts'
 
 /**
@@ -24,7 +24,7 @@ const LOST_AFTER_MS = 60_000
  */
 const STARTS_PER_TICK = 16
 /** Maximum pins per batched request, whose URL contains all their CIDs. */
-const SHARED_MAX = 100
+const BATCH_MAX = 100
 /**
  * How long to collect more pins after one batched request before sending the next. If the last batch had more than one
  * pin, the longer `GATHER_MANY_MS` applies. Larger batches pay off, since the overhead of a request equals the CPU time
@@ -35,15 +35,20 @@ const GATHER_MANY_MS = 100
 /**
  * Maximum concurrent batched requests. IPFS handles them one after another, so with more, the last one could time out.
  */
-const SHARED_CONCURRENCY = 4
+const BATCH_CONCURRENCY = 4
 /**
  * Once this many pins are queued, they are sent in batches without waiting for more pins. The connector queries IPFS
  * before it pins, and batches that are sent together can share those queries.
  */
-const ENOUGH_GATHERED = SHARED_MAX * SHARED_CONCURRENCY
+const ENOUGH_GATHERED = BATCH_MAX * BATCH_CONCURRENCY
+/** Maximum concurrent lookups of root blocks. They do not count against `concurrent_pins`. */
+const CHECKS_MAX = 8
+
+type Slot = 'local' | 'member' | 'search'
 
 export interface WorkerDeps extends AttemptDeps {
-  operations: Pick<Operations, 'queue' | 'begun' | 'ended' | 'checked'>
+  readonly operations: Operations
+  readonly watch: IpfsWatch
 }
 
 /**
@@ -52,13 +57,12 @@ export interface WorkerDeps extends AttemptDeps {
  */
 export class Workers {
   readonly #deps: WorkerDeps
-  readonly #pins = new Set<Operation>()
-  readonly #unpins = new Set<Operation>()
-  readonly #remotes = new Set<Operation>()
+  readonly #pins = new Map<Operation, Run>()
+  readonly #unpins = { unpin: new Map<Operation, Run>(), remote: new Map<Operation, Run>() }
   readonly #ended = new Set<() => void>()
   readonly #slots: Readonly<Record<Slot, Slots>>
-  readonly #checks: RootChecks
-  readonly watch: IpfsWatch
+  /** One for each running lookup, since Node warns about more than ten listeners on one signal. */
+  readonly #checks = new Set<AbortController>()
   #running = false
   #startsLeft = STARTS_PER_TICK
   #ticks = 0
@@ -67,33 +71,29 @@ export class Workers {
   #ending = 0
   #stallTimer: Timer | undefined
   #gatherTimer: Timer | undefined
-  #sharedRequests = 0
+  #batches = 0
 
-  constructor(deps: WorkerDeps, onIpfsBack: () => void) {
+  constructor(deps: WorkerDeps) {
     this.#deps = deps
-    this.watch = new IpfsWatch(deps.ipfs, deps.clock, deps.logger, () => {
-      onIpfsBack()
-      this.wake()
-    })
     const slots = () => new Slots(deps.config.concurrentPins)
     this.#slots = { local: slots(), member: slots(), search: slots() }
-    this.#checks = new RootChecks({ ...deps, watch: this.watch, wake: () => this.wake() })
+    deps.operations.on('work', () => this.#wake())
   }
 
   start(): void {
     this.#running = true
-    this.wake()
+    this.#wake()
   }
 
   /** Aborts all running operations, and resolves when they have ended. */
   async stop(): Promise<void> {
     this.#running = false
-    this.watch.stop()
-    this.#checks.stop()
     this.#stallTimer?.cancel()
     this.#gatherTimer?.cancel()
-    for (const operation of [...this.#pins, ...this.#unpins, ...this.#remotes]) operation.run?.request.abort()
-    await this.#idle(() => this.#pins.size + this.#unpins.size + this.#remotes.size === 0)
+    for (const check of this.#checks) check.abort()
+    const all = [this.#pins, ...Object.values(this.#unpins)]
+    for (const runs of all) for (const { request } of runs.values()) request.abort()
+    await this.#idle(() => all.every(({ size }) => size === 0))
   }
 
   get paused(): boolean {
@@ -108,7 +108,7 @@ export class Workers {
       if (resumed) return
       resumed = true
       this.#pauses--
-      this.wake()
+      this.#wake()
     }
   }
 
@@ -129,41 +129,58 @@ export class Workers {
 
   /** Requeues the pins that are waiting for content, so that IPFS restarts its search. */
   restartSearches(): void {
-    for (const { run } of this.#pins) if (run !== undefined && !run.isOffline && isSearching(run)) run.request.abort()
+    for (const run of this.#pins.values()) if (!run.isOffline && isSearching(run)) run.request.abort()
   }
 
   get hasStalledPins(): boolean {
-    return [...this.#pins].some(({ run }) => run?.stalled && !run.isOffline)
+    return this.#pins.values().some((run) => run.stalled && !run.isOffline)
   }
 
   #endStalled(): void {
     const before = this.#deps.clock.monotonic() - LOST_AFTER_MS
-    for (const { run } of this.#pins) {
-      if (run?.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
-    }
+    for (const run of this.#pins.values())
+      if (run.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
   }
 
   /** Starts as many operations as the limits allow. While IPFS is unreachable, all operations stay queued. */
-  wake(): void {
-    if (!this.#running || this.watch.outage !== undefined) return
-    const { queue } = this.#deps.operations
-    this.#startUnpins(this.#unpins, () => queue.nextUnpin())
-    this.#startUnpins(this.#remotes, () => queue.nextRemote())
+  #wake(): void {
+    const { watch, operations } = this.#deps
+    if (!this.#running || watch.outage !== undefined) return
+    this.#startUnpins('unpin')
+    this.#startUnpins('remote')
     if (this.#pauses === 0) this.#startPins()
-    while (this.#checks.hasRoom && queue.isWaiting('check') && this.#startsLeft > 0) {
-      const operation = queue.nextCheck()
+    while (this.#checks.size < CHECKS_MAX && this.#startsLeft > 0) {
+      const operation = operations.queue.nextCheck()
       if (operation === undefined) return
       this.#countStart()
-      void this.#checks.run(operation)
+      void this.#check(operation)
     }
   }
 
-  #startUnpins(among: Set<Operation>, next: () => Operation | undefined): void {
-    while (this.#startsLeft > 0 && among.size < UNPIN_WORKERS) {
-      const operation = next()
+  #startUnpins(kind: 'unpin' | 'remote'): void {
+    while (this.#startsLeft > 0 && this.#unpins[kind].size < UNPIN_WORKERS) {
+      const operation = this.#deps.operations.queue.nextUnpin(kind)
       if (operation === undefined) return
-      this.#start([operation], among, undefined)
+      this.#start([operation], this.#unpins[kind], undefined)
     }
+  }
+
+  /** Asks IPFS whether it has the pin's root block. This is no attempt: the pin still counts as queued. */
+  async #check(operation: Operation): Promise<void> {
+    const { ipfs, operations, watch } = this.#deps
+    const { cid, rank } = operation
+    const control = new AbortController()
+    this.#checks.add(control)
+    const mayBeHere = await hasRoot(ipfs, cid, { signal: control.signal }).catch((err: unknown) => {
+      if (isIpfsUnreachable(err)) watch.report(err)
+      // If the error persists, the offline attempt that follows reports it.
+      return true
+    })
+    this.#checks.delete(control)
+    // Discard the result if the pin was requeued during the check, since an add may have stored the content meanwhile.
+    if (operations.queue.isBeingChecked(operation) && operation.rank === rank)
+      operations.dispatch(operation, { type: 'checked', mayBeHere })
+    this.#wake()
   }
 
   #startPins(): void {
@@ -178,18 +195,18 @@ export class Workers {
 
   #startLocal(): void {
     const { queue } = this.#deps.operations
-    const mayShare = this.#deps.ipfs.pinLocal !== undefined
-    const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
+    const mayBatch = this.#deps.ipfs.pinLocal !== undefined
+    const isDue = this.#gatherTimer === undefined || queue.batchable >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.isWaiting('local') && !this.#slots.local.isCrowded) {
       // Sending the first batch restarts the timer during which more pins are collected. While that timer runs, this
       // loop sends only full batches.
-      const maySend = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
-      const isGathering = !maySend || this.#sharedRequests >= SHARED_CONCURRENCY
+      const maySend = isDue && (this.#gatherTimer === undefined || queue.batchable >= BATCH_MAX)
+      const isGathering = !maySend || this.#batches >= BATCH_CONCURRENCY
       const admits = this.#slots.local.admission()
-      const operations = isGathering ? queue.nextSingle(admits) : queue.nextLocal(mayShare ? SHARED_MAX : 1, admits)
+      const operations = isGathering ? queue.nextSingle(admits) : queue.nextLocal(mayBatch ? BATCH_MAX : 1, admits)
       const [first] = operations
       if (first === undefined) return
-      if (mayShare && isShareable(first)) this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
+      if (mayBatch && first.route === 'batch') this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
       this.#start(operations, this.#pins, 'local')
     }
   }
@@ -216,7 +233,8 @@ export class Workers {
   #promote(): void {
     const { member, search } = this.#slots
     for (const [run, operation] of search.runs) {
-      if (operation.route !== 'member' || operation.isDeferred || !member.hasRoomFor(operation.account)) continue
+      const { route, findings, target } = operation
+      if (route !== 'member' || findings.isDeferred || !member.hasRoomFor(target.account)) continue
       search.runs.delete(run)
       member.runs.set(run, operation)
     }
@@ -226,11 +244,11 @@ export class Workers {
     this.#gatherTimer?.cancel()
     this.#gatherTimer = this.#deps.clock.schedule(ms, () => {
       this.#gatherTimer = undefined
-      this.wake()
+      this.#wake()
     })
   }
 
-  #start(operations: readonly Operation[], among: Set<Operation>, slot: Slot | undefined): void {
+  #start(operations: readonly Operation[], among: Map<Operation, Run>, slot: Slot | undefined): void {
     this.#countStart()
     void this.#run(operations, among, { slot, isForGc: false })
   }
@@ -240,7 +258,7 @@ export class Workers {
     setImmediate(() => {
       this.#startsLeft = STARTS_PER_TICK
       this.#ticks++
-      this.wake()
+      this.#wake()
     })
   }
 
@@ -256,21 +274,23 @@ export class Workers {
   /** Runs one operation, or a batch of pins in one request. */
   async #run(
     operations: readonly Operation[],
-    among: Set<Operation>,
+    among: Map<Operation, Run>,
     { slot, isForGc }: { slot: Slot | undefined; isForGc: boolean },
   ): Promise<readonly Outcome[]> {
     const { clock } = this.#deps
     const request = new IpfsRequest()
-    const runs = operations.map((operation) => ({
-      operation,
-      run: newRun(request.share(), { isDeferred: operation.isDeferred, isOffline: slot === 'local' }, clock),
-    }))
+    const runs = operations.map((operation) => {
+      const { state, findings } = operation
+      const queuedAt = state.phase === 'queued' ? state.queuedAt : clock.monotonic()
+      const kind = { isDeferred: findings.isDeferred, isOffline: slot === 'local' }
+      return { operation, run: newRun({ request: request.share(), queuedAt, ...kind }, clock) }
+    })
     const [first] = runs
     if (first === undefined) return []
     // A whole batch counts as one request against the concurrency limit, so register only its first pin.
     if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
-      among.add(operation)
+      among.set(operation, run)
       this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
@@ -278,7 +298,7 @@ export class Workers {
     // `pinLocal` is that Kubo downloads any missing blocks if it has the root block.
     const outcomes =
       runs.length > 1
-        ? await this.#share(runs, request)
+        ? await this.#runBatch(runs, request)
         : [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
     for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
     if (slot === 'local')
@@ -288,20 +308,21 @@ export class Workers {
     for (const [i, { operation, run }] of runs.entries()) {
       among.delete(operation)
       const outcome = outcomes[i] ?? { type: 'single' }
-      if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE')) this.watch.report(outcome.err)
+      if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE'))
+        this.#deps.watch.report(outcome.err)
       this.#deps.operations.ended(operation, run, outcome)
     }
     for (const ended of this.#ended) ended()
-    this.wake()
+    this.#wake()
     return outcomes
   }
 
-  async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
+  async #runBatch(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
     // Give each concurrent batch its own event-loop iteration in which to read its pins from disk. Reading all 400 pins
     // in one iteration would stall the event loop for 10 ms.
-    for (let before = this.#sharedRequests++; before > 0; before--) await yieldToEventLoop()
-    const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.sharing)
-    this.#sharedRequests--
+    for (let before = this.#batches++; before > 0; before--) await yieldToEventLoop()
+    const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.batchable)
+    this.#batches--
     return outcomes
   }
 
@@ -309,10 +330,10 @@ export class Workers {
     if (this.#stallTimer !== undefined) return
     this.#stallTimer = this.#deps.clock.schedule(STALL_CHECK_MS, () => {
       this.#stallTimer = undefined
-      for (const operation of this.#pins) this.#checkProgress(operation)
+      for (const [operation, run] of this.#pins) this.#checkProgress(operation, run)
       if (this.#ending > 0) this.#endStalled()
       if (this.#pins.size > 0) this.#watchForStalls()
-      this.wake()
+      this.#wake()
     })
   }
 
@@ -320,13 +341,11 @@ export class Workers {
    * Enforces `pin_timeout` across all attempts of a pin. The connector's own timeout covers only a single attempt,
    * which may be preempted before it times out.
    */
-  #checkProgress(operation: Operation): void {
+  #checkProgress(operation: Operation, run: Run): void {
     const { clock, ipfs } = this.#deps
-    const { run } = operation
-    if (run === undefined) return
     checkForStall(run, clock)
     if (!ipfs.pinTimeoutMs || run.isOffline || operation.isDamaged) return
-    if (stalledMsOf(operation, run, clock) < ipfs.pinTimeoutMs) return
+    if (stalledMsOf(operation.progress, run, clock) < ipfs.pinTimeoutMs) return
     run.hasTimedOut = true
     run.request.abort()
   }

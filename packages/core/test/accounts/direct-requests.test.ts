@@ -124,14 +124,14 @@ describe("a direct request for the CID of another account's recursive request", 
 it('assumes that a root is needed if the requests cannot be read', async () => {
   const { cluster, internals } = await onePeer()
   await (await account(cluster, 'alice')).requests.create({ cid })
-  const { consensus, needsRoot } = internals.components
+  const { consensus, needs } = internals.components
   const pin = await consensus.pinset.get(cid)
   if (pin === undefined || consensus.accountLog === undefined) throw new Error('the request was not stored')
-  expect(needsRoot(pin)).toBe(false)
+  expect(needs.needsRoot(pin)).toBe(false)
   vi.spyOn(consensus.accountLog.rows, 'get').mockImplementationOnce(() => {
     throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why: 'wrong checksum' })
   })
-  expect(needsRoot(pin)).toBe(true)
+  expect(needs.needsRoot(pin)).toBe(true)
 })
 
 it("the only root of an administrator's direct pin is still at risk after the pin became recursive", async () => {

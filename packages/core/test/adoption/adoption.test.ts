@@ -24,9 +24,10 @@ import { Adoption, type AdoptionDeps } from '../../src/adoption/adoption.ts'
 import { adoptionStore } from '../../src/adoption/folder-store.ts'
 import type { AdoptionStore } from '../../src/adoption/store.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import { Ledger } from '../../src/tracker/ledger.ts'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 const [SELF, OTHER] = PEERS
 const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]
@@ -107,17 +108,13 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     if (options.bySnapshot) await state.replaceWith(log.length, state.records())
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
-    const tracker = new StatePinTracker({
+    const tracker = trackerOf({
       ...{ self: SELF, state, ipfs, ledger, config, sync, ...adapters },
-      identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
-      copiesOf: () => async function* () {},
       handover: async () => ({ held: others.confirmed, needed: 1 }),
-      onHold: async () => {},
-      onIpfsBack: () => {},
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger, tracker, sync, ...config, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger: new Ledger(ledger), tracker, sync, ...config, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -131,7 +128,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     await adoption.start()
     await tracker.start()
     commit = async (more) => void (await state.apply(entriesOf(more, state.appliedIndex() + 1)))
-    isIdle = () => tracker.hasCompared && [a, b, c].every((cid) => !tracker.isBusy(cid))
+    isIdle = () => tracker.hasCompared && [a, b, c].every((cid) => !tracker.operations.has(cid))
     stop = async () => {
       stop = async () => {}
       await Promise.all([adoption.stop(), tracker.stop()])

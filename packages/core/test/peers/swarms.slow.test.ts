@@ -6,8 +6,8 @@ import { encodePing } from '../../src/peers/identity.ts'
 import { SwarmLinks } from '../../src/peers/swarms.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { MemoryState } from '../support/memory-state.ts'
+import { trackerOf } from '../support/tracker.ts'
 import { peerIdAt } from '../support/world.ts'
 
 const missing = await kuboMissing()
@@ -43,18 +43,14 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
     onConnected: () => {},
   })
   const state = new MemoryState()
-  const tracker = new StatePinTracker({
+  const tracker = trackerOf({
     ...{ self, state, ipfs, clock, logger, config: defaultTrackerConfig, ledger: new MemoryLedger() },
-    identity: () => identity,
     sources: {
       members: () => members.slice(1),
       holdings: async (peer, cids) => cids.map(() => (peer === holder ? 'pin' : 'none')),
       connect: (peer, options) => links.connectTo(peer, options),
     },
-    copiesOf: () => async function* () {},
     handover: async () => ({ held: 0, needed: 1 }),
-    onHold: async () => {},
-    onIpfsBack: () => {},
   })
   state.onChange((changes) => tracker.apply(changes))
   onTestFinished(async () => void (await Promise.all([tracker.stop(), links.stop(), ipfs.stop()])))

@@ -20,7 +20,6 @@ import type { PeerSettings } from '../../src/node/peer-adapters.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import type { Peer } from '../../src/node/start-peer.ts'
 import type { AdminRecord } from '../../src/peers/admin-states.ts'
-import { isDamagedMark } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { addressOf, clusterNetwork } from './cluster-network.ts'
 import { Connector, type IpfsEnvironment } from './connector.ts'
@@ -185,7 +184,7 @@ export class Host {
       // The peer may or may not have saved its record of the damage before the outage. Both outcomes are valid, so look
       // in the peer's ledger to find out whether the peer still knows about the damage.
       clock.schedule(RECORDING_MS, async () => {
-        if (!isDamagedMark(await this.#stores.ledger.get(cid))) detectedAt.delete(cid)
+        if (!(await this.#stores.ledger.get(cid))?.endsWith('damaged')) detectedAt.delete(cid)
       })
     }
   }

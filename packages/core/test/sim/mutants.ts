@@ -194,7 +194,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'garbage collection deletes the blocks of a pin without a confirmed replica',
     violates: ['gc'],
     seed: 240,
-    edits: [{ file: 'content/gc.ts', right: 'await blocksToKeep(deps, isFull, options)', wrong: '[]' }],
+    edits: [{ file: 'retention/collect.ts', right: 'await blocksToKeep(deps, isFull, options)', wrong: '[]' }],
   },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',

@@ -3,26 +3,21 @@ import { describe, expect, it } from 'vitest'
 import { Backlog } from '../../src/tracker/backlog.ts'
 import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
 
-const waiting = (cid: string, shape = PLAIN_SHAPE): Operation => ({
-  ...newOperation('pin', cid, shape, 1, 2),
-  queuedAt: 3,
-})
+const waiting = (cid: string, shape = PLAIN_SHAPE): Operation =>
+  newOperation(cid, { kind: 'pin', account: '', createdAt: 1, shape, allocations: [] }, 2, 3)
 
 const cids = fc.constantFrom(...'abcdefgh')
 const accounts = fc.constantFrom('', 'ann', 'bjørn')
 const times = fc.double({ noNaN: true })
+const common = { account: accounts, createdAt: times }
+const shape = fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' }))
+const targets = fc.oneof(
+  fc.record({ ...common, kind: fc.constantFrom('protect', 'unpin', 'remote') }),
+  fc.record({ ...common, kind: fc.constant('pin'), shape, allocations: fc.constant([]) }),
+)
 const operations = fc
-  .record({
-    kind: fc.constantFrom('pin', 'unpin', 'remote'),
-    cid: cids,
-    account: accounts,
-    shape: fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' })),
-    createdAt: times,
-    changedAt: times,
-    queuedAt: times,
-    priority: fc.boolean(),
-  })
-  .map((fields) => ({ ...newOperation(fields.kind, fields.cid, fields.shape, 0, 0), ...fields }))
+  .tuple(fc.boolean(), cids, targets, times, times)
+  .map(([priority, ...fields]) => ({ ...newOperation(...fields), priority }))
 const steps = fc.oneof(
   fc.record({ type: fc.constant('push'), operation: operations }),
   fc.record({ type: fc.constant('delete'), cid: cids }),
@@ -44,9 +39,10 @@ describe('a backlog', () => {
         } else if (step.type === 'renew') {
           backlog.setCreatedAt(step.cid, step.createdAt)
           const known = model.get(step.cid)
-          if (known !== undefined) model.set(step.cid, { ...known, createdAt: step.createdAt })
+          if (known !== undefined)
+            model.set(step.cid, { ...known, target: { ...known.target, createdAt: step.createdAt } })
         } else if (step.type === 'shift') {
-          const first = model.values().find(({ account }) => account === step.account)
+          const first = model.values().find(({ target }) => target.account === step.account)
           expect(backlog.shift(step.account)).toEqual(first)
           model.delete(first?.cid ?? '')
         }
@@ -62,7 +58,7 @@ describe('a backlog', () => {
     const all = Array.from({ length: 100_000 }, (_, i) => `cid ${i}`)
     for (const cid of all) backlog.push(waiting(cid))
     const [gone, left] = [all.slice(0, 40_000), all.slice(40_000)]
-    expect(gone.filter((cid) => backlog.shift()?.cid !== cid)).toEqual([])
+    expect(gone.filter((cid) => backlog.shift('')?.cid !== cid)).toEqual([])
     expect(gone.filter((cid) => backlog.get(cid) !== undefined)).toEqual([])
     expect(left.filter((cid, i) => backlog.positionOf(cid) !== i)).toEqual([])
   })
@@ -72,7 +68,7 @@ describe('a backlog', () => {
     for (let i = 0; i < 3_000; i++) backlog.push(waiting(`cid ${i}`, 'x'.repeat(1_000)))
     const list = backlog[Symbol.iterator]()
     list.next()
-    for (let i = 0; i < 2_998; i++) backlog.shift()
+    for (let i = 0; i < 2_998; i++) backlog.shift('')
     expect(Array.from(list, ({ cid }) => cid)).toEqual(['cid 2998', 'cid 2999'])
   })
 
@@ -88,7 +84,7 @@ describe('a backlog', () => {
     let taken = 0
     for (; taken < 50_000 && backlog.push(waiting('a')); taken++) backlog.delete('a')
     expect(taken).toBeLessThan(11_000)
-    expect(backlog.shift()?.cid).toBe('stays')
+    expect(backlog.shift('')?.cid).toBe('stays')
     expect(backlog.push(waiting('a'))).toBe(true)
   })
 })

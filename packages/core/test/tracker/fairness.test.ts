@@ -2,23 +2,25 @@ import { type CidText, pinOf, withRequesters } from '@cluster/interface'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
-import { FRONT_MAX } from '../../src/tracker/lane.ts'
-import { NO_ACCOUNT, newOperation, type Operation, PLAIN_SHAPE, type Route } from '../../src/tracker/operation.ts'
+import { FRONT_MAX } from '../../src/tracker/fair-queue.ts'
+import { NO_ACCOUNT, NO_FINDINGS, newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
 import { OperationQueue } from '../../src/tracker/queue.ts'
 import { Site } from './site.ts'
 
 const all = () => true
-const ROUTES = ['local', 'check', 'member', 'search'] as const
+const ROUTES = ['batch', 'check', 'member', 'search'] as const
+const PLAIN = { kind: 'pin', createdAt: 0, shape: PLAIN_SHAPE, allocations: [] } as const
 
 function newQueue(config = defaultTrackerConfig) {
   let rank = 0
-  const queue = new OperationQueue(config, (operation) => Object.assign(operation, { rank: ++rank }))
+  const queue = new OperationQueue(config.maxPinQueueSize, (operation) => Object.assign(operation, { rank: ++rank }))
   const push = (account: string, fields: Partial<Operation> = {}) => {
-    const fresh = newOperation('pin', `cid ${++rank}`, PLAIN_SHAPE, 0, 0)
-    const operation = { ...fresh, account, priority: true, rank, ...fields }
+    const fresh = newOperation(`cid ${++rank}`, { ...PLAIN, account }, 0, 0)
+    const operation = { ...fresh, priority: true, rank, ...fields }
     return { operation, place: queue.push(operation, { isNew: true }) }
   }
-  const next = (route: Route) => (route === 'local' ? queue.nextLocal(1, all)[0] : queue.nextFetch(route, all))
+  const next = (route: (typeof ROUTES)[number]) =>
+    route === 'batch' ? queue.nextLocal(1, all)[0] : queue.nextFetch(route, all)
   return { queue, push, next }
 }
 
@@ -27,26 +29,26 @@ describe('the queue', () => {
     const { queue, push, next } = newQueue()
     for (let i = 0; i < 15_000; i++) push('big', { route })
     const { operation } = push('old', { route, priority: false })
-    push('retrying', { route, isDeferred: true })
+    push('retrying', { route, findings: { ...NO_FINDINGS, isDeferred: true } })
     push(NO_ACCOUNT, { route })
     for (let i = 0; i < 15_000; i++) push('big', { route })
     expect(queue.whereIs(operation)).toEqual({ queue: 'normal', position: 3 })
-    const served = Array.from({ length: 6 }, () => next(route)?.account)
+    const served = Array.from({ length: 6 }, () => next(route)?.target.account)
     expect(served).toEqual(['big', 'old', 'retrying', NO_ACCOUNT, 'big', 'big'])
   })
 
   it('packs the pins of many accounts, and serves them round-robin and in order', () => {
     const { queue, push, next } = newQueue()
     const pushed = Array.from({ length: 30_000 }, (_, i) => push(`account ${i % 200}`))
-    expect(pushed.filter(({ place }) => place === 'front').length).toBeLessThanOrEqual(FRONT_MAX)
-    expect(pushed.filter(({ operation }) => next('local')?.cid !== operation.cid)).toEqual([])
-    expect([queue.pins, queue.sharing, ...queue.backlogs.map(({ size }) => size)]).toEqual([0, 0, 0, 0, 0, 0, 0])
+    expect(pushed.filter(({ place }) => place === 'queued').length).toBeLessThanOrEqual(FRONT_MAX)
+    expect(pushed.filter(({ operation }) => next('batch')?.cid !== operation.cid)).toEqual([])
+    expect([queue.pins, queue.batchable, ...queue.backlogs.map(({ size }) => size)]).toEqual([0, 0, 0, 0, 0, 0, 0])
   })
 
   it('can unpack the pins of all accounts', () => {
     const { queue, push } = newQueue()
     const pushed = Array.from({ length: 12_000 }, (_, i) => push(`account ${i % 3}`))
-    for (const { place } of pushed) if (place === 'backlog') queue.moveUp()
+    for (const { place } of pushed) if (place === 'packed') queue.unpackSome()
     expect([queue.pins, ...queue.backlogs.map(({ size }) => size)]).toEqual([12_000, 0, 0, 0, 0, 0])
   })
 
@@ -59,7 +61,7 @@ describe('the queue', () => {
   it('refuses only the pins of the account whose queue is full', () => {
     const { push } = newQueue({ ...defaultTrackerConfig, maxPinQueueSize: 2 })
     const places = ['big', 'big', 'big', 'small', NO_ACCOUNT].map((account) => push(account).place)
-    expect(places).toEqual(['front', 'front', 'full', 'front', 'front'])
+    expect(places).toEqual(['queued', 'queued', 'full', 'queued', 'queued'])
   })
 
   it('neither loses nor miscounts a pin', () => {
@@ -68,19 +70,20 @@ describe('the queue', () => {
       account: fc.constantFrom(NO_ACCOUNT, 'a', 'b'),
       route: fc.constantFrom(...ROUTES),
       priority: fc.boolean(),
-      isSingle: fc.boolean(),
     })
     const agrees = fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const { queue, push, next } = newQueue()
       const model = new Set<Operation | undefined>()
       for (const { type, account, ...fields } of steps) {
-        const own = model.values().find((operation) => operation?.account === account)
+        const own = model.values().find((operation) => operation?.target.account === account)
         if (type === 'push') model.add(push(account, fields).operation)
         else if (type === 'take') model.delete(next(fields.route))
         else if (own !== undefined && model.delete(own)) queue.delete(own)
         expect(queue.pins).toBe(model.size)
         for (const route of ROUTES)
-          expect(queue.isWaiting(route)).toBe(model.values().some((operation) => operation?.route === route))
+          expect(queue.isWaiting(route === 'batch' ? 'local' : route)).toBe(
+            model.values().some((operation) => operation?.route === route),
+          )
       }
     })
     fc.assert(agrees)

@@ -1,12 +1,12 @@
 import { ClusterError, isAllocatedTo, type PinInfo, pinOf, TrackerStatus } from '@cluster/interface'
-import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
 import { BatchingIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
 import { type Change, MemoryState } from '../support/memory-state.ts'
+import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 const CIDS = Array.from({ length: 12 }, (_, i) => cidOf(`cid ${i}`))
 const BY_HAND = cidOf('pinned by hand')
@@ -18,7 +18,7 @@ class Scenario {
   readonly state = new MemoryState(3)
   readonly ipfs: FakeIpfs
   readonly ledger = new MemoryLedger()
-  tracker: StatePinTracker | undefined
+  tracker: TestTracker | undefined
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
@@ -29,19 +29,13 @@ class Scenario {
   }
 
   async start(): Promise<void> {
-    this.tracker = new StatePinTracker({
-      self: 'self',
-      identity: () => ({ peername: '', ipfsId: undefined, ipfsAddresses: [] }),
+    this.tracker = trackerOf({
       state: this.state,
       ipfs: this.ipfs,
       ledger: this.ledger,
       clock: this.clock,
-      logger: new MemoryLogger(),
       config: { ...defaultTrackerConfig, concurrentPins: 3 },
-      copiesOf: () => async function* () {},
       handover: async () => ({ held: this.random.int(0, 1), needed: 1 }),
-      onHold: async () => {},
-      onIpfsBack: () => {},
     })
     await this.tracker.start()
   }

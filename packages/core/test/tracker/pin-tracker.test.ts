@@ -2,12 +2,12 @@ import { ClusterError, IpfsPinStatus, type PinInfo, PinType, pinOf, TrackerStatu
 import { eventually, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { defaultTrackerConfig, type TrackerConfig } from '../../src/tracker/config.ts'
-import { FRONT_MAX } from '../../src/tracker/lane.ts'
+import { FRONT_MAX } from '../../src/tracker/fair-queue.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
 import { BatchingIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
+import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 const SELF = 'self'
 const a = cidOf('a')
@@ -18,29 +18,26 @@ let ipfs: FakeIpfs
 let ledger: MemoryLedger
 let clock: VirtualClock
 let logger: MemoryLogger
-let tracker: StatePinTracker
-/** How many times `onIpfsBack` was called. */
+let tracker: TestTracker
+/** How many times `ipfsBack` was emitted. */
 let returns: number
 let handover: { held: number; needed: number } | Promise<never>
 
-const newTracker = (config: Partial<TrackerConfig> = {}): StatePinTracker =>
-  new StatePinTracker({
+const newTracker = (config: Partial<TrackerConfig> = {}): TestTracker =>
+  trackerOf({
     self: SELF,
-    identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
     state,
     ipfs,
     ledger,
     clock,
     logger,
     config: { ...defaultTrackerConfig, ...config },
-    copiesOf: () => async function* () {},
     handover: async () => handover,
-    onHold: async () => {},
-    onIpfsBack: () => void returns++,
   })
 
 const start = async (config: Partial<TrackerConfig> = {}): Promise<void> => {
   tracker = newTracker(config)
+  tracker.events.on('ipfsBack', () => returns++)
   const current = tracker
   state.onChange((changes) => current.apply(changes))
   await tracker.start()
@@ -90,7 +87,7 @@ describe('following the pinset', () => {
 
   it('queues no operation for a pin of other peers that was never here', () => {
     state.pin({ ...pinOf(a), allocations: ['other'] })
-    expect(tracker.isBusy(a)).toBe(false)
+    expect(tracker.operations.has(a)).toBe(false)
   })
 
   it('drops a pin that moved to other peers', async () => {
@@ -274,7 +271,8 @@ describe('operations on one CID', () => {
     ipfs.hung = true
     state.unpin(a)
     await settle()
-    state.pin(pinOf(a))
+    // A repeated request restarts a pin that has no block yet, which must not abort the unpin either.
+    state.pin(pinOf(a), pinOf(a))
     await settle()
     expect(ipfs.journal.at(-1)).toBe(`unpin ${a}`)
     ipfs.hung = false
@@ -1116,7 +1114,7 @@ describe('pins that overflow into the backlog', () => {
 
   it('all count as queued', async () => {
     expect(await statusOf(last)).toBe(TrackerStatus.pinQueued)
-    expect(tracker.isBusy(last)).toBe(true)
+    expect(tracker.operations.has(last)).toBe(true)
     expect(tracker.pinQueueSize()).toBe(many.length)
     expect(await tracker.work()).toMatchObject({ queued: many.length })
     expect((await tracker.explain(last)).operation).toMatchObject({ queue: 'priority', position: many.length - 1 })
@@ -1126,7 +1124,7 @@ describe('pins that overflow into the backlog', () => {
     state.pin(pinOf(cidOf(`many ${FRONT_MAX + 1}`)))
     await finish()
     expect(pinned()).toEqual(many)
-    expect(tracker.isBusy(last)).toBe(false)
+    expect(tracker.operations.has(last)).toBe(false)
   })
 
   it('are listed once each, even while the queue advances', async () => {

@@ -1,12 +1,11 @@
 import { ClusterError, pinOf, STATUS_NAMES } from '@cluster/interface'
-import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
+import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 /**
  * Each line is a step and the expected result. `a pinned` is the status that the tracker reports, and `ipfs: a b` lists
@@ -119,20 +118,12 @@ class Stage {
     }
   }
 
-  #newTracker(): StatePinTracker {
-    return new StatePinTracker({
-      self: 'self',
-      identity: () => ({ peername: '', ipfsId: undefined, ipfsAddresses: [] }),
+  #newTracker(): TestTracker {
+    return trackerOf({
       state: this.#state,
       ipfs: this.#ipfs,
       ledger: this.#ledger,
       clock: this.#clock,
-      logger: new MemoryLogger(),
-      config: defaultTrackerConfig,
-      copiesOf: () => async function* () {},
-      handover: async () => ({ held: 1, needed: 1 }),
-      onHold: async () => {},
-      onIpfsBack: () => {},
     })
   }
 }

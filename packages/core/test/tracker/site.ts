@@ -1,12 +1,12 @@
 import { type CidText, ClusterError, type Pin, type PinCallOptions, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
-import type { Holding, Sources } from '../../src/tracker/holders.ts'
+import type { Holding, Sources } from '../../src/tracker/deps.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
 import { BatchingIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
+import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 export const PIN_TIMEOUT_MS = 120_000
 
@@ -131,8 +131,13 @@ export class Site {
     return (await this.deviations()).get(cid)
   }
 
-  #newTracker(): StatePinTracker {
+  #newTracker(): TestTracker {
+    const copies = () => (this.hasCopies ? [Uint8Array.of(1)] : [])
     const sources: Sources = {
+      copiesOf: () =>
+        async function* () {
+          yield* copies()
+        },
       members: () => this.members,
       holdings: async (peer, cids) => {
         if (peer === 'hung') await new Promise(() => {})
@@ -146,10 +151,7 @@ export class Site {
         return this.connected.size < this.connected.add(peer).size
       },
     }
-    const copies = () => (this.hasCopies ? [Uint8Array.of(1)] : [])
-    return new StatePinTracker({
-      self: 'self',
-      identity: () => ({ peername: '', ipfsId: undefined, ipfsAddresses: [] }),
+    return trackerOf({
       state: this.state,
       ipfs: this.ipfs,
       ledger: this.ledger,
@@ -157,16 +159,10 @@ export class Site {
       logger: this.logger,
       config: this.config,
       sources,
-      copiesOf: () =>
-        async function* () {
-          yield* copies()
-        },
       handover: async () => {
         this.handovers++
         return { held: this.confirmed, needed: 1 }
       },
-      onHold: async () => {},
-      onIpfsBack: () => {},
     })
   }
 }

@@ -1,114 +1,73 @@
-import { ClusterError, PinType, pinOf } from '@cluster/interface'
+import { ClusterError } from '@cluster/interface'
+import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { MOVED_SHAPE, newOperation, type Operation, PLAIN_SHAPE, type Run } from '../../src/tracker/operation.ts'
-import type { Outcome } from '../../src/tracker/run.ts'
-import { type Move, step, type Target, targetOf } from '../../src/tracker/step.ts'
+import { newOperation, type Operation, PLAIN_SHAPE, type State, type Target } from '../../src/tracker/operation.ts'
+import { IpfsRequest } from '../../src/tracker/request.ts'
+import { newRun, type Outcome, type Run } from '../../src/tracker/run.ts'
+import { type Step, step } from '../../src/tracker/step.ts'
 
-const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
-const PIN: Target = { kind: 'pin', shape: PLAIN_SHAPE, createdAt: 2 }
-const MOVED: Target = { kind: 'pin', shape: MOVED_SHAPE, createdAt: 2 }
-const UNPIN: Target = { kind: 'unpin', shape: '', createdAt: 2 }
+const PIN: Target = { kind: 'pin', account: '', createdAt: 2, shape: PLAIN_SHAPE, allocations: [] }
+const PROTECT: Target = { kind: 'protect', account: '', createdAt: 2 }
+const UNPIN: Target = { kind: 'unpin', account: '', createdAt: 2 }
+const QUEUED: State = { phase: 'queued', since: 1, error: undefined, queuedAt: 1 }
+const FAILED: State = { phase: 'backoff', since: 1, error: { text: 'no space', code: undefined }, retryAt: 2 }
 
 const operation = (changes: Partial<Operation> = {}): Operation => ({
-  ...newOperation('pin', CID, PLAIN_SHAPE, 1, 1),
+  ...newOperation('cid', PIN, 1, 1),
   attempts: 1,
   ...changes,
 })
 const run = (changes: Partial<Run> = {}): Run => ({
-  request: { isAborted: false, abort: () => {} },
-  startedAt: 1,
-  superseded: false,
+  ...newRun(
+    { request: new IpfsRequest().share(), queuedAt: 1, isDeferred: false, isOffline: false },
+    new VirtualClock(),
+  ),
   blocks: 3,
-  bytes: 3,
-  lastProgress: 1,
-  lastProgressAt: 1,
-  stalled: false,
-  isUnpinning: false,
-  hasTimedOut: false,
-  isDeferred: false,
-  isOffline: false,
   ...changes,
 })
+const running = (changes?: Partial<Run>): State => ({ phase: 'running', since: 1, error: undefined, run: run(changes) })
 
 describe('a pinset change during an operation', () => {
-  const cases: readonly [string, Partial<Operation>, Target, Move][] = [
-    ['an identical queued pin keeps its position', { phase: 'queued' }, PIN, 'nothing'],
-    ['an identical running pin continues', { phase: 'running', run: run() }, PIN, 'nothing'],
-    ['an identical pin without any block is restarted', { phase: 'running', run: run({ blocks: 0 }) }, PIN, 'renew'],
-    ['an identical stalled pin is restarted', { phase: 'running', run: run({ stalled: true }) }, PIN, 'renew'],
-    ['an identical failed pin is retried immediately', { phase: 'error' }, PIN, 'queue'],
-    ['an unpin replaces a queued pin', { phase: 'queued' }, UNPIN, 'queue'],
-    ['an unpin waits for a running pin to end', { phase: 'running', run: run() }, UNPIN, 'supersede'],
-  ]
-  it.each(cases)('%s', (_title, before, target, move) => {
-    expect(step(operation(before), { type: 'wanted', target }).move).toBe(move)
+  it.each<[string, State, Target, Step['move']]>([
+    ['an identical queued pin keeps its position', QUEUED, PIN, 'stay'],
+    ['an identical running pin continues', running(), PIN, 'stay'],
+    ['an identical pin without any block is restarted', running({ blocks: 0 }), PIN, 'renew'],
+    ['an identical stalled pin is restarted', running({ stalled: true }), PIN, 'renew'],
+    ['an identical failed pin is retried immediately', FAILED, PIN, 'replace'],
+    ['an unpin replaces a queued pin', QUEUED, UNPIN, 'replace'],
+    ['an unpin replaces a running pin', running(), UNPIN, 'replace'],
+  ])('%s', (_title, state, target, move) => {
+    expect(step(operation({ state }), { type: 'wanted', target }).move).toBe(move)
   })
 
-  it('a different operation starts with no attempts and no error', () => {
-    const before = operation({ phase: 'error', attempts: 5, error: 'no space' })
-    expect(step(before, { type: 'wanted', target: UNPIN }).changes).toMatchObject({ attempts: 0, error: '' })
-    expect(step(before, { type: 'wanted', target: PIN }).changes).toMatchObject({ attempts: 5, error: '' })
+  it('only a different kind of operation starts with no attempts', () => {
+    const before = operation({ state: FAILED, attempts: 5 })
+    expect(step(before, { type: 'wanted', target: UNPIN }).changes).toMatchObject({ attempts: 0 })
+    expect(step(before, { type: 'wanted', target: PIN }).changes).toMatchObject({ attempts: 5 })
   })
 
-  it('a non-plain pin is not batched, and an aborted pin may still complete', () => {
-    const { changes } = step(operation({ phase: 'running', run: run() }), { type: 'wanted', target: MOVED })
-    expect(changes).toMatchObject({ isSingle: true, mayReappear: true })
+  it('a pin that has moved away is not batched, and its aborted request may still complete', () => {
+    const { changes } = step(operation({ state: running() }), { type: 'wanted', target: PROTECT })
+    expect(changes).toMatchObject({ route: 'local', mayReappear: true })
   })
 })
 
 describe('the end of a run', () => {
-  const unreachable = new ClusterError('IPFS_UNREACHABLE', { address: '/ip4/127.0.0.1/tcp/5001', why: 'refused' })
-  const cases: readonly [string, Partial<Operation>, Outcome, Move, Partial<Operation>][] = [
-    ['done: nothing is left to do', {}, { type: 'done' }, 'forget', {}],
-    ['preempted: does not count as an attempt', {}, { type: 'aborted' }, 'queue', { attempts: 0 }],
-    ['failed in a batch: its root is checked', {}, { type: 'single' }, 'reroute', { attempts: 0, route: 'check' }],
-    ['IPFS is unreachable: it waits for IPFS', {}, { type: 'failed', err: unreachable }, 'await IPFS', {}],
-    [
-      'IPFS is repeatedly unreachable: it backs off',
-      { attempts: 3 },
-      { type: 'failed', err: unreachable },
-      'try later',
-      {},
-    ],
-    ['failed', {}, { type: 'failed', err: new Error('no space') }, 'try later', { error: 'no space' }],
-  ]
-  it.each(cases)('%s', (_title, before, outcome, move, changes) => {
-    if (outcome.type === 'outdated') throw new TypeError('leads to a new target')
-    const result = step(operation(before), { type: 'ended', run: run(), outcome })
-    expect(result).toMatchObject({ move, changes })
+  const err = new ClusterError('IPFS_UNREACHABLE', { address: '/ip4/127.0.0.1/tcp/5001', why: 'refused' })
+  it.each<[string, number, Exclude<Outcome, { type: 'outdated' }>, object]>([
+    ['done: nothing is left to do', 1, { type: 'done' }, { move: 'forget' }],
+    ['preempted: does not count as an attempt', 1, { type: 'aborted' }, { move: 'queue', changes: { attempts: 0 } }],
+    ['failed in a batch: its root is checked', 1, { type: 'single' }, { changes: { attempts: 0, route: 'check' } }],
+    ['IPFS is unreachable: it waits for IPFS', 1, { type: 'failed', err }, { move: 'outage' }],
+    ['IPFS is repeatedly unreachable: it backs off', 3, { type: 'failed', err }, { move: 'backoff' }],
+    ['failed', 1, { type: 'failed', err: new Error('no space') }, { move: 'backoff', error: { text: 'no space' } }],
+  ])('%s', (_title, attempts, outcome, expected) => {
+    expect(step(operation({ attempts }), { type: 'ended', run: run(), outcome })).toMatchObject(expected)
   })
 
   it('a stalled run counts as an attempt', () => {
     const event = { type: 'ended', run: run({ stalled: true }), outcome: { type: 'aborted' } } as const
     const before = operation({ route: 'search' })
-    expect({ ...before, ...step(before, event).changes }).toMatchObject({ attempts: 1, isDeferred: true })
-  })
-})
-
-describe('the target of a peer', () => {
-  const pin = { ...pinOf(CID), allocations: ['me'] }
-  it.each([
-    ['pin if it is allocated to this peer', pin, undefined, false, 'pin', PLAIN_SHAPE],
-    ['no pin', undefined, undefined, false, 'unpin', ''],
-    ['remote if it is allocated to other peers', { ...pin, allocations: ['you'] }, undefined, false, 'remote', ''],
-    ['remote for a meta pin', { ...pin, type: PinType.meta }, undefined, false, 'remote', ''],
-    [
-      'pin local content if the pin moves away before it completed',
-      { ...pin, allocations: ['you'] },
-      operation(),
-      false,
-      'pin',
-      MOVED_SHAPE,
-    ],
-    [
-      'remote once that has been attempted',
-      { ...pin, allocations: ['you'] },
-      operation({ shape: MOVED_SHAPE }),
-      true,
-      'remote',
-      '',
-    ],
-  ] as const)('%s', (_title, wanted, before, hasTried, kind, shape) => {
-    expect(targetOf(wanted, { self: 'me', before, hasTried, now: 1 })).toMatchObject({ kind, shape })
+    expect({ ...before, ...step(before, event).changes }).toMatchObject({ attempts: 1, findings: { isDeferred: true } })
   })
 })

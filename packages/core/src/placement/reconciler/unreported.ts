@@ -3,7 +3,8 @@ import { within } from '@cluster/runtime'
 import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
-import { hasContentToHandOver, hasRoot } from '../../tracker/root-checks.ts'
+import { hasContentToHandOver } from '../../retention/index.ts'
+import { hasRoot } from '../../tracker/ipfs-pins.ts'
 import type { MoveDeps } from '../deps.ts'
 
 const CONCURRENCY = 8
@@ -76,11 +77,10 @@ export class UnreportedContent {
     const { pin } = observed
     const deps = this.#deps
     const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
-    const isRootNeeded = deps.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
+    const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
     const needsAll = kind === 'current' && !isAwaited(observed, peer) && !isRootNeeded
     const call = async (to: AbortOptions) => {
-      if (peer === deps.self)
-        return needsAll ? hasContentToHandOver(deps.ipfs, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+      if (peer === deps.self) return needsAll ? hasContentToHandOver(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
       return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
     }

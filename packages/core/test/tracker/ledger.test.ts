@@ -1,17 +1,21 @@
 import type { PinOwner } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import type { LedgerMark } from '../../src/tracker/ledger.ts'
+import { Ledger } from '../../src/tracker/ledger.ts'
+import { ENTRIES, type LedgerMark, markOf } from '../../src/tracker/ledger-store.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { OwnPins } from '../../src/tracker/own-pins.ts'
 import { cidOf } from '../support/cids.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 
-const withPin = (mark: LedgerMark | undefined, owner: PinOwner | undefined) => {
+const withPin = (mark: LedgerMark | undefined) => {
   const ledger = new MemoryLedger()
   if (mark !== undefined) ledger.marks.set(a, mark)
-  return { ledger, own: new OwnPins({ ledger, ipfs: { ownerOf: async () => owner } }) }
+  return { ledger, own: new Ledger(ledger) }
 }
+
+it('each entry is stored under the name that it was read from', () => {
+  expect(Object.values(ENTRIES).map(markOf)).toEqual(Object.keys(ENTRIES))
+})
 
 describe('ownership of an IPFS pin', () => {
   it.each<[boolean, LedgerMark | undefined, PinOwner | undefined]>([
@@ -29,20 +33,19 @@ describe('ownership of an IPFS pin', () => {
     [true, 'adopted', 'cluster'],
     [false, 'adopted', 'user'],
   ])('is %s for the ledger mark %s and the pin owner %s', async (isOwn, mark, owner) => {
-    expect(await withPin(mark, owner).own.has(a, {})).toBe(isOwn)
+    expect(await withPin(mark).own.ownsPin({ ownerOf: async () => owner }, a, {})).toBe(isOwn)
   })
 
   it('depends only on the ledger if IPFS has no other users', async () => {
-    const { ledger } = withPin('held', undefined)
-    expect(await new OwnPins({ ledger, ipfs: {} }).has(a, {})).toBe(true)
+    expect(await withPin('held').own.ownsPin({}, a, {})).toBe(true)
   })
 })
 
 it('remembers that a pin is unnamed across another pin and an unpin', async () => {
-  const { ledger, own } = withPin('adopted', 'unnamed')
-  await own.started(a)
+  const { ledger, own } = withPin('adopted')
+  await own.requested(a)
   expect(ledger.marks.get(a)).toBe('claimed')
-  await own.held({ cid: a, maxDepth: -1 })
+  await own.pinned({ cid: a, maxDepth: -1 })
   expect(ledger.marks.get(a)).toBe('adopted')
 })
 
@@ -51,16 +54,16 @@ it.each([
   [false, true],
 ])('claims unnamed pins (%s) depending on whether the ledger was lost (%s)', async (isOwn, hasLost) => {
   const ledger = Object.assign(new MemoryLedger(), { hasLost })
-  const own = new OwnPins({ ledger, ipfs: { ownerOf: async (cid) => (cid === a ? 'unnamed' : 'cluster') } })
+  const own = new Ledger(ledger)
   await own.claim(a)
   await own.claim(b)
-  expect(await own.has(a, {})).toBe(isOwn)
-  expect(await own.has(b, {})).toBe(true)
+  expect(await own.ownsPin({ ownerOf: async () => 'unnamed' }, a, {})).toBe(isOwn)
+  expect(await own.ownsPin({ ownerOf: async () => 'cluster' }, b, {})).toBe(true)
 })
 
 it('keeps a claim that is made while the pin request is running', async () => {
   const ledger = new MemoryLedger()
-  const own = new OwnPins({ ledger, ipfs: {} })
+  const own = new Ledger(ledger)
   await own.whilePinning([a], () => own.claim(a))
   expect(await ledger.get(a)).toBe('adopted')
 })

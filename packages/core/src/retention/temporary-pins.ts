@@ -13,8 +13,8 @@ import {
 import { Deadline, pause, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import { confirms, type PinLedger } from '../../tracker/ledger.ts'
-import { pinnedHere } from '../../tracker/pinned-here.ts'
+import { confirms, type Ledger } from '../tracker/ledger.ts'
+import { pinnedHere } from '../tracker/pinned-here.ts'
 
 /**
  * How long to wait for an add's content to be pinned once its blocks are stored. After that, the add counts as failed.
@@ -26,26 +26,25 @@ const CHECKS_PER_YIELD = 200
 /** Maximum concurrent requests to IPFS. */
 const CONCURRENCY = 4
 
-export interface AddHoldsDeps {
+export interface TemporaryPinsDeps {
   readonly self: PeerId
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'blockGet'>
-  readonly ledger: PinLedger
+  readonly ledger: Ledger
   readonly state: Pick<StateReader, 'get'>
-  /** Whether the tracker has a pending operation for the CID. */
-  readonly isBusy: (cid: CidText) => boolean
+  readonly operations: { has(cid: CidText): boolean; on(event: 'done', listener: (cid: CidText) => void): unknown }
   readonly clock: Clock
   readonly logger: Logger
 }
 
 /**
  * An add (upload) pins its root only at the end, so IPFS could garbage-collect the uploaded blocks before then. To
- * prevent this, the IPFS connector pins temporary DAG nodes ("hold nodes") that link to the blocks. This class unpins
- * each hold node once the content itself is pinned or the add has failed (docs/content.md).
+ * prevent this, the IPFS connector pins temporary DAG nodes that link to the blocks. This class unpins
+ * each of them once the content itself is pinned or the add has failed (docs/content.md).
  */
-export class AddHolds implements Startable {
-  readonly #deps: AddHoldsDeps
-  /** For each temporary hold node, the task that will unpin it. These promises never reject. */
-  readonly #held = new Map<CidText, Promise<void>>()
+export class TemporaryPins implements Startable {
+  readonly #deps: TemporaryPinsDeps
+  /** For each temporary node, the task that will unpin it. These promises never reject. */
+  readonly #removals = new Map<CidText, Promise<void>>()
   /** Callbacks to run when the tracker is done with a CID. */
   readonly #waiting = new Map<CidText, Set<() => void>>()
   /** IPFS requests are spread over `CONCURRENCY` sequential lanes. This array has the latest request of each lane. */
@@ -55,8 +54,11 @@ export class AddHolds implements Startable {
   #requests = 0
   #checks = 0
 
-  constructor(deps: AddHoldsDeps) {
+  constructor(deps: TemporaryPinsDeps) {
     this.#deps = deps
+    deps.operations.on('done', (cid) => {
+      for (const wake of this.#waiting.get(cid) ?? []) wake()
+    })
   }
 
   /**
@@ -64,13 +66,8 @@ export class AddHolds implements Startable {
    * peer's ledger of IPFS pins, so that they can still be found and unpinned after a crash.
    */
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
-    for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
-    await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, 'adding')))
-  }
-
-  /** Call this when the tracker has no more operations pending for a CID. */
-  done(cid: CidText): void {
-    for (const wake of this.#waiting.get(cid) ?? []) wake()
+    for (const { cid, links } of nodes) this.#removals.set(cid, this.#remove(cid, links, requestEnded))
+    await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, { state: 'temporary' })))
   }
 
   /**
@@ -85,16 +82,15 @@ export class AddHolds implements Startable {
   async stop(): Promise<void> {
     this.#stopped.abort()
     await this.#resuming
-    await Promise.all(this.#held.values())
+    await Promise.all(this.#removals.values())
   }
 
   async #resume(): Promise<void> {
     const { ledger, logger } = this.#deps
     const { signal } = this.#stopped
     try {
-      for await (const entries of ledger.list({ signal }))
-        for (const [cid, mark] of entries)
-          if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
+      for await (const entries of ledger.list(({ state }) => state === 'temporary', { signal }))
+        for (const [cid] of entries) if (!this.#removals.has(cid)) this.#removals.set(cid, this.#remove(cid))
     } catch (err) {
       if (!signal.aborted)
         logger.error('cannot find the temporary pins of earlier adds; will retry at the next start', { err })
@@ -102,10 +98,10 @@ export class AddHolds implements Startable {
   }
 
   /**
-   * Unpins the temporary hold node `cid` once the content that it links to no longer needs protection. After a restart
+   * Unpins the temporary node `cid` once the content that it links to no longer needs protection. After a restart
    * `links` is unknown, so the links are read from the node itself.
    */
-  async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
+  async #remove(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
     const { ipfs, ledger, clock, logger } = this.#deps
     const { signal } = this.#stopped
     // Ignore the error if this peer is stopping. The temporary pin then stays recorded on disk, and is removed after
@@ -122,14 +118,14 @@ export class AddHolds implements Startable {
         for (const link of links ?? (await this.#request(() => this.#linksOf(cid, { signal }))))
           await this.#untilSettled(link, pinDeadline)
         await this.#request(() => ipfs.unpin(cid, { signal }))
-        await ledger.delete(cid)
+        await ledger.forget(cid)
         break
       } catch (err) {
         if (!signal.aborted) logger.debug('cannot remove the temporary pin of an add yet; retrying', { cid, err })
         await pause(clock, RETRY_MS, signal).catch(unlessStopped)
       }
     }
-    this.#held.delete(cid)
+    this.#removals.delete(cid)
   }
 
   /** Resolves once the tracker is done with the CID, and either IPFS has pinned the CID or `pinDeadline` has passed. */
@@ -139,7 +135,7 @@ export class AddHolds implements Startable {
       // Subscribe before checking, so that no notification is missed.
       using done = this.#listen(cid, pinDeadline.hasPassed ? this.#stopped.signal : pinDeadline.signal)
       const isDue = pinDeadline.hasPassed || (await this.#isPinned(cid))
-      if (isDue && !this.#deps.isBusy(cid)) break
+      if (isDue && !this.#deps.operations.has(cid)) break
       await done.promise
     }
     // Yield to the event loop now and then, since this method may run for thousands of links in a row.

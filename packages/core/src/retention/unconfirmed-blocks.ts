@@ -14,15 +14,15 @@ import * as raw from 'multiformats/codecs/raw'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
-import { hasAllBlocks } from '../tracker/root-checks.ts'
+import type { PinNeeds } from '../tracker/deps.ts'
+import { hasAllBlocks } from '../tracker/ipfs-pins.ts'
 
 const CONCURRENCY = 4
 
 export interface UnconfirmedDeps {
   readonly self: PeerId
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
-  /** Whether a recursive pin also stands for a direct one. */
-  readonly needsRoot: (pin: Pin) => boolean
+  readonly needs: Pick<PinNeeds, 'needsRoot'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
 }
 
@@ -34,13 +34,13 @@ export async function unconfirmedBlocks(
   deps: UnconfirmedDeps,
   { isFull, ...options }: { isFull: boolean } & AbortOptions,
 ): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
-  const { replicas, needsRoot, ipfs } = deps
+  const { replicas, needs, ipfs } = deps
   const kept = new Map<CidText, readonly CidText[]>()
   using survey = await replicas.survey(options)
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
     const isGivenUp = isFull && wasNeverComplete(deps, survey, observed) && !(await hasAllBlocks(ipfs, pin, options))
-    if (isGivenUp && !needsRoot(pin)) return
+    if (isGivenUp && !needs.needsRoot(pin)) return
     const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, options)
     if (blocks.length > 0) kept.set(pin.cid, blocks)
   }

@@ -1,0 +1,158 @@
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  type IpfsConnector,
+  type Pin,
+  PinType,
+} from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
+import type { Cover } from '../replicas/guard.ts'
+import type { PinNeeds, ReleaseOptions, Retention, TrackerDeps } from '../tracker/deps.ts'
+import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
+import { confirms, isDamaged } from '../tracker/ledger.ts'
+import { pinnedHere } from '../tracker/pinned-here.ts'
+import type { Outcome } from '../tracker/run.ts'
+import type { TemporaryPins } from './temporary-pins.ts'
+
+export interface ReplicasDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs' | 'sync'> {
+  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
+  readonly temporaryPins: Pick<TemporaryPins, 'begin'>
+  /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
+  readonly handover: (pin: Pin, options: { isRootOnly: boolean } & AbortOptions) => Promise<Cover>
+  /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
+  readonly catchUp?: (options: AbortOptions) => Promise<void>
+}
+
+/** Why an IPFS pin stays. */
+export type Reason =
+  /** The pinset allocates the CID to this peer. */
+  | 'allocated'
+  /** `unpin_disable` is set. */
+  | 'unpin-disabled'
+  /** The CID was removed from the pinset, and that can still be undone. */
+  | 'grace-period'
+  /** The ledger has no entry, so the cluster has not created the pin. */
+  | 'unrecorded'
+  /** A user has pinned the CID in IPFS since, or IPFS has no pin of it at all. */
+  | 'not-owned'
+  /** The CID is allocated to other peers, and too few of them have confirmed their replicas. */
+  | { readonly handover: Cover }
+
+/** Removes this peer's replicas from IPFS once nothing retains them (docs/content.md#which-pins-the-cluster-removes). */
+export class Replicas implements Retention {
+  readonly #deps: ReplicasDeps
+
+  constructor(deps: ReplicasDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns undefined if the IPFS pin may be removed. `pin` is the CID's entry in a synced pinset. */
+  async whyRetained(cid: CidText, pin: Pin | undefined, signal: AbortSignal): Promise<Reason | undefined> {
+    const { ledger, ipfs } = this.#deps
+    const needed = this.#whyNeeded(cid, pin)
+    if (needed !== undefined) return needed
+    if ((await ledger.get(cid)) === undefined) return 'unrecorded'
+    if (!(await ledger.ownsPin(ipfs, cid, { signal }))) return 'not-owned'
+    // The shards hold the content of a meta pin.
+    const handover = pin === undefined || pin.type === PinType.meta ? undefined : await this.#handover(pin, signal)
+    return handover !== undefined && handover.held < handover.needed ? { handover } : undefined
+  }
+
+  /** The part of `whyRetained` that asks nobody. */
+  #whyNeeded(cid: CidText, pin: Pin | undefined): Reason | undefined {
+    const { self, ipfs, grace } = this.#deps
+    if (pin !== undefined && pinnedHere(pin, self)) return 'allocated'
+    if (ipfs.keepsPins) return 'unpin-disabled'
+    return pin === undefined && grace.isInGracePeriod(cid) ? 'grace-period' : undefined
+  }
+
+  /** Asks the other peers for what this one has: the pin, or only its root. Undefined if it has nothing to hand over. */
+  async #handover(pin: Pin, signal: AbortSignal): Promise<Cover | undefined> {
+    const { ledger, ipfs, needs, handover } = this.#deps
+    const entry = await ledger.get(pin.cid)
+    if (confirms(entry, pin) || isDamaged(entry)) return handover(pin, { signal, isRootOnly: false })
+    // The outcome of the last pin request was not recorded, or the pin has become recursive since.
+    if (await isPinned(ipfs, pin, { signal })) {
+      await ledger.pinned(pin)
+      return handover(pin, { signal, isRootOnly: false })
+    }
+    const owed = needs.rootHandover(pin)
+    if ((owed === 'nothing' && !entry?.isDirect) || !(await isRootPinned(ipfs, pin.cid, { signal }))) return undefined
+    return handover(pin, { signal, isRootOnly: owed !== 'pin' })
+  }
+
+  isNeeded(cid: CidText, pin: Pin | undefined): boolean {
+    return this.#whyNeeded(cid, pin) !== undefined
+  }
+
+  keepsWhole(cid: CidText): boolean {
+    const { grace } = this.#deps
+    return grace.isInGracePeriod(cid) && grace.formerPin(cid)?.maxDepth !== 0
+  }
+
+  async release(cid: CidText, { signal, mayReappear, onUnpin }: ReleaseOptions): Promise<Outcome> {
+    const { ledger, ipfs, grace, temporaryPins } = this.#deps
+    const pin = await this.#syncedPin(cid, signal)
+    const reason = await this.whyRetained(cid, pin, signal)
+    if (reason === 'allocated') return { type: 'outdated', pin }
+    if (typeof reason === 'object')
+      throw new ClusterError('COPIES_PENDING', { cid, held: reason.handover.held, needed: reason.handover.needed })
+    if (reason === undefined) {
+      await ledger.requested(cid)
+      // A change of the pinset has aborted the signal. A grace period also keeps a replica that was handed over.
+      signal.throwIfAborted()
+      if (grace.isInGracePeriod(cid)) return { type: 'done' }
+      onUnpin()
+      await ipfs.unpin(cid, { signal, onHold: temporaryPins.begin })
+    }
+    if ((reason === undefined || reason === 'not-owned') && !mayReappear) await ledger.forget(cid)
+    return { type: 'done' }
+  }
+
+  /**
+   * IPFS rejects a direct pin while a recursive one exists. That happens if a CID is unpinned and then pinned directly
+   * before the tracker has carried out the unpin.
+   */
+  async dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean> {
+    const { ledger, ipfs, sync, catchUp, temporaryPins } = this.#deps
+    if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
+    if (!(await ledger.ownsPin(ipfs, cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
+    // A write that makes the pin recursive again aborts this attempt.
+    if (sync?.isSynced === false) await catchUp?.({ signal }).then(() => signal.throwIfAborted())
+    if (this.keepsWhole(cid)) return false
+    await ipfs.unpin(cid, { signal, onHold: temporaryPins.begin, keepsBlock: true })
+    return true
+  }
+
+  /**
+   * Reads a pin at a moment when the pinset is synced. At other times, a write that is still being fetched may restore
+   * the pin. Only unpins wait here, and they have their own workers.
+   */
+  async #syncedPin(cid: CidText, signal: AbortSignal): Promise<Pin | undefined> {
+    const { state, sync } = this.#deps
+    if (sync === undefined) return state.get(cid)
+    for (;;) {
+      // The provider stops before the tracker does, which is no failure of this attempt.
+      await sync.whenSynced({ signal }).catch(() => unlessAborted(new Promise<never>(() => {}), signal))
+      const wasSynced = sync.isSynced
+      const pin = await state.get(cid)
+      if (wasSynced && sync.isSynced) return pin
+    }
+  }
+}
+
+/** Whether a departing peer has anything to hand over: all blocks, or the root of a direct pin that became recursive. */
+export async function hasContentToHandOver(
+  {
+    ipfs,
+    needs,
+  }: { readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid'>; readonly needs: PinNeeds },
+  pin: Pin,
+  options: AbortOptions,
+): Promise<boolean> {
+  if (await hasAllBlocks(ipfs, pin, options)) return true
+  // The caller has had a root that is needed on its own confirmed.
+  if (pin.maxDepth >= 0 || needs.rootHandover(pin) === 'nothing' || needs.needsRoot(pin)) return false
+  return isPinnedDirectly(ipfs, pin.cid, options)
+}

@@ -1,0 +1,158 @@
+import { OrderedMap } from '@js-sdsl/ordered-map'
+import type { Backlog } from './backlog.ts'
+import type { Operation } from './operation.ts'
+
+/** Once a level holds this many operations as objects, new ones go into its backlog. The accounts divide this number. */
+export const FRONT_MAX = 10_000
+/** Each lower level is served once in this many turns, so that the highest cannot starve it. */
+const FAIRNESS = 10
+
+/** In descending priority. */
+export const LEVELS = [0, 1, 2] as const
+export type Level = (typeof LEVELS)[number]
+export type End = 'oldest' | 'newest'
+/** Whether an operation of the account may start now. */
+export type Admits = (account: string) => boolean
+
+/** One account's operations of one level. */
+interface Lane {
+  /** By rank. Each operation that leaves is replaced from the backlog, so this is empty only if the whole lane is. */
+  readonly front: OrderedMap<number, Operation>
+  /** The end that `alternate` returns next. */
+  end: End
+}
+
+interface Share {
+  readonly lanes: readonly [Lane, Lane, Lane]
+  picks: number
+}
+
+const newLane = (): Lane => ({ front: new OrderedMap(), end: 'oldest' })
+
+/**
+ * The operations that wait for one kind of worker. The accounts take turns. Each has three levels of priority, and
+ * within a level its operations are in arrival order (docs/content.md#fairness-between-accounts).
+ */
+export class FairQueue {
+  /** The accounts that have operations. The first has the next turn. */
+  readonly #shares = new Map<string, Share>()
+  readonly #sizes: [number, number, number] = [0, 0, 0]
+  readonly #backlogs: readonly Backlog[]
+  readonly #onUnpacked: (operation: Operation) => void
+
+  /** `backlogs` are for the first levels. `onUnpacked` must give an operation that leaves one of them its rank. */
+  constructor(backlogs: readonly Backlog[], onUnpacked: (operation: Operation) => void) {
+    this.#backlogs = backlogs
+    this.#onUnpacked = onUnpacked
+  }
+
+  get size(): number {
+    return this.#sizes[0] + this.#sizes[1] + this.#sizes[2]
+  }
+
+  sizeAt(level: Level): number {
+    return this.#sizes[level]
+  }
+
+  sizeOf(account: string, levels: readonly Level[] = LEVELS): number {
+    const lanes = this.#shares.get(account)?.lanes
+    let size = 0
+    for (const level of lanes ? levels : [])
+      size += (lanes?.[level].front.size() ?? 0) + (this.#backlogs[level]?.sizeOf(account) ?? 0)
+    return size
+  }
+
+  /** In the order of their turns. */
+  accounts(): IteratorObject<string> {
+    return this.#shares.keys()
+  }
+
+  /** Returns whether the operation was packed into a backlog, whose records can store only a new one (`mayPack`). */
+  push(operation: Operation, level: Level, mayPack: boolean): boolean {
+    const { account } = operation.target
+    const share = this.#shares.get(account) ?? { lanes: [newLane(), newLane(), newLane()], picks: 0 }
+    this.#shares.set(account, share)
+    this.#sizes[level]++
+    const { front } = share.lanes[level]
+    const backlog = mayPack ? this.#backlogs[level] : undefined
+    const isLong = front.size() >= FRONT_MAX / this.#shares.size || (backlog?.sizeOf(account) ?? 0) > 0
+    if (isLong && backlog?.push(operation)) return true
+    front.setElement(operation.rank, operation)
+    return false
+  }
+
+  delete({ cid, rank, target: { account } }: Operation, level: Level): void {
+    const lanes = this.#shares.get(account)?.lanes
+    if (lanes === undefined) return
+    if (lanes[level].front.eraseElementByKey(rank)) this.unpack(account, level)
+    else if (!this.#backlogs[level]?.delete(cid)) return
+    this.#sizes[level]--
+    if (lanes.every(({ front }) => front.empty())) this.#shares.delete(account)
+  }
+
+  /** `newest` ignores the backlog. */
+  peek(account: string, level: Level, end: End): Operation | undefined {
+    const front = this.#shares.get(account)?.lanes[level].front
+    return (end === 'oldest' ? front?.front() : front?.back())?.[1]
+  }
+
+  take(account: string, level: Level, end: End): Operation | undefined {
+    const operation = this.peek(account, level, end)
+    if (operation !== undefined) this.delete(operation, level)
+    return operation
+  }
+
+  /** Returns the first account that `admits` accepts, and gives it the last turn. */
+  nextAccount(admits: Admits): string | undefined {
+    for (const [account, share] of this.#shares) {
+      if (!admits(account)) continue
+      if (this.#shares.size > 1 && this.#shares.delete(account)) this.#shares.set(account, share)
+      return account
+    }
+    return undefined
+  }
+
+  /** Picks the level of the account's next operation, among those of `levels` that have one. */
+  nextLevel(account: string, levels: readonly Level[] = LEVELS): Level {
+    const share = this.#shares.get(account)
+    if (share === undefined) return 0
+    const waiting = levels.filter((level) => !share.lanes[level].front.empty())
+    share.picks = (share.picks + 1) % FAIRNESS
+    return waiting[(FAIRNESS - share.picks) % FAIRNESS] ?? waiting[0] ?? 0
+  }
+
+  /** Returns the two ends in turn, so that pins queued just before or after a burst do not wait for all of it. */
+  alternate(account: string, level: Level): End {
+    const lane = this.#shares.get(account)?.lanes[level]
+    const end = lane?.end ?? 'oldest'
+    if (lane !== undefined) lane.end = end === 'oldest' ? 'newest' : 'oldest'
+    return end
+  }
+
+  /** Turns the account's oldest record in a backlog into an object. */
+  unpack(account: string, level: Level): void {
+    const operation = this.#backlogs[level]?.shift(account)
+    if (operation === undefined) return
+    this.#onUnpacked(operation)
+    this.#shares.get(account)?.lanes[level].front.setElement(operation.rank, operation)
+  }
+
+  /** Unpacks one operation from each backlog. */
+  unpackSome(): void {
+    for (const level of LEVELS) {
+      const [account] = this.#backlogs[level]?.accounts ?? []
+      if (account !== undefined) this.unpack(account, level)
+    }
+  }
+
+  /** About how many operations are ahead of a queued one. This takes O(n), and is used only for `pin explain`. */
+  positionOf({ cid, rank, target: { account } }: Operation, level: Level): number {
+    const packed = this.#backlogs[level]?.positionOf(cid)
+    let ahead = this.sizeOf(account, LEVELS.slice(0, level)) + (packed ?? 0)
+    for (const [other] of this.#shares.get(account)?.lanes[level].front ?? [])
+      if (packed !== undefined || other < rank) ahead++
+    let position = ahead
+    for (const other of this.#shares.keys()) if (other !== account) position += Math.min(this.sizeOf(other), ahead + 1)
+    return position
+  }
+}

@@ -1,0 +1,45 @@
+import type { IpfsConnector } from '@cluster/interface'
+import { MemoryLogger } from '@cluster/testkit'
+import { pinNeedsOf } from '../../src/accounts/index.ts'
+import { Replicas, type ReplicasDeps } from '../../src/retention/replicas.ts'
+import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import type { Sources, TrackerDeps } from '../../src/tracker/deps.ts'
+import { Ledger } from '../../src/tracker/ledger.ts'
+import type { PinLedger } from '../../src/tracker/ledger-store.ts'
+import { Operations } from '../../src/tracker/operations.ts'
+import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
+
+interface Options
+  extends Pick<TrackerDeps, 'state' | 'clock'>,
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'sync'> & Pick<ReplicasDeps, 'handover'>> {
+  readonly ipfs: IpfsConnector
+  readonly ledger: PinLedger
+  readonly sources?: Partial<Sources>
+}
+
+export type TestTracker = StatePinTracker & { readonly operations: Operations }
+
+/** By default, there are no other members and no grace periods, and every handover is confirmed. */
+export function trackerOf({ ledger, sources, ...options }: Options): TestTracker {
+  const deps = {
+    self: 'self',
+    identity: { current: { peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] } },
+    logger: new MemoryLogger(),
+    config: defaultTrackerConfig,
+    ledger: new Ledger(ledger),
+    needs: pinNeedsOf({}),
+    grace: { isInGracePeriod: () => false, formerPin: () => undefined },
+    handover: async () => ({ held: 1, needed: 1 }),
+    temporaryPins: { begin: async () => {} },
+    sources: {
+      members: () => [],
+      holdings: async () => [],
+      connect: async () => false,
+      copiesOf: () => async function* () {},
+      ...sources,
+    },
+    ...options,
+  }
+  const operations = new Operations(deps)
+  return Object.assign(new StatePinTracker(operations, { ...deps, retention: new Replicas(deps) }), { operations })
+}
