@@ -15,7 +15,7 @@ import { type AdminStates, lastPingAt, type OwnIdentity } from '../peers/index.t
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
-import { isRootPinned } from '../tracker/root-checks.ts'
+import { isRootPinned } from '../tracker/ipfs-pins.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
