@@ -1,4 +1,12 @@
-import { type AbortOptions, type Clock, ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { Tables } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  errorText,
+  type PeerId,
+} from '@cluster/interface'
 import type { IncomingCall } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import { lacksMethod } from '../rpc/lacks-method.ts'
@@ -69,3 +77,10 @@ export class CredentialPolicy {
     return confirmation
   }
 }
+
+/** Whether this peer serves anonymous clients, but has not caught up, so that the cluster may have accounts. */
+export const mayLearnOfAccounts = (
+  { accountLog, readiness }: Pick<ConsensusSession, 'accountLog' | 'readiness'>,
+  credentials: CredentialPolicy,
+): boolean =>
+  accountLog !== undefined && !readiness.isCaughtUp && !credentials.isRequired && !new Tables(accountLog.rows).isEnabled

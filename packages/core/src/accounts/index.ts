@@ -1,3 +1,3 @@
-export { CredentialPolicy } from './credential-policy.ts'
+export { CredentialPolicy, mayLearnOfAccounts } from './credential-policy.ts'
 export { pinNeedsOf } from './pin-needs.ts'
 export { AccountService } from './service.ts'

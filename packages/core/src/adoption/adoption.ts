@@ -100,7 +100,7 @@ export class Adoption implements Startable {
         // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
         // entries to the ledger.
         while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
-        if (this.#deps.sync !== undefined) await this.#deps.sync.whenSynced({ signal })
+        await this.#deps.policy.sync.whenSynced({ signal })
         this.#due = Promise.withResolvers()
         stage = await this.#pass(stage, signal)
         isFailing = false
@@ -122,10 +122,10 @@ export class Adoption implements Startable {
    * interrupted scan can safely be repeated.
    */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
-    const { store, state, ledger, sync, keepsUnnamedPins, goStoppedAt } = this.#deps
+    const { store, state, ledger, policy, keepsUnnamedPins, goStoppedAt } = this.#deps
     this.#orphans.clear()
-    // Without a leader, the tracker can start before the pinset has arrived, and then has nothing to claim.
-    if (sync !== undefined && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
+    // A tracker that has started before the pinset arrived had nothing to claim.
+    if (policy.startsUnsynced && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
       await claimWanted({ ...this.#deps, config: {} }, { signal })
     await withdrawClaims(this.#deps, { signal })
     let isSameHistory = false
@@ -195,18 +195,4 @@ export class Adoption implements Startable {
         'To remove them: docs/content.md#when-a-peer-rejoins',
     )
   }
-}
-
-type Composed = Pick<AdoptionDeps, 'state' | 'tracker'> & { readonly members: () => readonly PeerId[] }
-type Adapters = Omit<AdoptionDeps, keyof Composed | 'others' | 'store'> & { readonly adoption?: AdoptionStore }
-
-/**
- * Returns the background task that finds the pins which this peer created in IPFS before it rejoined. Returns an empty
- * list if `adapters.adoption` is not set.
- */
-export function adoptionTasks(adapters: Adapters, { state, tracker, members }: Composed): readonly Startable[] {
-  const { self, adoption: store, logger } = adapters
-  if (store === undefined) return []
-  const others = () => members().filter((peer) => peer !== self)
-  return [new Adoption({ ...adapters, store, state, tracker, others, logger: logger.child('pintracker') })]
 }

@@ -1,6 +1,7 @@
-import type { Pinset, PinsetSync } from '@cluster/interface'
+import type { Pinset } from '@cluster/interface'
 import { type Clock, isClusterError, type PeerId } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { FormerState } from './store.ts'
 
@@ -8,7 +9,7 @@ export interface HistoryDeps {
   /** The other members. */
   readonly others: () => readonly PeerId[]
   readonly clusterId: () => string | undefined
-  readonly sync?: Pick<PinsetSync, 'whenSynced'> | undefined
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced' | 'provesFormerPinsets'>
   readonly state: Pick<Pinset, 'appliedIndex' | 'digestAt'>
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly clock: Clock
@@ -28,7 +29,7 @@ export async function doubtAbout(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { state, remote, clock } = deps
-  if (deps.sync !== undefined)
+  if (!deps.policy.provesFormerPinsets)
     return 'without a log, this peer cannot prove that the cluster ever had its former pinset'
   if (clusterId !== deps.clusterId())
     return 'this peer used to belong to another cluster, or the cluster has been recovered since'

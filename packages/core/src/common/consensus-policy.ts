@@ -28,6 +28,10 @@ interface PinsetRules {
   awaitKnownWrites(options: AbortOptions): Promise<void>
   /** Whether the pinset says nothing yet about what is not pinned, although reads are served. */
   isInFirstSync(): boolean
+  /** Whether the tracker can start before the pinset has arrived. If not, what precedes its start is a replay. */
+  readonly startsUnsynced: boolean
+  /** Whether the peers can prove that the cluster once had a certain pinset. */
+  readonly provesFormerPinsets: boolean
   /** Names the writes in the local pinset, so that another peer can wait for them. */
   position(): { readonly index: number; readonly version?: string }
   /** The peers on which an index of the pinset means the same as here, and those of them that form its majorities. */
@@ -101,7 +105,7 @@ export const policyOf = (deps: PolicyDeps): ConsensusPolicy =>
   deps.consensus.sync === undefined ? withLeader(deps) : withoutLeader(deps, deps.consensus.sync)
 
 /** A log is applied in order, and a write is acknowledged only once a quorum has it. */
-const ALWAYS_SYNCED: PinsetSync = {
+export const ALWAYS_SYNCED: PinsetSync = {
   isSynced: true,
   isInMinority: false,
   whenSynced: async () => {},
@@ -125,6 +129,8 @@ function withLeader({ consensus, settings: { followerMode } }: PolicyDeps): Cons
     },
     awaitKnownWrites: async () => {},
     isInFirstSync: () => false,
+    startsUnsynced: false,
+    provesFormerPinsets: true,
     position: () => ({ index: consensus.pinset.appliedIndex() }),
     logPeers: () => ({ members: peers.storagePeers(), voters: peers.voters() }),
     mayHaveUnsharedWrites: () => false,
@@ -171,7 +177,9 @@ function withoutLeader(deps: PolicyDeps, sync: PinsetSync): ConsensusPolicy {
     catchUp: awaitKnownWrites,
     awaitKnownWrites,
     isInFirstSync: () => !sync.isSynced && consensus.status().sync?.isFirstSync === true,
+    startsUnsynced: true,
     // Peers apply the same writes in different orders.
+    provesFormerPinsets: false,
     position: () => ({ index: 0, version: sync.version() }),
     logPeers: () => ({ members: [self], voters: [self] }),
     mayHaveUnsharedWrites: (peer) => peers.isTrusted(peer),

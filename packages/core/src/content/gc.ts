@@ -9,7 +9,6 @@ import {
   type PeerSet,
   type RepoGc,
 } from '@cluster/interface'
-import type { Reads } from '../common/consensus.ts'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import { type CollectDeps, type CollectOptions, collectBlocks } from '../retention/index.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
@@ -20,7 +19,7 @@ import { type UploadsDeps, untilPinned } from './uploads.ts'
 
 export interface GcDeps extends UploadsDeps, CollectDeps {
   readonly identity: OwnIdentity
-  readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge'>
+  readonly consensus: Pick<ConsensusSession, 'divergence' | 'stateAge'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>

@@ -4,11 +4,11 @@ import {
   type ConsensusSession,
   type SessionHooks,
   type Startable,
-  type StateChange,
   type StateJournal,
 } from '@cluster/interface'
+import { Stops } from '@cluster/runtime'
 import { CredentialPolicy } from '../accounts/index.ts'
-import { adoptionTasks } from '../adoption/adoption.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { History } from '../history/history.ts'
 import { memoryHistoryStores } from '../history/stores.ts'
 import type { TagsConfig } from '../monitor/informer/config.ts'
@@ -19,18 +19,15 @@ import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { LiveSettings } from '../settings/cluster.ts'
 import { defaultHistorySettings } from '../settings/history.ts'
 import { TracedPins } from '../tracker/traced-pins.ts'
-import { Cluster } from './cluster.ts'
-import { Components } from './components.ts'
-import { localPeerOf } from './local-peer.ts'
+import type { Cluster } from './cluster.ts'
 import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
-import { type Services, servicesOf } from './services.ts'
-import { Tasks } from './tasks.ts'
+import { type Wired, wire } from './wiring.ts'
 
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
   readonly session: Session
   /** For tests of this package. Not a public interface. */
-  readonly internals: { readonly components: Components; readonly services: Services }
+  readonly internals: Wired['internals']
   readonly cluster: Cluster
   /** The handlers for RPCs from other peers. */
   readonly local: LocalPeer
@@ -49,15 +46,16 @@ export async function assemblePeer<Session extends ConsensusSession>(
   settings: PeerSettings,
   open: (hooks: SessionHooks) => Promise<Session>,
   credentials = new CredentialPolicy(adapters),
-): Promise<AssembledPeer<Session>> {
+): Promise<{ peer: AssembledPeer<Session>; policy: ConsensusPolicy }> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}
   const metricStore = new MetricStore(adapters.self, adapters.clock)
   const adminRecords = new AdminRecords(adapters.clock)
+  const work = new Stops()
   const { session, history, isRestart } = await openStores(adapters, settings, (journal) =>
     open({
       journal,
-      stopWork: () => stopWork(),
+      stopWork: () => work.run(),
       requireCredentials: (peer, options) => credentials.requireOf(peer, options),
       onTrace: traced?.record,
       tags: () => ownTags,
@@ -65,91 +63,51 @@ export async function assemblePeer<Session extends ConsensusSession>(
       isRetired: (peer) => adminRecords.isRetired(peer),
     }),
   )
-  const isProvisional = (): boolean => !cluster.accounts.isCaughtUp && !cluster.accounts.requiresCredentials
-  const opened = { session, history, traced, credentials, isRestart, isProvisional, metricStore, adminRecords }
-  const components = new Components(adapters, settings, opened)
-  const {
-    adminStates,
-    steadyClock,
-    changes,
-    capacity,
-    ungatedTracker: tracker,
-    temporaryPins,
-    links,
-    monitor,
-  } = components
-  await adminStates.load()
-  await components.peerNames.load()
-  await steadyClock.load()
-  await components.scrubber.load()
-  const services = servicesOf(components)
-  const cluster = new Cluster(services, new Tasks(components, services))
-  const { pinset: state } = session
-  const adoption = adoptionTasks(
-    {
-      ...adapters,
-      ...settings.tracker,
-      ledger: components.ledger,
-      clusterId: () => session.status().cluster,
-      sync: session.sync,
-    },
-    { state, tracker, members: () => session.peers.storagePeers() },
-  )
-  const unsubscribe = state.onChange((changes: readonly StateChange[]) => {
-    traced?.forgetFormer(changes)
-    capacity.apply(changes)
-    return tracker.apply(changes)
+  const opened = { consensus: session, history, metricStore, adminRecords, traced, credentials, isRestart }
+  const wired = await wire(adapters, settings, opened)
+  const { cluster } = wired
+  const running: Startable[] = []
+  let starting = Promise.resolve()
+  let stopping: Promise<void> | undefined
+  // The caller of `startTasks` gets the error of a failed start.
+  const started = () => starting.catch(() => undefined)
+  work.add(async () => {
+    for (const part of wired.streams) await part.stop()
+    await started()
+    await Promise.all(running.splice(0).map((task) => task.stop()))
   })
-  const tasks: Startable[] = []
-  const stopWork = async () => {
-    changes.stop()
-    await services.accounts.stop()
-    // The caller of `startTasks` gets the error of a failed start.
-    await starting.catch(() => undefined)
-    await Promise.all(tasks.splice(0).map((task) => task.stop()))
-  }
   const stop = async () => {
-    changes.stop()
-    await services.accounts.stop()
+    for (const part of wired.streams) await part.stop()
     await session.stop()
-    unsubscribe()
-    // Ignore a failure to start here, since the caller of `startTasks` already gets that error.
-    await starting.catch(() => undefined)
-    for (const task of tasks.reverse()) await task.stop()
-    await services.reclaimer.stop()
-    await capacity.stop()
-    await monitor.stop()
-    await adminStates.stop()
-    await adapters.ledger.stop()
+    wired.unsubscribe()
+    await started()
+    for (const part of [...running.reverse(), ...wired.rest, adapters.ledger]) await part.stop()
     await session.close().finally(() => history.close())
   }
-  let stopping: Promise<void> | undefined
-  let starting = Promise.resolve()
   const startTasks = async () => {
-    adminStates.settle(cluster.accounts)
-    for (const task of [steadyClock, ...adoption, tracker, temporaryPins, links, cluster]) {
+    wired.adminStates.settle(cluster.accounts)
+    for (const task of wired.background) {
       // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
       // storage while the task is using it.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       assertNotDiverged(session.divergence())
       await task.start()
-      tasks.push(task)
+      running.push(task)
     }
   }
 
-  return {
+  const peer: AssembledPeer<Session> = {
     session,
-    internals: { components, services },
+    internals: wired.internals,
     cluster,
-    local: localPeerOf(components, services),
+    local: wired.local,
     configure({ cluster: next, tags }) {
-      for (const informer of components.informers)
-        if (informer instanceof TagsInformer && tags) informer.configure(tags)
+      for (const informer of wired.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
       cluster.configure(next)
     },
     async start() {
-      await monitor.start()
+      await wired.monitor.start()
       await session.start()
     },
     startTasks() {
@@ -161,6 +119,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       return stopping
     },
   }
+  return { peer, policy: wired.policy }
 }
 
 /** Opens the history, the ledger and the session. On failure, nothing stays open. */

@@ -39,14 +39,11 @@ export async function composePeer(
   settings: PeerSettings,
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
-  const adapters = { ...supplied, remote: completeRemotePeers(supplied.remote) }
+  const adapters = { ...supplied, remote: completeRemotePeers(supplied.remote), pubsubOf: () => supplied.pubsub }
   const { peerWatchIntervalMs } = settings.cluster
-  const {
-    session,
-    internals: _,
-    ...peer
-  } = await assemblePeer(adapters, settings, (hooks) =>
+  const assembled = await assemblePeer(adapters, settings, (hooks) =>
     openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap),
   )
+  const { session, internals: _, ...peer } = assembled.peer
   return { ...peer, ...raftComponentsOf(session) }
 }

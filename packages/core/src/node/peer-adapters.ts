@@ -12,6 +12,7 @@ import type {
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ScrubStore } from '../content/scrub/record.ts'
 import type { HistoryStores } from '../history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../monitor/informer/config.ts'
@@ -101,4 +102,8 @@ export interface PeerSettings extends ConsensusSettings {
 }
 
 /** The adapters that the use cases need. The consensus provider has its own. */
-export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'remote'> & { remote: RemotePeers }
+export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'remote' | 'pubsub'> & {
+  remote: RemotePeers
+  /** Chooses how metrics travel, given the other members. */
+  pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub
+}

@@ -5,7 +5,6 @@ import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@
 import { CredentialPolicy } from '../accounts/index.ts'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk } from '../capacity/state-disk.ts'
-import type { PubSub } from '../monitor/pubsub.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
@@ -16,6 +15,7 @@ import { gossipOf } from './gossip.ts'
 import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
+import type { PeerPorts } from './peer-adapters.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { storesIn } from './stores.ts'
 
@@ -48,11 +48,12 @@ export async function startPeer<Session extends ConsensusSession>(
   let peer: Peer<Session>
   try {
     const context = await contextOf(options, { clock, random, logger }, stops)
-    const { opened, provider } = await open(options, context, consensus, { stops, signal })
+    const { opened, policy, provider } = await open(options, context, consensus, { stops, signal })
     const { ready, stopped, stop, fail } = new Lifecycle({
-      ...context,
+      self: context.self,
+      clock,
       peer: opened,
-      policy: opened.internals.components.policy,
+      policy,
       provider,
       stops,
       release,
@@ -119,11 +120,12 @@ async function open<Session extends ConsensusSession>(
   consensus: ConsensusFactory<Session>,
   { stops, signal }: { stops: Stops; signal: AbortSignal },
 ) {
-  const { self, network, settings } = context
-  const { ipfs, listeners } = options
+  const { self, network, remote, settings, clock, logger } = context
+  const { ipfs, listeners, requiresCredentials, onCredentialsRequired } = options
   const provider = consensus(context)
   const { folder } = provider
   if (folder) await releaseBallastToOpen(folder.path)
+  // The RPC server must listen while the provider prepares, and answers STARTING until there is a peer.
   let serving: AssembledPeer | undefined
   const served = () => {
     if (serving === undefined) throw new ClusterError('STARTING', {})
@@ -131,13 +133,7 @@ async function open<Session extends ConsensusSession>(
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
   const subscribers: Subscribers = new Map()
-  const direct = new DirectPubSub({
-    subscribers,
-    ...context,
-    client: network.client,
-    recipients: () => serving?.session.peers.storagePeers().filter((id) => id !== self && isConnected(id)) ?? [],
-  })
-  const credentials = new CredentialPolicy({ ...options, ...context })
+  const credentials = new CredentialPolicy({ self, remote, clock, requiresCredentials, onCredentialsRequired })
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
@@ -159,16 +155,22 @@ async function open<Session extends ConsensusSession>(
     await component.start()
   }
   await provider.prepare({ signal })
-  let transport: PubSub = direct
-  const pubsub: PubSub = {
-    publish: (topic, data) => transport.publish(topic, data),
-    subscribe: (topic, handler) => transport.subscribe(topic, handler),
-  }
-  const disk = folder && new FolderDisk(folder.path, { ...context, logger: context.logger.child('diskinfo') })
+  const pubsubOf: PeerPorts['pubsubOf'] = (others, { findsPeersByMetrics }) =>
+    options.pubsub ??
+    // If peers find each other by their metrics, there is nobody to send the first ones to.
+    (findsPeersByMetrics ? gossipOf(options.libp2p) : undefined) ??
+    new DirectPubSub({
+      subscribers,
+      client: network.client,
+      recipients: () => others().filter(isConnected),
+      clock,
+      logger,
+    })
+  const disk = folder && new FolderDisk(folder.path, { clock, logger: logger.child('diskinfo') })
   const { stateDisk = disk, freeBytes = (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
   const ports = {
     version: 'library',
-    pubsub,
+    pubsubOf,
     metricCodec,
     addresses: network.book,
     host: { addresses: () => network.addresses(), bandwidth: () => new Map() },
@@ -180,12 +182,10 @@ async function open<Session extends ConsensusSession>(
     // IPFS often shares the state disk, where it would use up the space of the released ballast.
     freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
-  const opened = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
+  const { peer: opened, policy } = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
   stops.add(() => opened.stop())
   if (disk) stops.add(() => disk.stop())
   await disk?.start()
-  // Without a membership, peers find each other by their metrics, so there is nobody to send the first ones to.
-  if (opened.internals.components.policy.findsPeersByMetrics) transport = gossipOf(options.libp2p) ?? direct
   signal.throwIfAborted()
   await opened.start()
   serving = opened
@@ -193,7 +193,7 @@ async function open<Session extends ConsensusSession>(
   stops.add(() => server.stop())
   if (listeners) stops.add(() => listeners.stop())
   signal.throwIfAborted()
-  return { opened, provider }
+  return { opened, policy, provider }
 }
 
 async function untilReady(peer: Peer, signal: AbortSignal): Promise<void> {

@@ -23,6 +23,7 @@ export interface TasksDeps {
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports' | 'onUnreachable'>
   readonly connectivity: Pick<Connectivity, 'reportOf'>
   readonly capacity: Capacity
+  readonly reclaimer: Startable
   readonly monitor: Pick<Monitor, 'onMetric'>
   readonly tracker: Pick<ControlledTracker, 'recoverAll'>
   readonly clock: Clock
@@ -40,7 +41,7 @@ export class Tasks implements Startable {
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts, reclaimer }: Services) {
+  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts }: Services) {
     const { settings, clock, logger, tracker, replicas } = deps
     this.#deps = deps
     this.#push = monitoring.push
@@ -68,7 +69,7 @@ export class Tasks implements Startable {
       this.#push,
       monitoring.relay,
       monitoring.announcer,
-      reclaimer,
+      deps.reclaimer,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       deps.scrubber,

@@ -25,8 +25,6 @@ export interface SwarmLinksDeps {
   /** Interval between connection checks. 0 disables them. */
   intervalMs: number
   hasStalledPins: () => boolean
-  /** Called when IPFS has connected to another member's node and can fetch content from it. */
-  onConnected: () => void
   clock: Clock
   logger: Logger
 }
@@ -60,6 +58,7 @@ export class SwarmLinks implements Startable {
   /** The linked IPFS nodes, least recently needed first, each with its member. */
   readonly #linked = new Map<PeerId, PeerId>()
   readonly #dials = new Map<PeerId, Dial>()
+  #onConnected = () => {}
   #round = 0
   #nextRoundAt = 0
   #unsubscribe: (() => void) | undefined
@@ -84,6 +83,11 @@ export class SwarmLinks implements Startable {
     this.#stopped.abort()
     this.#unsubscribe?.()
     await this.#loop.stop()
+  }
+
+  /** Calls the listener when IPFS has connected to another member's node and can fetch content from it. */
+  onConnected(listener: () => void): void {
+    this.#onConnected = listener
   }
 
   /** Call this after the local IPFS node restarts: it has lost its connections and needs them to fetch content. */
@@ -135,7 +139,7 @@ export class SwarmLinks implements Startable {
   }
 
   async #check(signal: AbortSignal): Promise<void> {
-    const { members, self, hasStalledPins, onConnected, intervalMs, clock } = this.#deps
+    const { members, self, hasStalledPins, intervalMs, clock } = this.#deps
     const current = new Set(members())
     for (const peer of this.#seen.keys()) if (!current.has(peer)) this.#seen.delete(peer)
     const permanent = this.#permanent()
@@ -145,7 +149,7 @@ export class SwarmLinks implements Startable {
     const isRoundDue = rest.length > 0 && clock.monotonic() >= this.#nextRoundAt && hasStalledPins()
     if (isRoundDue) this.#nextRoundAt = clock.monotonic() + intervalMs
     const tried = isRoundDue ? inRotation(rest, TRIED_PER_INTERVAL, this.#round++) : []
-    if (await this.#link([...permanent, ...tried], signal)) onConnected()
+    if (await this.#link([...permanent, ...tried], signal)) this.#onConnected()
   }
 
   /** Connects to the nodes of `peers`, and returns whether one of them is newly connected. */

@@ -10,15 +10,13 @@ import {
   isClusterError,
   type Logger,
 } from '@cluster/interface'
-import { catchUp, onlyFollows, type Reads } from '../common/consensus.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 import { type UnconfirmedDeps, unconfirmedBlocks } from './unconfirmed-blocks.ts'
 
 export interface CollectDeps extends UnconfirmedDeps {
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
-  readonly consensus: Reads
+  readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
   readonly temporaryPins: Pick<TemporaryPins, 'begin'>
@@ -44,7 +42,7 @@ export async function* collectBlocks(
   pauseUploads: (options: AbortOptions) => Promise<() => void>,
   { isFull = false, isForced, ...options }: CollectOptions,
 ): AsyncIterable<GcKey> {
-  const { tracker, ipfs } = deps
+  const { tracker, ipfs, policy } = deps
   using paused = new DisposableStack()
   // Some IPFS versions start collecting only when no pin is running.
   paused.defer(await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options }))
@@ -52,11 +50,9 @@ export async function* collectBlocks(
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
   await tracker.pinLocalContent(options)
-  // A follower accepts no uploads, so it is never their only source.
-  const keep = isForced || onlyFollows(deps) ? [] : await blocksToKeep(deps, isFull, options)
+  const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
   // The steps above can take long, and more writes may have been announced meanwhile.
-  if (deps.consensus.sync?.isSynced === false)
-    await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
+  if (!policy.sync.isSynced) await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
   // Without links, a temporary pin is removed as soon as the collection has ended.
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
     deps.temporaryPins.begin(
@@ -93,7 +89,7 @@ async function blocksToKeep(deps: CollectDeps, isFull: boolean, options: AbortOp
 /** Catches up with the log, which may contain pins written while this peer was offline. */
 async function catchUpOrThrow(deps: CollectDeps, options: AbortOptions): Promise<void> {
   try {
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
   } catch (err) {
     options.signal?.throwIfAborted()
     throw new ClusterError(

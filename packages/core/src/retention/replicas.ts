@@ -7,6 +7,7 @@ import {
   PinType,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
 import type { PinNeeds, ReleaseOptions, Retention, TrackerDeps } from '../tracker/deps.ts'
 import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
@@ -15,13 +16,12 @@ import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 
-export interface ReplicasDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs' | 'sync'> {
+export interface ReplicasDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
   readonly temporaryPins: Pick<TemporaryPins, 'begin'>
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
   readonly handover: (pin: Pin, options: { isRootOnly: boolean } & AbortOptions) => Promise<Cover>
-  /** Waits a limited time for `sync`. Throws NOT_SYNCED. */
-  readonly catchUp?: (options: AbortOptions) => Promise<void>
 }
 
 /** Why an IPFS pin stays. */
@@ -69,7 +69,8 @@ export class Replicas implements Retention {
 
   /** Asks the other peers for what this one has: the pin, or only its root. Undefined if it has nothing to hand over. */
   async #handover(pin: Pin, signal: AbortSignal): Promise<Cover | undefined> {
-    const { ledger, ipfs, needs, handover } = this.#deps
+    const { ledger, ipfs, needs, policy, handover } = this.#deps
+    if (!policy.confirmsBeforeDeleting) return undefined
     const entry = await ledger.get(pin.cid)
     if (confirms(entry, pin) || isDamaged(entry)) return handover(pin, { signal, isRootOnly: false })
     // The outcome of the last pin request was not recorded, or the pin has become recursive since.
@@ -115,11 +116,11 @@ export class Replicas implements Retention {
    * before the tracker has carried out the unpin.
    */
   async dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean> {
-    const { ledger, ipfs, sync, catchUp, temporaryPins } = this.#deps
+    const { ledger, ipfs, policy, temporaryPins } = this.#deps
     if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
     if (!(await ledger.ownsPin(ipfs, cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
     // A write that makes the pin recursive again aborts this attempt.
-    if (sync?.isSynced === false) await catchUp?.({ signal }).then(() => signal.throwIfAborted())
+    if (!policy.sync.isSynced) await policy.catchUp({ signal }).then(() => signal.throwIfAborted())
     if (this.keepsWhole(cid)) return false
     await ipfs.unpin(cid, { signal, onHold: temporaryPins.begin, keepsBlock: true })
     return true
@@ -130,8 +131,8 @@ export class Replicas implements Retention {
    * the pin. Only unpins wait here, and they have their own workers.
    */
   async #syncedPin(cid: CidText, signal: AbortSignal): Promise<Pin | undefined> {
-    const { state, sync } = this.#deps
-    if (sync === undefined) return state.get(cid)
+    const { state } = this.#deps
+    const { sync } = this.#deps.policy
     for (;;) {
       // The provider stops before the tracker does, which is no failure of this attempt.
       await sync.whenSynced({ signal }).catch(() => unlessAborted(new Promise<never>(() => {}), signal))

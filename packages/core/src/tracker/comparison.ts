@@ -20,7 +20,7 @@ export class Comparison {
 
   constructor(deps: CompareDeps) {
     this.#deps = deps
-    this.#followsGo = deps.sync?.isFirstSync === true && deps.config.goStoppedAt !== undefined
+    this.#followsGo = deps.policy.sync.isFirstSync === true && deps.config.goStoppedAt !== undefined
   }
 
   get isDone(): boolean {

@@ -9,10 +9,10 @@ import type {
   MultiaddrText,
   PeerId,
   Pin,
-  PinsetSync,
   ReplicaSource,
   StateReader,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
 import type { Outcome } from './run.ts'
@@ -28,8 +28,7 @@ export interface TrackerDeps {
   readonly grace: GracePeriods
   readonly needs: PinNeeds
   readonly sources: Sources
-  /** Set if the consensus provider has no leader. */
-  readonly sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'> | undefined
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>
   readonly clock: Clock
   readonly logger: Logger
   readonly config: TrackerConfig

@@ -13,7 +13,7 @@ export type GoConfig = Pick<TrackerConfig, 'keepsUnnamedPins' | 'goStoppedAt'>
 export const isGoPin = (pin: Pin, { keepsUnnamedPins, goStoppedAt }: GoConfig): boolean =>
   !keepsUnnamedPins && (isAdopted(pin) || (goStoppedAt !== undefined && millisOf(pin.timestamp ?? 0n) <= goStoppedAt))
 
-type Deps = Pick<TrackerDeps, 'self' | 'ledger' | 'config' | 'sync' | 'logger'>
+type Deps = Pick<TrackerDeps, 'self' | 'ledger' | 'config' | 'policy' | 'logger'>
 
 /** Claims Go's IPFS pins as they enter the pinset, so that the claim precedes any unpin. */
 export class ArrivingGoPins {
@@ -29,12 +29,12 @@ export class ArrivingGoPins {
   }
 
   apply(change: StateChange): void {
-    const { self, config, sync, logger } = this.#deps
+    const { self, config, policy, logger } = this.#deps
     let write: Promise<void> | undefined
     if (change.type === 'pin' && isGoPin(change.pin, config) && pinnedHere(change.pin, self))
       write = this.#claim(change.pin.cid)
     // After a rollback, Go has carried out such an unpin itself, so the claim from the earlier run is void.
-    else if (change.type === 'unpin' && sync?.isFirstSync) write = this.#deps.ledger.withdrawClaim(change.cid)
+    else if (change.type === 'unpin' && policy.sync.isFirstSync) write = this.#deps.ledger.withdrawClaim(change.cid)
     else if (change.type === 'unpin' && this.#provisional !== undefined) write = this.#withdraw(change.cid)
     write?.catch((err: unknown) =>
       logger.warn('cannot record a pin of a Go peer; an unpin may leave it in IPFS', { err }),
@@ -42,14 +42,14 @@ export class ArrivingGoPins {
   }
 
   #claim(cid: CidText): Promise<void> {
-    const { sync, config } = this.#deps
-    if (sync?.isSynced === false && this.#provisional === undefined) {
+    const { policy, config } = this.#deps
+    if (!policy.sync.isSynced && this.#provisional === undefined) {
       const end = () => {
         this.#provisional?.clear()
         this.#provisional = undefined
       }
       this.#provisional = new CidSet()
-      sync.whenSynced().then(end, end)
+      policy.sync.whenSynced().then(end, end)
     }
     return this.#deps.ledger.claim(cid, config, () => this.#provisional?.add(cid))
   }

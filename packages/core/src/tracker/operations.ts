@@ -104,6 +104,12 @@ export class Operations extends EventEmitter<Events> {
     for (const operation of this.#objects.values()) if (hasFailed(operation.state)) yield operation
   }
 
+  /** Whether IPFS has been waiting for the content of some pin for a while. */
+  get hasStalledPins(): boolean {
+    const runs = this.#objects.values().map(runOf)
+    return runs.some((run) => run?.stalled && !run.isOffline)
+  }
+
   /** Like `values`, but unpacks the backlogs as it proceeds, so that each operation can be passed to `take`. */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {

@@ -100,7 +100,7 @@ export class StatePinTracker implements PinTracker, Startable {
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
       // Before the start, a peer with a log replays pins that were removed long ago.
-      if (this.#started || this.#deps.sync !== undefined) this.#goPins.apply(change)
+      if (this.#started || this.#deps.policy.startsUnsynced) this.#goPins.apply(change)
       if (change.type === 'pin') {
         if (this.#concerns(change.pin)) this.#operations.want(change.pin.cid, change.pin)
       } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
@@ -174,11 +174,6 @@ export class StatePinTracker implements PinTracker, Startable {
    */
   restartSearches(): void {
     this.#workers.restartSearches()
-  }
-
-  /** Whether IPFS has been waiting for the content of some pin for a while. */
-  get hasStalledPins(): boolean {
-    return this.#workers.hasStalledPins
   }
 
   pinQueueSize(): number {

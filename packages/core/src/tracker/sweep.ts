@@ -15,7 +15,7 @@ export interface Difference {
 }
 
 export interface CompareDeps
-  extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'sync' | 'config' | 'logger'> {
+  extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'policy' | 'config' | 'logger'> {
   readonly operations: Operations
 }
 

@@ -132,10 +132,6 @@ export class Workers {
     for (const run of this.#pins.values()) if (!run.isOffline && isSearching(run)) run.request.abort()
   }
 
-  get hasStalledPins(): boolean {
-    return this.#pins.values().some((run) => run.stalled && !run.isOffline)
-  }
-
   #endStalled(): void {
     const before = this.#deps.clock.monotonic() - LOST_AFTER_MS
     for (const run of this.#pins.values())

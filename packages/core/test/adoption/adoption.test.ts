@@ -27,6 +27,7 @@ import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { Ledger } from '../../src/tracker/ledger.ts'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { trackerPolicy } from '../support/policy.ts'
 import { trackerOf } from '../support/tracker.ts'
 
 const [SELF, OTHER] = PEERS
@@ -101,6 +102,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   async function start(log: Log, options: Start = {}): Promise<void> {
     await stop()
     const { clusterId, sync, keepsUnnamedPins = false, goStoppedAt } = { clusterId: 'ours', ...options }
+    const policy = trackerPolicy(sync)
     const config = { ...defaultTrackerConfig, keepsUnnamedPins, goStoppedAt }
     await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
     const state = await PinState.open({ stores: levelStores(folder.statePath), ...adapters })
@@ -109,12 +111,12 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = trackerOf({
-      ...{ self: SELF, state, ipfs, ledger, config, sync, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger, config, policy, ...adapters },
       handover: async () => ({ held: others.confirmed, needed: 1 }),
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger: new Ledger(ledger), tracker, sync, ...config, ...adapters },
+      ...{ self: SELF, state, ipfs, ledger: new Ledger(ledger), tracker, policy, ...config, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,

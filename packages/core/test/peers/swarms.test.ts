@@ -60,12 +60,12 @@ const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}):
     addresses: { addressesOf: () => known },
     intervalMs,
     hasStalledPins: () => false,
-    onConnected: () => {
-      notifications++
-    },
     clock,
     logger: new MemoryLogger(),
     ...changes,
+  })
+  links.onConnected(() => {
+    notifications++
   })
   await links.start()
   return links
@@ -187,7 +187,6 @@ describe('the links of one peer', () => {
       addresses: { addressesOf: () => [] },
       intervalMs: INTERVAL_MS,
       hasStalledPins: () => node.isStalled,
-      onConnected: () => {},
       clock,
       logger: new MemoryLogger(),
     })

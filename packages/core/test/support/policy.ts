@@ -1,5 +1,5 @@
-import type { PeerId } from '@cluster/interface'
-import type { ConsensusPolicy } from '../../src/common/consensus-policy.ts'
+import type { PeerId, PinsetSync } from '@cluster/interface'
+import { ALWAYS_SYNCED, type ConsensusPolicy } from '../../src/common/consensus-policy.ts'
 
 /** The rules of a cluster with a membership, for a part that is tested without a peer. */
 export const amongMembers = (members: () => readonly PeerId[]) =>
@@ -10,4 +10,15 @@ export const amongMembers = (members: () => readonly PeerId[]) =>
     findsPeersByMetrics: false,
     watchesOtherPeers: true,
     gossipPeersMax: 5,
+  }) satisfies Partial<ConsensusPolicy>
+
+/** The rules that the tracker asks for. With `sync`, they are those of a cluster without a leader. */
+export const trackerPolicy = (sync?: Partial<PinsetSync>) =>
+  ({
+    // Tests change `sync` later, so it must stay the same object.
+    sync: Object.assign(sync ?? {}, { ...ALWAYS_SYNCED, ...sync }),
+    catchUp: async () => {},
+    startsUnsynced: sync !== undefined,
+    provesFormerPinsets: sync === undefined,
+    confirmsBeforeDeleting: true,
   }) satisfies Partial<ConsensusPolicy>

@@ -8,12 +8,14 @@ import { Ledger } from '../../src/tracker/ledger.ts'
 import type { PinLedger } from '../../src/tracker/ledger-store.ts'
 import { Operations } from '../../src/tracker/operations.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
+import { trackerPolicy } from './policy.ts'
 
 interface Options
   extends Pick<TrackerDeps, 'state' | 'clock'>,
-    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'sync'> & Pick<ReplicasDeps, 'handover'>> {
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config'> & Pick<ReplicasDeps, 'handover'>> {
   readonly ipfs: IpfsConnector
   readonly ledger: PinLedger
+  readonly policy?: ReturnType<typeof trackerPolicy>
   readonly sources?: Partial<Sources>
 }
 
@@ -27,6 +29,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     logger: new MemoryLogger(),
     config: defaultTrackerConfig,
     ledger: new Ledger(ledger),
+    policy: trackerPolicy(),
     needs: pinNeedsOf({}),
     grace: { isInGracePeriod: () => false, formerPin: () => undefined },
     handover: async () => ({ held: 1, needed: 1 }),

@@ -7,11 +7,11 @@ import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import type { MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
 import type { Cluster } from '../../src/node/cluster.ts'
-import type { Components } from '../../src/node/components.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { Services } from '../../src/node/services.ts'
+import type { Wired } from '../../src/node/wiring.ts'
 import { type PeerMethods, peerMethods } from '../../src/rpc/methods.ts'
 import type { LocalPeer } from '../../src/rpc/remote-peers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
@@ -68,7 +68,7 @@ export const jsonMetrics: MetricCodec = {
 export interface Peer {
   id: PeerId
   cluster: Cluster
-  deps: Components
+  deps: Wired['internals']['components']
   services: Services
   stop(): Promise<void>
   state: MemoryState

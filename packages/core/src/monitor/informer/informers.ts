@@ -16,7 +16,7 @@ export function informersOf(
   deps: DiskInformerDeps & { tracker: Pick<PinTracker, 'pinQueueSize'> },
 ): Informer[] {
   const informers: Informer[] = []
-  if (disk) informers.push(new DiskInformer(disk, { ...deps, logger: deps.logger.child('diskinfo') }))
+  if (disk) informers.push(new DiskInformer(disk, deps))
   if (tags) informers.push(new TagsInformer(tags, deps))
   if (pinQueue) informers.push(new PinQueueInformer(pinQueue, deps))
   return informers

@@ -1,0 +1,581 @@
+import type { AbortOptions, ConsensusSession, PeerId, StateChange } from '@cluster/interface'
+import { ChangeFeed } from '@cluster/pinset'
+import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
+import { Adoption } from '../adoption/adoption.ts'
+import { Capacity } from '../capacity/capacity.ts'
+import { Reclaimer } from '../capacity/reclaimer.ts'
+import { policyOf } from '../common/consensus-policy.ts'
+import { BlockIntake } from '../content/adder/block-intake.ts'
+import { ContentService } from '../content/index.ts'
+import { Scrubber } from '../content/scrub/scrubber.ts'
+import { uploadsFinished } from '../content/uploads.ts'
+import type { History } from '../history/history.ts'
+import { HistoryService } from '../history/service.ts'
+import { MonitorService } from '../monitor/index.ts'
+import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
+import type { MetricStore } from '../monitor/metric-store.ts'
+import { PubSubMonitor } from '../monitor/monitor.ts'
+import {
+  type AdminRecords,
+  AdminStates,
+  Connectivity,
+  InvitationService,
+  OwnIdentity,
+  PeerService,
+  pingLifetimeMs,
+  sourcesOf,
+} from '../peers/index.ts'
+import { skippedTasksOf } from '../peers/liveness.ts'
+import { PeerNames } from '../peers/peer-names.ts'
+import { replicaSourceOf } from '../peers/replica-source.ts'
+import { SwarmLinks } from '../peers/swarms.ts'
+import { SteadyClock } from '../pins/expiry/steady-clock.ts'
+import { PinService } from '../pins/index.ts'
+import { BalancedAllocator } from '../placement/allocator/balanced.ts'
+import { InFlight } from '../placement/allocator/in-flight.ts'
+import type { PlacementDeps } from '../placement/deps.ts'
+import { Placement } from '../placement/index.ts'
+import { appointeeOf } from '../placement/reconciler/coordinator.ts'
+import { ReplicaGuard } from '../replicas/guard.ts'
+import { ReplicaObserver } from '../replicas/observer.ts'
+import { RemoteReplicas } from '../replicas/remote-replicas.ts'
+import { LatestReports } from '../replicas/report.ts'
+import { Replicas, TemporaryPins } from '../retention/index.ts'
+import { FailureLog } from '../rpc/failure-log.ts'
+import { StatusService } from '../status/index.ts'
+import { SlowPeers } from '../status/slow-peers.ts'
+import { Ledger } from '../tracker/ledger.ts'
+import { Operations } from '../tracker/operations.ts'
+import { StatePinTracker } from '../tracker/pin-tracker.ts'
+import type { TracedPins } from '../tracker/traced-pins.ts'
+import { Cluster } from './cluster.ts'
+import { GatedState } from './gated-state.ts'
+import { gatedTracker } from './gated-tracker.ts'
+import { localPeerOf } from './local-peer.ts'
+import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
+import { ReadGate } from './read-gate.ts'
+import { Tasks } from './tasks.ts'
+
+/** How long a read request waits for a freshly started peer to catch up. After this time, the request is rejected. */
+const READ_WAIT_MS = 5_000
+
+/** The consensus session, and the parts that had to exist before it. */
+export interface Opened {
+  readonly consensus: ConsensusSession
+  readonly history: History
+  readonly metricStore: MetricStore
+  readonly adminRecords: AdminRecords
+  readonly traced: TracedPins | undefined
+  readonly credentials: CredentialPolicy
+  /** Whether the pinset had been written before this start. */
+  readonly isRestart: boolean
+}
+
+/**
+ * Builds the parts of a peer, and starts none. Each part gets exactly what it declares, and only parts that are built
+ * above it. An earlier part reaches a later one only by an event, to which the later one subscribes.
+ */
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: the one order of all parts is the point of this function
+export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opened) {
+  const { self, version, clock, random, remote, addresses, host, isConnected, freeBytes } = ports
+  const { consensus, history, metricStore, traced, credentials, isRestart } = opened
+  const { pinset, peers: peerSet } = consensus
+  const members = () => peerSet.storagePeers()
+  const others = () => members().filter((peer) => peer !== self)
+  // Copy the settings, since `configure` mutates this object.
+  const settings = { ...config.cluster }
+  const policy = policyOf({ self, consensus, settings, clock })
+  const logger = ports.logger.child('cluster')
+  const trackerLogger = ports.logger.child('pintracker')
+  const diskLogger = ports.logger.child('diskinfo')
+  const failureLog = new FailureLog(logger)
+
+  // The pinset as users and other peers read it, and the state that is kept beside it.
+  const divergence = () => consensus.divergence()
+  const gate = new ReadGate({ membership: consensus.readiness, clock, waitMs: READ_WAIT_MS, divergence })
+  const state = new GatedState(pinset, gate)
+  const whenReadable = (options: AbortOptions) => gate.pass(options)
+  const view = (options: AbortOptions) => gate.pass(options).then(() => pinset.view())
+  const changes = new ChangeFeed({
+    state: pinset,
+    catchUp: (options) => consensus.readBarrier?.(options) ?? consensus.readiness.whenCaughtUp(options),
+  })
+  const steadyClock = new SteadyClock(clock, logger, ports.trustedTime)
+  const adminStates = new AdminStates({
+    records: opened.adminRecords,
+    store: ports.upkeep ?? ports.adminStates,
+    members,
+    policy,
+    isProvisional: () => mayLearnOfAccounts(consensus, credentials),
+    clock,
+    logger,
+  })
+
+  // The IPFS node, its space, and the work that is pending on it.
+  const needs = pinNeedsOf(consensus)
+  const ledger = new Ledger(ports.ledger)
+  const operations = new Operations({
+    self,
+    grace: history,
+    needs,
+    config: config.tracker,
+    clock,
+    logger: trackerLogger,
+  })
+  const capacity = new Capacity({
+    self,
+    state: pinset,
+    ipfs: ports.ipfs,
+    sizes: ports.sizes,
+    stateDisk: ports.stateDisk,
+    freeBytes,
+    config: config.disk,
+    // A false size would make this peer refuse a pin for lack of space.
+    remote: {
+      pinSizes: (peer, cids, to) => (policy.distrusts(peer) ? Promise.resolve([]) : remote.pinSizes(peer, cids, to)),
+    },
+    isHeld: (cid) => history.isInGracePeriod(cid),
+    isBusy: (cid) => operations.has(cid),
+    metrics: (name) => metricStore.latest(name, members()),
+    isLive: (peer) => metricStore.isValid('ping', peer) && members().includes(peer),
+    clock,
+    random,
+    logger: diskLogger,
+  })
+  const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
+  const identity = new OwnIdentity(settings.peername, ipfs, clock, logger)
+  const temporaryPins = new TemporaryPins({
+    self,
+    ipfs,
+    ledger,
+    state: pinset,
+    operations,
+    clock,
+    logger: trackerLogger,
+  })
+  const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
+  const intake = new BlockIntake(ipfs, clock, { isRestart, onHold: temporaryPins.begin, isLeaving })
+  operations.on('done', (cid) => capacity.sizes.completed(cid))
+
+  // What this peer knows of the others.
+  const informers = informersOf(config, {
+    self,
+    ipfs: ports.ipfs,
+    freeBytes,
+    tracker: { pinQueueSize: () => operations.queue.pins },
+    onSpace: (space) => capacity.measured(space),
+    isReadOnly: () => capacity.own.isReadOnly,
+    clock,
+    logger: diskLogger,
+  })
+  const monitor = new PubSubMonitor({
+    self,
+    members,
+    policy,
+    store: metricStore,
+    pubsub: ports.pubsubOf(others, policy),
+    codec: ports.metricCodec,
+    checkIntervalMs: config.monitorCheckIntervalMs,
+    ttlMs: ttlsOf(informers, pingLifetimeMs(settings.monitorPingIntervalMs)),
+    isConnected,
+    isExcused: (peer) => adminStates.isExcused(peer),
+    clock,
+    logger: ports.logger.child('monitor'),
+  })
+  const peerNames = new PeerNames({
+    self,
+    ownName: settings.peername,
+    store: ports.peerNames,
+    peerSet,
+    policy,
+    adminStates,
+    monitor,
+    clock,
+    logger,
+  })
+  const links = new SwarmLinks({
+    self,
+    ipfs,
+    monitor,
+    members,
+    addresses,
+    isTrusted: (peer) => peerSet.isTrusted(peer),
+    intervalMs: config.connectSwarmsIntervalMs,
+    hasStalledPins: () => operations.hasStalledPins,
+    clock,
+    logger: ports.logger.child('ipfshttp'),
+  })
+  const allocator = new BalancedAllocator(config.allocateBy, random)
+  const reports = new LatestReports()
+  const remoteReplicas = new RemoteReplicas({ state, remote, clock, logger: ports.logger })
+
+  // The tracker. A handover counts only the replicas of other peers, so its guard needs no tracker.
+  const guard = new ReplicaGuard({
+    self,
+    members: others,
+    probe: remoteReplicas,
+    reports,
+    identity,
+    adminStates,
+    policy,
+    clock,
+  })
+  const retention = new Replicas({
+    self,
+    state: pinset,
+    ipfs,
+    ledger,
+    grace: history,
+    needs,
+    policy,
+    temporaryPins,
+    handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
+  })
+  const holders = sourcesOf({ self, members, remote, clock })
+  const ungatedTracker = new StatePinTracker(operations, {
+    self,
+    identity,
+    state: pinset,
+    ipfs,
+    ledger,
+    retention,
+    grace: history,
+    needs,
+    policy,
+    sources: {
+      members: holders.members,
+      holdings: holders.holdings,
+      connect: (peer, options) => links.connectTo(peer, options),
+      copiesOf: replicaSourceOf({ self, members, remote, clock }),
+    },
+    config: config.tracker,
+    clock,
+    logger: trackerLogger,
+  })
+  const tracker = gatedTracker(ungatedTracker, gate)
+  const adoption =
+    ports.adoption &&
+    new Adoption({
+      self,
+      store: ports.adoption,
+      state: pinset,
+      ipfs: ports.ipfs,
+      ledger,
+      tracker: ungatedTracker,
+      others,
+      remote,
+      policy,
+      clusterId: () => consensus.status().cluster,
+      keepsUnnamedPins: config.tracker.keepsUnnamedPins ?? false,
+      goStoppedAt: config.tracker.goStoppedAt,
+      clock,
+      logger: trackerLogger,
+    })
+  const scrubber = new Scrubber({
+    self,
+    settings,
+    state,
+    store: ports.scrub,
+    identity,
+    tracker,
+    ipfs,
+    capacity,
+    clock,
+    random,
+    logger,
+  })
+  links.onConnected(() => ungatedTracker.restartSearches())
+  ungatedTracker.events.on('ipfsBack', () => links.connectNow())
+  ungatedTracker.events.on('ipfsBack', () => scrubber.sampleWidely())
+  ungatedTracker.events.on('damage', (cid) => scrubber.lost(cid))
+  ungatedTracker.events.on('repair', (cid, blocks) => scrubber.countRepair(cid, blocks))
+
+  // The replicas of all peers.
+  const replicas = new ReplicaObserver({
+    self,
+    settings,
+    policy,
+    peerSet,
+    state,
+    log: pinset,
+    ipfs: ports.ipfs,
+    identity,
+    tracker: ungatedTracker,
+    adminStates,
+    monitor,
+    allocator,
+    reports,
+    remote,
+    remoteReplicas,
+    isConnected,
+    clock,
+    logger: ports.logger,
+  })
+  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, clock })
+  history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
+
+  for (const part of [adminStates, peerNames, steadyClock, scrubber]) await part.load()
+
+  // The services.
+  const peers = new PeerService({
+    self,
+    version,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    identity,
+    replicas,
+    adminStates,
+    peerNames,
+    monitor,
+    addresses,
+    host,
+    ipfs,
+    remote,
+    isConnected,
+    clock,
+    logger,
+  })
+  const invitations = new InvitationService({ self, settings, policy, consensus, peerSet, host, remote, clock })
+  const monitoring = new MonitorService({
+    self,
+    policy,
+    consensus,
+    peerSet,
+    identity,
+    ipfs,
+    informers,
+    monitor,
+    tracker,
+    adminStates,
+    capacity,
+    remote,
+    isConnected,
+    pingIntervalMs: settings.monitorPingIntervalMs,
+    leavesToOthers: () => skippedTasksOf(settings, policy),
+    isInSync: () => replicas.reporter.isInSync,
+    linksReport: () => ({
+      ...connectivity.report(),
+      coordinator: appointeeOf({ self, consensus, policy, connectivity, replicas }),
+    }),
+    clock,
+    logger,
+  })
+  const undo = new HistoryService({
+    self,
+    settings,
+    consensus,
+    peerSet,
+    history,
+    remote,
+    tracker,
+    capacity,
+    ipfs,
+    clock,
+    steadyClock,
+    logger,
+  })
+  const placementDeps = {
+    self,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    state,
+    changes,
+    history,
+    needs,
+    adminStates,
+    connectivity,
+    allocator,
+    monitor,
+    capacity,
+    replicas,
+    tracker,
+    ipfs,
+    remote,
+    addresses,
+    isConnected,
+    inFlight: new InFlight(clock),
+    metricsTimedOutAt: new Map<PeerId, number>(),
+    awaitedOutages: new Map<PeerId, string>(),
+    uploadsFinished: (options: AbortOptions) => uploadsFinished({ state, changes, consensus, intake }, options),
+    failureLog,
+    clock,
+    logger,
+  } satisfies PlacementDeps
+  const placement = new Placement(placementDeps)
+  const status = new StatusService({
+    self,
+    version,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    state,
+    identity,
+    peerNames,
+    adminStates,
+    connectivity,
+    allocator,
+    monitor,
+    monitoring,
+    capacity,
+    replicas,
+    placement,
+    scrubber,
+    tracker,
+    ipfs,
+    remote,
+    host,
+    slowPeers: new SlowPeers(clock),
+    failureLog,
+    clock,
+    logger,
+  })
+  const pins = new PinService({
+    self,
+    settings,
+    consensus,
+    peerSet,
+    state,
+    view,
+    changes,
+    history,
+    undo,
+    placement,
+    status,
+    monitor,
+    capacity,
+    ipfs,
+    clock,
+    steadyClock,
+    logger,
+  })
+  const content = new ContentService({
+    self,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    state,
+    changes,
+    needs,
+    identity,
+    peerNames,
+    adminStates,
+    monitor,
+    capacity,
+    replicas,
+    placement,
+    pins,
+    intake,
+    temporaryPins,
+    scrubber,
+    tracker,
+    ipfs,
+    remote,
+    failureLog,
+    clock,
+    random,
+    logger,
+  })
+  const accounts = new AccountService({
+    self,
+    settings,
+    consensus,
+    peerSet,
+    state,
+    view,
+    whenReadable,
+    changes,
+    history,
+    credentials,
+    adminStates,
+    peers,
+    undo,
+    placement,
+    status,
+    pins,
+    content,
+    monitor,
+    capacity,
+    tracker,
+    ipfs,
+    remote,
+    isConnected,
+    clock,
+    steadyClock,
+    random,
+    logger,
+  })
+  const services = { peers, invitations, monitoring, undo, placement, status, pins, content, accounts }
+
+  // What drives them: background tasks, users and other peers.
+  const collect = (options: AbortOptions) => content.collectUnattended(options)
+  const reclaimer = new Reclaimer({ capacity, collect, clock, logger: diskLogger })
+  const tasks = new Tasks(
+    {
+      self,
+      settings,
+      peerSet,
+      adminStates,
+      peerNames,
+      scrubber,
+      replicas,
+      remoteReplicas,
+      connectivity,
+      capacity,
+      reclaimer,
+      monitor,
+      tracker,
+      clock,
+      logger,
+    },
+    services,
+  )
+  const cluster = new Cluster(services, tasks)
+  const local = localPeerOf(
+    {
+      self,
+      policy,
+      consensus,
+      state,
+      needs,
+      credentials,
+      tracker,
+      replicas,
+      capacity,
+      ipfs,
+      intake,
+      links,
+      host,
+      clock,
+    },
+    services,
+  )
+  const unsubscribe = pinset.onChange((applied: readonly StateChange[]) => {
+    traced?.forgetFormer(applied)
+    capacity.apply(applied)
+    return ungatedTracker.apply(applied)
+  })
+  return {
+    cluster,
+    local,
+    policy,
+    informers,
+    monitor,
+    adminStates,
+    unsubscribe,
+    /** The background tasks, in the order in which they start. */
+    background: [steadyClock, adoption ?? [], ungatedTracker, temporaryPins, links, cluster].flat(),
+    /** What serves streams that must end before the session does. */
+    streams: [changes, accounts],
+    /** What works even if the tasks never start, in the order in which it stops. */
+    rest: [reclaimer, capacity, monitor, adminStates],
+    internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
+  }
+}
+
+export type Wired = Awaited<ReturnType<typeof wire>>
