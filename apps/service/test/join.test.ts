@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { createRemotePeers, type PinsetPoint, rpcHandlers } from '@cluster/core'
+import { createRemotePeers, rpcHandlers } from '@cluster/core'
 import { defaultPubSubConfig } from '@cluster/host'
 import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { RAFT_PROTOCOL } from '@cluster/raft'
@@ -9,7 +9,6 @@ import { systemClock as clock } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { contactTarget, expectMembership } from '../../../packages/consensus-raft/src/start/join.ts'
-import { missedRemoval } from '../../../packages/consensus-raft/src/start/missed-removal.ts'
 import { infoOf } from '../../../packages/consensus-raft/test/start/peer-info.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { createNetwork, type Network } from '../src/peer/network.ts'
@@ -115,36 +114,6 @@ it('an unwritable peerstore file does not prevent a join', async () => {
   mkdirSync(join(folder, 'peerstore.tmp'))
   expect(await contact(target, 5_000, folder)).toMatchObject({ peer: target.id })
   expect(logger.lines.some(({ level, text }) => level === 'error' && text.includes('peerstore'))).toBe(true)
-})
-
-it('an unlisted peer counts as removed, unless the members now have another cluster or an older log', async () => {
-  const { network, id: self } = await startNetwork()
-  const remote = createRemotePeers(network.client)
-  const pinset = { index: 7, digest: 'ours' }
-  const end = (theirs: string | undefined, point: PinsetPoint = pinset) => {
-    const answering = {
-      ...remote,
-      id: async (peer: PeerId) => infoOf(peer, ['a', 'b']),
-      clusterId: async () => theirs,
-      comparePinset: async () => point,
-    }
-    const mismatch = { peer: 'a', onlyHere: [self], onlyThere: [], isListed: false, address: '/p2p/a' }
-    const log = { members: ['a', 'b', self], nonVoters: [], group: 'one', pinset, hasBootstrapFlag: false, signal }
-    const members = ['a', 'b'].map((id) => ({ id, suffrage: 'voter' }) as const)
-    const status = { log: 'member', group: theirs, members, isNew: false } as const
-    const logStatuses = { ask: async () => ({ status, supportsLogStatus: true }) }
-    return missedRemoval({ self, network, remote: answering, logStatuses, clock, logger }, mismatch, log)
-  }
-  expect(await end('one')).toMatchObject({ code: 'REMOVED' })
-  expect(await end(undefined)).toMatchObject({ code: 'REMOVED' })
-  expect(await end('recovered')).toBeUndefined()
-  // A member that was rolled back to an old copy of its data is not believed when it says that this peer was removed.
-  // Such a member is recognized by its lower log index or its different pinset digest.
-  expect(await end('one', { index: 6, digest: 'ours' })).toBeUndefined()
-  expect(await end('one', { index: 7, digest: 'theirs' })).toBeUndefined()
-  // Index 0 means that the member no longer has a pinset digest to compare. This peer then believes the member that it
-  // was removed.
-  expect(await end('one', { index: 0, digest: '' })).toMatchObject({ code: 'REMOVED' })
 })
 
 it('an admitted peer can be stopped while it checks whether it is still listed', async () => {

@@ -32,13 +32,18 @@ export { decodeLogOp, encodeLogOp, type LogOp } from './log/log-op.ts'
 export { linesWithLogTail } from './log/log-tail.ts'
 export { type ApplyOutcome, PinState } from './log/pin-state.ts'
 export { teeToSnapshot } from './log/snapshot-format.ts'
+export {
+  decodeLogStatus,
+  encodeLogStatus,
+  type LogStatusHandler,
+  type RequestLogStatus,
+} from './membership/log-status.ts'
 export { RaftProvider } from './provider.ts'
 export { CommitWatch, type HeardCommit } from './session/commit-watch.ts'
 export { Membership, type MembershipDeps, type Waiting } from './session/membership.ts'
 export { type LeaderService, RaftConsensus, type RaftConsensusDeps } from './session/raft-consensus.ts'
 export { openRaftSession, type RaftSession, type RaftSessionDeps } from './session/session.ts'
 export { leftOutFile } from './start/left-out.ts'
-export { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from './start/log-status.ts'
 export { MemoryFolder } from './storage/memory-folder.ts'
 export { quarantineFiles } from './storage/quarantine-files.ts'
 export { type JoinIntent, newClusterId, RaftFolder, type StartRecord } from './storage/raft-folder.ts'

@@ -10,19 +10,24 @@ import {
 import { levelStores } from '@cluster/pinset'
 import { FileStorage, MemoryStorage, type RaftTransport, type Request } from '@cluster/raft'
 import { DEFAULT_BACKUPS_ROTATE, DEFAULT_MAX_VOTERS } from './config/section.ts'
-import { openRaftSession, type RaftSession, type RaftSessionDeps, type RaftSessionSettings } from './session/session.ts'
+import { decodeLogStatus, encodeLogStatus } from './membership/log-status.ts'
+import { LogStatuses, logStatusOf } from './membership/log-statuses.ts'
+import { MembershipPoller } from './membership/poller.ts'
+import {
+  openRaftSession,
+  ownViewOf,
+  type RaftSession,
+  type RaftSessionDeps,
+  type RaftSessionSettings,
+} from './session/session.ts'
 import { isVoterRequest, type VoterPolicy, type VoterPolicyPorts } from './session/voter-policy.ts'
 import { becomeReady } from './start/become-ready.ts'
 import { credentialsGuard } from './start/credentials-guard.ts'
 import type { EntryOptions, StartDeps } from './start/deps.ts'
 import { LastIndexes } from './start/last-index.ts'
 import { checkLeftOut } from './start/left-out.ts'
-import { decodeLogStatus, encodeLogStatus } from './start/log-status.ts'
-import { LogStatuses, logStatusOf } from './start/log-statuses.ts'
-import { LostQuorumWatch } from './start/lost-quorum.ts'
 import { type Entry, prepareEntry } from './start/prepare.ts'
 import { originOf, SecondClusterWatch } from './start/second-cluster.ts'
-import { unnotifiedRemoval } from './start/unnotified-removal.ts'
 import type { MemoryFolder } from './storage/memory-folder.ts'
 import type { Origin } from './storage/origin.ts'
 import { OwnLog } from './storage/own-log.ts'
@@ -64,7 +69,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   #requireCredentials: ReturnType<typeof credentialsGuard> | undefined
 
   constructor(options: RaftProviderOptions) {
-    const { self, folder, raftTransport, remote, settings, clock, logger } = options
+    const { self, folder, network, raftTransport, remote, settings, clock, logger } = options
     this.#options = options
     this.folder = folder instanceof RaftFolder ? folder : undefined
     this.#log = new OwnLog(
@@ -75,6 +80,16 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
           : new MemoryStorage(folder.disk)),
     )
     this.#lastIndexes = new LastIndexes(self, raftTransport)
+    const logStatuses = new LogStatuses({
+      remote,
+      clock,
+      requestLogStatus: async (peer, own, call) => {
+        await this.#requireCredentials?.(peer, call)
+        return decodeLogStatus(await options.handshake(peer, encodeLogStatus(own), call))
+      },
+      lastIndexOf: (peer) => this.#lastIndexes.ask(peer),
+    })
+    const isConnected = (peer: PeerId) => network.connections.isConnected(peer)
     this.#deps = {
       ...options,
       logger: logger.child('cluster'),
@@ -82,15 +97,8 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
         options.stateStores ?? (folder instanceof RaftFolder ? levelStores(folder.statePath) : folder.stateStores),
       waitForLeaderMs: settings.waitForLeaderMs,
       backupsRotate: settings.backupsRotate ?? DEFAULT_BACKUPS_ROTATE,
-      logStatuses: new LogStatuses({
-        remote,
-        clock,
-        requestLogStatus: async (peer, own, call) => {
-          await this.#requireCredentials?.(peer, call)
-          return decodeLogStatus(await options.handshake(peer, encodeLogStatus(own), call))
-        },
-        lastIndexOf: (peer) => this.#lastIndexes.ask(peer),
-      }),
+      logStatuses,
+      poller: new MembershipPoller({ self, remote, logStatuses, isConnected, clock, logger: logger.child('cluster') }),
     }
   }
 
@@ -221,7 +229,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   /** Adds the steps that involve other peers: joining, and noticing a removal, a lost quorum or a second cluster. */
   #supervised(session: RaftSession, entry: Entry, origin: Origin | undefined): RaftSession {
     const { raft, membership } = session
-    const { folder, network, logStatuses } = this.#deps
+    const { folder, poller, logStatuses } = this.#deps
     const { admission, bootstrap, wasAlwaysAlone = false } = entry
     const own = () => ({
       ...logStatusOf(raft.status(), { isNew: bootstrap !== undefined, listedIn: admission?.lists }),
@@ -232,9 +240,8 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const second = new SecondClusterWatch(this.#deps, own, { origin, wasAlwaysAlone })
     raft.onChange(({ configuration }) => configuration.servers.length > 1 && second.notAlone())
     logStatuses.decided()
-    const isConnected = (peer: PeerId) => network.connections.isConnected(peer)
-    const watch = new LostQuorumWatch({ ...this.#deps, own, leader: () => membership.leader(), isConnected })
     const stopping = new AbortController()
+    poller.watchQuorum(membership, own, stopping.signal)
     const unnotified = Promise.withResolvers<void>()
     return {
       ...session,
@@ -251,8 +258,8 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
         await this.#savingMembers
         await folder.forgetJoin()
         await folder.rememberLog()
-        // `unnotifiedRemoval` only rejects when the peer is stopping, so there is nothing to do.
-        unnotifiedRemoval({ ...this.#deps, signal }, session).then(unnotified.resolve, () => undefined)
+        // `whenRemoved` only rejects when the peer is stopping, so there is nothing to do.
+        poller.whenRemoved(membership, () => ownViewOf(session), signal).then(unnotified.resolve, () => undefined)
       },
       onRemoved(listener) {
         // A peer that is joining may replay the log entry that ended an earlier membership.
@@ -264,7 +271,6 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       },
       async stop() {
         stopping.abort(new ClusterError('STOPPED', {}))
-        watch.end()
         await Promise.all([second.end(), session.stop()])
       },
     }

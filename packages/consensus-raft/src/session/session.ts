@@ -11,14 +11,16 @@ import {
 import type { ConsensusSettings } from '../config/section.ts'
 import { PinState } from '../log/pin-state.ts'
 import { withTraces } from '../log/traces.ts'
+import { MembershipPoller } from '../membership/poller.ts'
+import type { OwnView } from '../membership/verdict.ts'
 import type { RaftRemote } from '../remote.ts'
+import { lastWriteIn } from '../storage/own-log.ts'
 import { CommitWatch } from './commit-watch.ts'
 import { Freshness } from './freshness.ts'
 import { Membership } from './membership.ts'
 import { PinsetComparison } from './pinset-comparison.ts'
 import { Quarantine, type QuarantineStore } from './quarantine.ts'
 import { RaftConsensus, type RaftConsensusDeps } from './raft-consensus.ts'
-import { RemovalWatch } from './removal-watch.ts'
 import { TransportGate } from './transport-gate.ts'
 import { VoterPolicy, type VoterPolicyPorts } from './voter-policy.ts'
 
@@ -124,6 +126,16 @@ export async function openRaftSession(
   })
 }
 
+export function ownViewOf({ membership, raft, pinset: state }: RaftSession): OwnView {
+  const index = state.appliedIndex()
+  const digest = state.digestAt(index)
+  const pinset = digest === undefined ? undefined : { index, digest }
+  const members = membership.peers()
+  const nonVoters = members.filter((id) => !membership.voters().includes(id))
+  const lastWrite = lastWriteIn(raft.entriesAfter(index))
+  return { self: raft.id, members, nonVoters, clusterId: raft.status().group, pinset, lastWrite }
+}
+
 interface Components {
   readonly raft: RaftNode
   readonly state: PinState
@@ -152,8 +164,8 @@ function sessionOf(
     policy,
     logger: logger.child('raft'),
   })
-  const intervalMs = settings.peerWatchIntervalMs
-  const removal = new RemovalWatch({ ...deps, membership, intervalMs, logger: logger.child('cluster') })
+  const poller = new MembershipPoller({ ...deps, logger: logger.child('cluster') })
+  const removal = poller.watchSuccessors(membership, settings.peerWatchIntervalMs)
   return {
     raft,
     membership,

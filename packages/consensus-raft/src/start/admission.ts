@@ -1,8 +1,8 @@
 import { isClusterError, type PeerId } from '@cluster/interface'
 import type { Configuration, Request } from '@cluster/raft'
 import { pause, within } from '@cluster/runtime'
+import type { LogStatuses } from '../membership/log-statuses.ts'
 import { type AskDeps, askToJoin, RETRY_MS, type Target } from './join.ts'
-import type { LogStatuses } from './log-statuses.ts'
 
 const RPC_TIMEOUT_MS = 30_000
 

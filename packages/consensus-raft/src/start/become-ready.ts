@@ -1,11 +1,10 @@
-import { ClusterError, errorText } from '@cluster/interface'
+import { ClusterError, errorText, type PeerId } from '@cluster/interface'
+import type { Mismatch } from '../membership/verdict.ts'
 import type { Membership } from '../session/membership.ts'
-import type { RaftSession } from '../session/session.ts'
+import { ownViewOf, type RaftSession } from '../session/session.ts'
 import type { Admission } from './admission.ts'
 import type { StartDeps } from './deps.ts'
 import { expectMembership } from './join.ts'
-import { missedRemoval, ownViewOf } from './missed-removal.ts'
-import { type Mismatch, PeersetCheck } from './peerset-check.ts'
 import type { Entry } from './prepare.ts'
 import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
@@ -39,7 +38,11 @@ export async function becomeReady(deps: StartDeps, session: RaftSession, entry: 
 
 /**
  * Waits until this peer is ready, in the case where its own log already lists it as a member. Meanwhile, compares its
- * peerset with those of the other members.
+ * peerset with those of the other members. A mismatch has one of these causes:
+ *
+ * - On a first start, the peers were configured with different lists. They will never form one cluster.
+ * - The other peer belongs to a different cluster and will never vote for this peer.
+ * - This peer was removed while it was offline. No leader notifies it, so it would wait forever.
  */
 async function startAsMember(
   deps: StartDeps,
@@ -47,18 +50,17 @@ async function startAsMember(
   { isFirstStart }: Entry,
   { ready, report }: Omit<FirstStart, 'mismatch'>,
 ): Promise<void> {
-  const mismatch = Promise.withResolvers<Mismatch>()
-  const check = checkPeerset(deps, session.membership, mismatch.resolve)
+  const ended = new AbortController()
+  const { mismatch, settled } = deps.poller.comparePeersets(session.membership, ended.signal)
   try {
     if (isFirstStart) {
-      const settled = ready.then(() => check.settled())
-      await firstStart(deps, session.membership, { ready: settled, mismatch: mismatch.promise, report })
+      await firstStart(deps, session.membership, { ready: ready.then(settled), mismatch, report })
     } else {
-      const notRemoved = mismatch.promise.then((found) => assertNotRemoved(deps, session, found))
+      const notRemoved = mismatch.then((found) => assertNotRemoved(deps, session, found))
       await Promise.race([ready, notRemoved.then(() => ready)])
     }
   } finally {
-    check.end()
+    ended.abort()
   }
 }
 
@@ -89,35 +91,33 @@ async function startAsJoiner(
   }
 }
 
-/** Throws if the mismatch turns out to mean that this peer was removed while it was offline. */
+/**
+ * Throws if the mismatch turns out to mean that this peer was removed while it was offline. A peer with `--bootstrap`
+ * gets here if it could not reach any member at first.
+ */
 async function assertNotRemoved(deps: StartDeps, session: RaftSession, found: Mismatch): Promise<void> {
-  const { bootstrap, logger, signal } = deps
-  const own = { ...ownViewOf(session, signal), hasBootstrapFlag: bootstrap.length > 0 }
-  const error = await missedRemoval(deps, found, own).catch((err: unknown): undefined => {
+  const { poller, bootstrap, logger, signal } = deps
+  const { peer } = found.difference
+  const address = addressOf(deps, peer)
+  const own = ownViewOf(session)
+  const warn = () =>
+    logger.warn(
+      `${peer} reports that this peer was removed from the cluster. To rejoin: daemon --bootstrap ${address}; ` +
+        'the old state is kept as a backup',
+    )
+  const isRemoved = await poller.isRemoval(found, own, signal, warn).catch((err: unknown) => {
     if (!signal.aborted) logger.warn(errorText(err))
   })
-  if (error !== undefined) throw error
+  if (!isRemoved) return
+  if (bootstrap.length === 0) throw new ClusterError('REMOVED', {})
+  const why = 'it was removed from the cluster before this start; it will rejoin the cluster when it is started again'
+  throw new ClusterError('JOIN_REFUSED', { address, why })
 }
 
-export function checkPeerset(
-  deps: StartDeps,
-  membership: Membership,
-  onMismatch: (mismatch: Mismatch) => void,
-  round = 0,
-): PeersetCheck {
-  const { network } = deps
-  return new PeersetCheck({
-    ...deps,
-    members: () => membership.peers(),
-    isConnected: (id) => network.connections.isConnected(id),
-    addressesOf: (id) => network.book.addressesOf(id),
-    onMismatch,
-    round,
-  })
-}
+const addressOf = ({ network }: StartDeps, peer: PeerId): string => network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
 
 interface FirstStart {
-  readonly ready: Promise<void>
+  readonly ready: Promise<unknown>
   readonly mismatch: Promise<Mismatch>
   readonly report: WaitingReport
 }
@@ -127,10 +127,11 @@ interface FirstStart {
  * another peer reports a different peerset.
  */
 async function firstStart(
-  { clock, logger, bootstrapTimeoutMs }: StartDeps,
+  deps: StartDeps,
   membership: Membership,
   { ready, mismatch, report }: FirstStart,
 ): Promise<void> {
+  const { clock, logger, bootstrapTimeoutMs } = deps
   const timeout = Promise.withResolvers<never>()
   const onTimeout = () => {
     if (membership.leader() !== undefined) return
@@ -140,8 +141,8 @@ async function firstStart(
   // Start the timer only now, so that it excludes the time spent waiting for the other
   // initial peers to come up.
   const timer = bootstrapTimeoutMs > 0 ? clock.schedule(bootstrapTimeoutMs, onTimeout) : undefined
-  const differs = mismatch.then((found): never => {
-    throw new ClusterError('PEERSET_MISMATCH', found)
+  const differs = mismatch.then(({ difference }): never => {
+    throw new ClusterError('PEERSET_MISMATCH', { ...difference, address: addressOf(deps, difference.peer) })
   })
   try {
     await Promise.race([ready, differs, timeout.promise])

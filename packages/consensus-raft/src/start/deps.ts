@@ -1,9 +1,10 @@
 import type { Clock, Logger, MultiaddrText, PeerId, PeerNetwork } from '@cluster/interface'
 import type { StateStores } from '@cluster/pinset'
+import type { LogStatuses } from '../membership/log-statuses.ts'
+import type { MembershipPoller } from '../membership/poller.ts'
 import type { RaftRemote } from '../remote.ts'
 import type { MemoryFolder } from '../storage/memory-folder.ts'
 import type { RaftFolder } from '../storage/raft-folder.ts'
-import type { LogStatuses } from './log-statuses.ts'
 
 /** How a peer that has no raft log enters a cluster. */
 export interface EntryOptions {
@@ -24,6 +25,7 @@ export interface StartDeps extends EntryOptions {
   readonly network: PeerNetwork
   readonly remote: RaftRemote
   readonly logStatuses: LogStatuses
+  readonly poller: MembershipPoller
   readonly folder: RaftFolder | MemoryFolder
   readonly stateStores: () => StateStores
   readonly waitForLeaderMs: number

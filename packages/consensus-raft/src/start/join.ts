@@ -12,8 +12,8 @@ import {
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
 import { type LogStatus, RAFT_PROTOCOL } from '@cluster/raft'
 import { pause, within } from '@cluster/runtime'
+import { clusterIdOf, isSameClusterId } from '../membership/cluster-id.ts'
 import type { RaftRemote } from '../remote.ts'
-import type { LogStatuses, LogStatusReply } from './log-statuses.ts'
 
 export const RETRY_MS = 500
 /**
@@ -98,21 +98,6 @@ export async function contactTarget(
   }
 }
 
-/** Requests the cluster id from a peer. Returns undefined for Go peers, which have none. */
-export async function clusterIdOf(
-  { remote, clock }: AskDeps,
-  peer: PeerId,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  try {
-    return await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.clusterId(peer, call))
-  } catch (err) {
-    // These errors mean that the peer does not implement the method.
-    if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')) return undefined
-    throw err
-  }
-}
-
 const failureText = (failures: readonly { address: string; error: string }[]): string =>
   failures.map(({ address, error }) => `${address}: ${error}`).join('; ')
 
@@ -161,83 +146,6 @@ export async function askToJoin(
   }
 }
 
-export interface WasRemovedDeps extends Omit<AskDeps, 'network' | 'remote'> {
-  remote: Pick<JoinRemote, 'id'>
-  logStatuses: Pick<LogStatuses, 'ask'>
-}
-
-interface WasRemovedOptions {
-  /** The non-voters in this peer's log. There may be many, so they are asked only if the others cannot decide. */
-  readonly nonVoters?: readonly PeerId[] | undefined
-  /** The members in this peer's log, which may be newer than `members`. */
-  readonly known?: readonly PeerId[]
-  /** The ID of this peer's cluster. */
-  readonly group?: string | undefined
-  readonly signal: AbortSignal
-}
-
-/**
- * Asks whether this peer was removed while it was offline. `members` is the peerset of a member that omits this peer.
- * Any log may be stale, including this peer's own, so only a peerset that is proven to be current counts. Without such
- * a proof, returns false if a member lists this peer, and otherwise keeps asking.
- */
-export async function wasRemoved(
-  deps: WasRemovedDeps,
-  members: ReadonlySet<PeerId>,
-  { nonVoters = [], known = [], group, signal }: WasRemovedOptions,
-): Promise<boolean> {
-  // A former member may have started a cluster of its own, and the cluster ID is not always known.
-  const isOfThisCluster = (status: LogStatus) =>
-    isSameClusterId(group, status.group) && status.members.filter(({ id }) => members.has(id)).length > members.size / 2
-  let asked = [...members].filter((id) => !nonVoters.includes(id))
-  for (let round = 0; ; round++) {
-    const replies = await Promise.all(asked.map((peer) => omissionBy(deps, peer, signal).catch(() => undefined)))
-    signal.throwIfAborted()
-    const omissions = replies.filter((reply) => typeof reply === 'object').filter((one) => isOfThisCluster(one.status))
-    if (omissions.some(({ status }) => isCurrent(status, omissions))) return true
-    if (round > 0 && replies.includes('listed')) return false
-    if (round === 1) deps.logger.warn('waiting for a majority of the voters to confirm whether this peer was removed')
-    if (round > 0) await pause(deps.clock, RETRY_MS, signal)
-    const reported = omissions.flatMap(({ status }) => votersOf(status))
-    asked = [...new Set([...members, ...known, ...reported])].filter((id) => id !== deps.self)
-  }
-}
-
-/** The log status of a peer whose peerset omits this peer. */
-type Omission = LogStatusReply & { readonly peer: PeerId }
-
-async function omissionBy(
-  { self, remote, logStatuses, clock }: WasRemovedDeps,
-  peer: PeerId,
-  signal: AbortSignal,
-): Promise<Omission | 'listed' | undefined> {
-  const { clusterPeers } = await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.id(peer, call))
-  if (clusterPeers.includes(self)) return 'listed'
-  // Until a peer has started raft, its log status presents every member as a voter.
-  if (clusterPeers.length === 0) return undefined
-  const reply = await logStatuses.ask(peer, signal)
-  const { log, members } = reply.status
-  return log === 'member' && !members.some(({ id }) => id === self) ? { ...reply, peer } : undefined
-}
-
-const votersOf = ({ members }: LogStatus): readonly PeerId[] =>
-  members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : []))
-
-/** A peerset is current if a majority of its voters still have it, because a majority took part in any later change. */
-function isCurrent(status: LogStatus, omissions: readonly Omission[]): boolean {
-  const voters = votersOf(status)
-  const agreeing = omissions.filter(({ peer, status: theirs, supportsLogStatus }) => {
-    // Go peers do not report who votes.
-    const textOf = ({ members }: LogStatus) =>
-      members
-        .map(({ id, suffrage }) => (supportsLogStatus ? `${id} ${suffrage}` : id))
-        .sort()
-        .join()
-    return voters.includes(peer) && textOf(theirs) === textOf(status)
-  })
-  return agreeing.length > voters.length / 2
-}
-
 /**
  * Waits until this peer's own log lists it as a member. Meanwhile, polls the remote member through which this peer
  * joined. Throws JOIN_REFUSED if that member's peerset no longer includes this peer, unless `isJoining` returns true.
@@ -266,12 +174,5 @@ export async function expectMembership(
       throw new ClusterError('JOIN_REFUSED', { address, why: 'that member no longer lists this peer in its peerset' })
   }
 }
-
-/**
- * Whether two cluster ids match. An undefined id matches any id. Ids are compared because equal peersets do not imply
- * the same cluster: the same peers get a new cluster id when they bootstrap again or run `state recover`.
- */
-export const isSameClusterId = (known: string | undefined, reported: string | undefined): boolean =>
-  known === undefined || reported === undefined || known === reported
 
 const hasPeer = (address: MultiaddrText): boolean => address.includes('/p2p/')

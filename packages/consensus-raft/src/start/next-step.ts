@@ -1,10 +1,11 @@
 import { ClusterError, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress } from '@cluster/peerstore'
 import { initialVoters } from '../config/init-peerset.ts'
+import { isSameClusterId } from '../membership/cluster-id.ts'
+import { isSecondTo } from '../membership/log-status.ts'
 import type { OlderCluster } from '../storage/origin.ts'
 import type { LogContent } from '../storage/own-log.ts'
-import { isSameClusterId, type Target } from './join.ts'
-import { isSecondTo } from './log-status.ts'
+import type { Target } from './join.ts'
 
 /**
  * The facts from which `nextStep` decides how this peer starts. The optional fields are filled in as other peers reply.

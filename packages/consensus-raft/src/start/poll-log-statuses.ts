@@ -1,6 +1,6 @@
 import type { Clock, PeerId, PeerNetwork, Timer } from '@cluster/interface'
 import type { StartStep } from '@cluster/raft'
-import type { LogStatuses } from './log-statuses.ts'
+import type { LogStatuses } from '../membership/log-statuses.ts'
 
 /** How often to check for peers that can be queried. New connections and replies trigger a check immediately. */
 const POLL_MS = 200

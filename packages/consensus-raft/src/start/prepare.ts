@@ -6,9 +6,8 @@ import { contentOf, type LogContent, type OwnLog } from '../storage/own-log.ts'
 import { RaftFolder } from '../storage/raft-folder.ts'
 import { Admission } from './admission.ts'
 import type { StartDeps } from './deps.ts'
-import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
+import { contactTarget, othersAmong, type Target } from './join.ts'
 import { leftOutFile } from './left-out.ts'
-import { continuesLog } from './missed-removal.ts'
 import { type Decision, mustKeep, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
 import { leaveSecondCluster, olderClusterOf, originOf } from './second-cluster.ts'
@@ -125,12 +124,11 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
         break
       }
       case 'ask-whether-removed': {
-        const { members, nonVoters = [], lastWrite } = facts.disk
-        const own = { members, nonVoters, lastWrite, pinset: await pinsetOnDisk(deps), signal }
-        const isRemoved =
-          (await continuesLog(deps, step.target, own)) &&
-          (await wasRemoved(deps, step.target.cluster, { known: members, nonVoters, signal }))
-        facts = { ...facts, wasRemoved: isRemoved }
+        const { members, nonVoters, lastWrite } = facts.disk
+        const own = { self: deps.self, members, nonVoters, lastWrite, pinset: await pinsetOnDisk(deps) }
+        // `nextStep` has compared the cluster IDs.
+        const claim = { peer: step.target.peer, peerset: [...step.target.cluster], others: members }
+        facts = { ...facts, wasRemoved: await deps.poller.confirm(own, claim, signal) }
         break
       }
       case 'ask-who-has-a-log':

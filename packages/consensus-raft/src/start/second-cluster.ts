@@ -1,11 +1,12 @@
 import { ClusterError, errorText, isClusterError, type PeerId } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
+import { isSameClusterId } from '../membership/cluster-id.ts'
+import type { PeerLogStatus } from '../membership/log-status.ts'
 import type { OlderCluster, Origin } from '../storage/origin.ts'
 import type { OwnLog } from '../storage/own-log.ts'
 import type { StartDeps } from './deps.ts'
-import { isSameClusterId, RETRY_MS } from './join.ts'
-import type { PeerLogStatus } from './log-status.ts'
+import { RETRY_MS } from './join.ts'
 import { hasPinsOnDisk } from './own-pinset.ts'
 import { setLogAside } from './set-aside.ts'
 
@@ -117,7 +118,7 @@ export class SecondClusterWatch {
       .catch(this.#found.resolve)
   }
 
-  /** Greets one member, or all. Non-voters may be many, and only speak up without a leader: see `LostQuorumWatch`. */
+  /** Greets one member, or all. Non-voters may be many, and only speak up without a leader: see `watchQuorum`. */
   #greet(peer: PeerId | undefined): void {
     const { self, skipsLogCheck } = this.#deps
     const { log, members = [] } = (skipsLogCheck ? undefined : this.#ownStatus()) ?? {}

@@ -2,9 +2,9 @@ import { ClusterError, type PeerId } from '@cluster/interface'
 import type { LogStatus, Request } from '@cluster/raft'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
+import { LogStatuses } from '../../src/membership/log-statuses.ts'
 import { Admission } from '../../src/start/admission.ts'
 import type { JoinRemote } from '../../src/start/join.ts'
-import { LogStatuses } from '../../src/start/log-statuses.ts'
 import { infoOf } from './peer-info.ts'
 
 const signal = new AbortController().signal

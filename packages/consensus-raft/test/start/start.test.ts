@@ -80,3 +80,18 @@ it('a member that is told to join another cluster stops, and resumes without the
   expect(await world.until(() => b.isReady)).toBe(true)
   expect(await b.pinsAmong(['latest'])).toEqual(['latest'])
 })
+
+it('a peer that was removed while it was down exits, and says how to rejoin', async () => {
+  const world = new Machines()
+  onTestFinished(() => world.stop())
+  const add = async (id: string) => world.add(id, await folderOf(id, 'intact'))
+  const [a, b, c] = [await add(A), await add(B), await add(C)]
+  for (const machine of [a, b]) machine.start()
+  await world.until(() => a.isReady && b.isReady)
+  await world.outcome(Promise.resolve(a.session?.peers.remove(C)))
+  await world.clock.advance(60_000)
+  c.start()
+  await world.until(() => c.error !== undefined)
+  expect(c.error).toMatchObject({ code: 'REMOVED' })
+  expect(c.logged).toContain('reports that this peer was removed from the cluster. To rejoin: daemon --bootstrap /ip4')
+})

@@ -1,9 +1,10 @@
 import type { Clock } from '@cluster/interface'
-import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
+import { ClusterError, type PeerId } from '@cluster/interface'
 import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 import { within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 import type { OlderCluster } from '../storage/origin.ts'
+import { unlessUnsupported } from './cluster-id.ts'
 import type { LogStatusHandler, PeerLogStatus, RequestLogStatus } from './log-status.ts'
 
 /**
@@ -107,12 +108,8 @@ export class LogStatuses {
   }
 
   async #requestStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply | undefined> {
-    try {
-      return { status: await this.#deps.requestLogStatus(peer, this.#own(), { signal }), supportsLogStatus: true }
-    } catch (err) {
-      if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')) return undefined
-      throw err
-    }
+    const status = await this.#deps.requestLogStatus(peer, this.#own(), { signal }).catch(unlessUnsupported)
+    return status && { status, supportsLogStatus: true }
   }
 
   async #inferStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply> {

@@ -1,7 +1,7 @@
 import type { LogStatus } from '@cluster/raft'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { LogStatuses } from '../../src/start/log-statuses.ts'
+import { LogStatuses } from '../../src/membership/log-statuses.ts'
 
 const status: LogStatus = { log: 'none', group: undefined, members: [], isNew: false }
 

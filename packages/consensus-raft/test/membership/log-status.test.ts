@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { decodeLogStatus } from '../../src/start/log-status.ts'
+import { decodeLogStatus } from '../../src/membership/log-status.ts'
 
 const text = (more: object) => JSON.stringify({ log: 'none', group: null, members: [], isNew: false, ...more })
 
