@@ -9,8 +9,8 @@ import type { RequestRecord } from './records.ts'
 type Target = Pick<RequestRecord, 'cid' | 'mode'>
 
 /**
- * The pins of sharded content cannot be combined with a request, and treating the request differently would reveal
- * them. Only an administrator's named pin relies on the shards, since the content may not fit on one peer.
+ * The pins of sharded content cannot be combined with a request. Only an administrator's named pin relies on the
+ * shards, since the content may not fit on one peer.
  */
 export const needsWrapper = (account: string, stored: Pick<Pin, 'type'> | undefined): boolean =>
   stored !== undefined && stored.type !== PinType.data && (stored.type !== PinType.meta || account !== ADMIN_ACCOUNT)

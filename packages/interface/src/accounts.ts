@@ -127,10 +127,7 @@ export interface RequestApi {
    */
   set(wanted: WantedPin, options?: { readonly keep?: number | undefined } & ChangeOptions): Promise<PinRequest>
   remove(id: string, options?: ChangeOptions): Promise<PinRequest>
-  /**
-   * The addresses of up to `max` IPFS nodes, by node: all, or those that a new request is most likely to be allocated to.
-   * The allocations of a CID would reveal whether others have pinned it.
-   */
+  /** The addresses of up to `max` IPFS nodes, by node: all, or those that a new request is most likely to be allocated to. */
   delegates(max: number): readonly (readonly MultiaddrText[])[]
 }
 

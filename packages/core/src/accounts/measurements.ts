@@ -8,7 +8,7 @@ const READERS_PER_ACCOUNT = 4
 /** The leader no longer needs a measurement that it has not asked about for this long. */
 const ABANDONED_MS = 300_000
 
-type Result = Pick<Progress, 'bytes' | 'sizing' | 'readMs'>
+type Result = Pick<Progress, 'bytes' | 'sizing'>
 
 interface Measurement {
   readonly cid: CidText
@@ -24,7 +24,7 @@ interface Queue {
   readers: number
 }
 
-/** Reads all blocks of pins in the background. Accounts share no results, which would show in the latency. */
+/** Reads all blocks of pins in the background. Each account has a queue of its own, and they take turns. */
 export class Measurements {
   readonly #deps: AccountDeps
   readonly #queues = new Map<string, Queue>()
@@ -105,15 +105,9 @@ export class Measurements {
 
   /** A damaged replica is repaired. Until then it does not count as pinned, so the leader asks another peer. */
   async #readWhole(cid: CidText, signal: AbortSignal): Promise<Result | undefined> {
-    const { ipfs, tracker, clock } = this.#deps
-    const startedAt = clock.monotonic()
+    const { ipfs, tracker } = this.#deps
     const read = await ipfs.readBack?.(pinOf(cid), { isWhole: true, signal })
-    if (read?.bad === 0)
-      return {
-        bytes: read.bytes,
-        sizing: read.notChecked ? 'impossible' : 'done',
-        readMs: clock.monotonic() - startedAt,
-      }
+    if (read?.bad === 0) return { bytes: read.bytes, sizing: read.notChecked ? 'impossible' : 'done' }
     await tracker.repair(cid)
     return undefined
   }

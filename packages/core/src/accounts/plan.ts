@@ -12,7 +12,6 @@ import {
 } from '@cluster/accounts'
 import {
   type AbortOptions,
-  ADMIN_ACCOUNT,
   ClusterError,
   errorText,
   isClusterError,
@@ -121,43 +120,32 @@ export interface PlaceOptions extends AbortOptions {
   readonly preferred?: readonly PeerId[] | undefined
 }
 
-/**
- * Chooses the peers for a request. Whether it succeeds does not depend on what others have pinned: a full cluster
- * also refuses a CID that it already holds for them. Throws NOT_ENOUGH_PEERS.
- */
+/** Chooses the peers for a request. Throws NOT_ENOUGH_PEERS. */
 export async function place(
   deps: AccountDeps,
   account: string,
   pin: Pin,
   options: PlaceOptions,
 ): Promise<readonly PeerId[]> {
-  const { state, placement, capacity } = deps
+  const { state, placement, capacity, peerSet } = deps
   assertIsContent(pin.cid)
   if (pin.replicationFactorMax < 0) return []
   const plain = await state.get(pin.cid)
   const isWrapped = options.isWrapped ?? needsWrapper(account, plain)
   const { cid } = isWrapped ? targetOf({ ...pin, isWrapped }) : pin
   const stored = isWrapped ? await state.get(cid) : plain
-  const current = stored?.allocations ?? []
-  if (isCovered(deps, account, { ...pin, cid })) return current
+  if (isCovered(deps, account, { ...pin, cid })) return stored?.allocations ?? []
+  const current = stored !== undefined && isEverywhere(stored) ? peerSet.storagePeers() : (stored?.allocations ?? [])
   const size = await capacity.sizes.peek(pin, options)
   const request = { ...pin, userAllocations: options.preferred ?? [] }
-  const allocate = (holders: readonly PeerId[]) =>
-    placement.allocate(request, holders, { ...options, size }).catch(withoutPeers)
   // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
   const present = current.filter(
     (peer) => peer === deps.self || deps.isConnected(peer) || !deps.adminStates.has('maintenance', peer),
   )
-  const visible = account === ADMIN_ACCOUNT ? present : []
-  const alone = await allocate(visible)
-  const allocations = visible.length < present.length ? await allocate(present) : alone
-  // Not `allocations`: a reservation changes the order of the candidates, which the delegates show.
-  if (!options.isDryRun)
-    placement.reserve(
-      alone.filter((peer) => !visible.includes(peer)),
-      size,
-    )
-  return stored !== undefined && isEverywhere(stored) ? [] : allocations
+  const allocations = await placement.allocate(request, present, { ...options, size }).catch(withoutPeers)
+  const gained = allocations.filter((peer) => !present.includes(peer))
+  if (!options.isDryRun) placement.reserve(gained, size)
+  return allocations
 }
 
 /** Whether the account already asks for as many replicas of the CID, so that no further peer is needed. */

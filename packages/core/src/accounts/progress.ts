@@ -86,8 +86,7 @@ export class ProgressReporter {
     const declared = await this.#declared(pinOf(question.cid, { mode: question.mode }), options)
     if (status !== 'pinned') {
       const { operation } = question.mode === 'recursive' ? await tracker.explain(cid) : {}
-      // Progress through local blocks takes no space, and would show that nobody had them pinned.
-      return { status, bytes: larger(declared, operation?.slot === 'local' ? undefined : operation?.bytes) }
+      return { status, bytes: larger(declared, operation?.bytes) }
     }
     if (size === 'bound') return { status, bytes: declared }
     const measured = (declared !== undefined && declared <= SMALL_BYTES ? this.#small : this.#large).poll(account, cid)
@@ -118,7 +117,6 @@ export class ProgressReporter {
     return (await this.#deps.ipfs.pinLsCid(pin, options).catch(() => undefined)) === IpfsPinStatus.direct
   }
 
-  /** Does not use the size cache, which only has the CIDs that were pinned before. */
   async #declared(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     const { ipfs } = this.#deps
     if (!isSizedByRoot(pin.cid, pin.maxDepth)) return undefined

@@ -32,8 +32,6 @@ export const progressReply = z
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
       sizing: z.enum(['running', 'done', 'impossible']).optional(),
-      /** How long it took to read all blocks. */
-      readMs: z.number().nonnegative().optional(),
     }),
   )
   .max(PROGRESS_MAX)

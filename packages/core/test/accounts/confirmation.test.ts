@@ -1,16 +1,14 @@
-import type { StoredRequest } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
 import { ADMIN_ACCOUNT, pinOf, requestersOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
-import { eventually, VirtualClock } from '@cluster/testkit'
+import { eventually } from '@cluster/testkit'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it, vi } from 'vitest'
-import { Confirmations } from '../../src/accounts/leader/confirmations.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect } from '../support/uploads.ts'
@@ -18,6 +16,8 @@ import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } fr
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
 const cid = dagOf('shared')
+/** With a quota of bytes, a peer reads the content of each request. */
+const QUOTA = { bytes: 1e9 }
 
 /** Blocks the reads of some CIDs until the returned function is called. */
 function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
@@ -30,48 +30,21 @@ function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
   return resolve
 }
 
-it('the padding starts when a request leaves the queue, and grows with the time to read its content', async () => {
-  const clock = new VirtualClock()
-  const confirmations = new Confirmations(clock)
-  const request = { id: 'a', account: 'alice', createdAt: clock.now() } as StoredRequest
-  await clock.advance(60_000)
-  confirmations.start('a')
-  await clock.advance(3_249)
-  confirmations.start('a')
-  expect(confirmations.isDue(request, 1_000)).toBe(false)
-  await clock.advance(1)
-  expect(confirmations.isDue(request, 1_000)).toBe(true)
+it('a request waits for a read of its content only if its account has a quota of bytes', async () => {
+  const { cluster, ipfs } = await onePeer()
+  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob', QUOTA)]
+  ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
+  const release = blockReads(ipfs, [cid])
+  await reaches(alice, (await alice.requests.create({ cid })).id, 'pinned')
+  const { id } = await bob.requests.create({ cid })
+  await reaches(bob, id, 'pinning')
+  release()
+  await reaches(bob, id, 'pinned')
 })
-
-it.each([{}, { bytes: 100 }])(
-  'a CID that another has pinned shows nothing until it is read and padded (quota %j)',
-  async (quota) => {
-    const { cluster, ipfs, internals } = await onePeer()
-    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob', quota)]
-    await reaches(alice, (await alice.requests.create({ cid })).id, 'pinned')
-    internals.components.capacity.sizes.known.record(pinOf(cid), 10)
-    const release = blockReads(ipfs, [cid])
-    const isDue = vi.spyOn(Confirmations.prototype, 'isDue').mockReturnValue(false)
-    try {
-      const { id } = await bob.requests.create({ cid })
-      await reaches(bob, id, 'pinning')
-      release()
-      await eventually(() =>
-        expect(isDue).toHaveBeenNthCalledWith(2, expect.objectContaining({ id }), expect.any(Number)),
-      )
-      const { status, size } = await bob.requests.get(id)
-      expect([status, size]).toEqual(['pinning', undefined])
-      isDue.mockReturnValue(true)
-      await eventually(async () => expect(await bob.requests.get(id)).toMatchObject({ status: 'pinned', size: 10 }))
-    } finally {
-      isDue.mockRestore()
-    }
-  },
-)
 
 it("one account's long reads delay neither another account nor its own small pins", async () => {
   const { cluster, ipfs } = await onePeer()
-  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+  const [alice, bob] = [await account(cluster, 'alice', QUOTA), await account(cluster, 'bob', QUOTA)]
   const large = Array.from({ length: 40 }, (_, n) => dagOf(`large ${n}`))
   blockReads(ipfs, large)
   await Promise.all(large.map((cid) => alice.requests.create({ cid })))
@@ -84,22 +57,11 @@ it("one account's long reads delay neither another account nor its own small pin
 
 it('a backlog is confirmed behind newer requests that are stuck', async () => {
   const { cluster, ipfs } = await onePeer()
-  const alice = await account(cluster, 'alice')
+  const alice = await account(cluster, 'alice', QUOTA)
   const cids = Array.from({ length: 400 }, (_, n) => dagOf(`${n}`))
   for (const stuck of cids.slice(300)) ipfs.stuck.add(stuck)
   await Promise.all(cids.map((cid) => alice.requests.create({ cid })))
   await eventually(async () => expect((await alice.requests.account()).usage.pinned).toBe(300), { timeoutMs: 20_000 })
-})
-
-it("an administrator's named pins and restores do not wait for a read", async () => {
-  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
-  const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })
-  ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
-  blockReads(ipfs, [cid])
-  await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
-  await reaches(cluster.viewOf('alice', ALL), id, 'pinned')
-  const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
-  await reaches(admin, (await admin.requests.set({ cid, name: 'site' })).id, 'pinned')
 })
 
 it('a request is not confirmed by a pin whose only block is lost', async () => {
@@ -129,6 +91,7 @@ it.each([dagPb.code, 0x90])(
 it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released with the quota %j', async (quota) => {
   const { cluster, ipfs } = await onePeer()
   const alice = await account(cluster, 'alice', quota)
+  const cid = CID.createV1(0x90, parseCid(cidOf('other codec')).multihash).toString()
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 0, why: '', notChecked: 'codec' })
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   await reaches(admin, (await admin.requests.set({ cid, name: 'kept' })).id, 'pinned')
@@ -149,16 +112,6 @@ it.each(['stored', 'inline'])('a CAR file with an undecodable %s block is refuse
   const adding = collect(alice.addCar(once(car), addOptions({ format: 'car' })))
   await expect(adding).rejects.toThrow(`block ${kind === 'inline' ? inline : root} cannot be decoded`)
   expect(await cidsOf(alice)).toEqual([])
-})
-
-it('undecodable content is checked against the quota by its root, as it would be on Kubo', async () => {
-  const { cluster, ipfs } = await onePeer()
-  const alice = await account(cluster, 'alice', { bytes: 100 })
-  ipfs.blocks.set(cid, dagPb.encode({ Data: new Uint8Array(200), Links: [] }))
-  Object.assign(ipfs, { isEmbedded: true })
-  vi.spyOn(ipfs, 'pin').mockImplementation(async () => void linksOf(parseCid(cid), Buffer.from('invalid')))
-  const { id } = await alice.requests.create({ cid })
-  await eventually(async () => expect((await alice.requests.get(id)).error).toContain('quota exceeded'))
 })
 
 it('undecodable content that another IPFS node has pinned before is not released', async () => {

@@ -3,7 +3,6 @@ import {
   type AccountView,
   type ClusterApi,
   ClusterError,
-  errorText,
   IpfsPinStatus,
   PinType,
   pinOf,
@@ -29,21 +28,17 @@ async function addSharded(cluster: ClusterApi, shardSize = 1_000_000n): Promise<
   return added.findLast(({ name }) => name === 'file')?.cid ?? ''
 }
 
-describe('an account cannot tell that another has pinned a CID', () => {
-  it('from whether a full cluster accepts it, but can still edit its own pin', async () => {
+describe('a request for a CID that another has pinned', () => {
+  it('is accepted by a full cluster, since it takes no space', async () => {
     const { cluster, internals } = await onePeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     await alice.pin(pinOf(shared, ONE))
     vi.spyOn(internals.components.capacity, 'isFull').mockReturnValue(true)
-    const outcomes = (cid: string) =>
-      Promise.all([bob.pinDryRun?.(pinOf(cid, ONE)), bob.pin(pinOf(cid, ONE))].map((pin) => pin?.catch(errorText)))
-    const refusals = await outcomes(fresh)
-    expect(refusals).toEqual(Array(2).fill(expect.stringContaining('not enough peers')))
-    expect(await outcomes(shared)).toEqual(refusals)
-    expect(await alice.pin(pinOf(shared, { ...ONE, name: 'renamed' }))).toMatchObject({ name: 'renamed' })
+    await expect(bob.pin(pinOf(fresh, ONE))).rejects.toMatchObject({ code: 'NOT_ENOUGH_PEERS', data: { refused: [] } })
+    expect(await bob.pin(pinOf(shared, ONE))).toMatchObject({ cid: shared })
   })
 
-  it.each(['alice', 'the administrator'])('from an earlier failure of the pin of %s', async (other) => {
+  it.each(['alice', 'the administrator'])('does not inherit the failure of the pin of %s', async (other) => {
     const { cluster, ipfs } = await onePeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     ipfs.failingPins.set(shared, new ClusterError('IPFS_FAILED', { why: 'no providers' }))
@@ -56,7 +51,7 @@ describe('an account cannot tell that another has pinned a CID', () => {
     await reaches(bob, (await bob.requests.create({ cid: shared })).id, 'pinning')
   })
 
-  it('from a direct pin that waits for the missing children of a recursive one', async () => {
+  it('does not wait for missing children if it is direct', async () => {
     const { cluster, ipfs } = await onePeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     const pinRoot = ipfs.pin.bind(ipfs)
@@ -71,7 +66,7 @@ describe('an account cannot tell that another has pinned a CID', () => {
     await eventually(() => expect(ipfs.pinned.size).toBe(0))
   })
 
-  it('from the size of a direct pin of sharded content', async () => {
+  it('is charged only the root of sharded content if it is direct', async () => {
     const { cluster, ipfs } = await onePeer()
     const bob = await account(cluster, 'bob')
     const cid = await addSharded(cluster)
@@ -80,7 +75,7 @@ describe('an account cannot tell that another has pinned a CID', () => {
     expect((await bob.requests.get(id)).size).toBe((await ipfs.blockGet(cid)).length)
   })
 
-  it.each(['meta', 'clusterDag', 'shard'] as const)('from a request for the CID of a %s pin', async (type) => {
+  it.each(['meta', 'clusterDag', 'shard'] as const)('gets a wrapper for a %s pin', async (type) => {
     const { cluster, ipfs } = await onePeer()
     const bob = await account(cluster, 'bob')
     const root = await addSharded(cluster)
@@ -106,7 +101,7 @@ describe('an account cannot tell that another has pinned a CID', () => {
     expect(await cidsOf(cluster)).toEqual(sharded.map((pin) => pin.cid).sort())
   })
 
-  it('from a holder that is away for maintenance', async () => {
+  it('does not wait for a holder that is away for maintenance', async () => {
     const [{ running }, , away] = await LibraryPeer.three()
     const { cluster } = running
     const bob = await account(cluster, 'bob')
@@ -116,20 +111,19 @@ describe('an account cannot tell that another has pinned a CID', () => {
     await eventually(() => !running.internals.components.isConnected(away.id))
     await reaches(bob, (await bob.requests.create({ cid: shared, ...ONE })).id, 'pinned')
   })
+})
 
-  it('from the delegates, which are all peers, or the best candidates for a new pin', async () => {
-    const [{ running }] = await LibraryPeer.three()
-    const { cluster } = running
-    const [alice, { requests }] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
-    await eventually(() => expect(requests.delegates(3).flat()).toHaveLength(3))
-    await eventually(() => running.internals.services.placement.bestCandidates(3).length === 3)
-    // The peers are equal, so they take turns: two requests leave one best candidate, whatever their CIDs.
-    await alice.pin(pinOf(shared, ONE))
-    await requests.create({ cid: shared, ...ONE })
-    const best = new Set(Array.from({ length: 20 }, () => requests.delegates(1)[0]?.[0]?.split('/').at(-1)))
-    await requests.create({ cid: fresh, ...ONE })
-    expect((await cluster.pinGet(fresh)).allocations).toEqual([...best])
-  })
+it('the delegates are all peers, or the best candidates for a new pin', async () => {
+  const [{ running }] = await LibraryPeer.three()
+  const { cluster } = running
+  const { requests } = await account(cluster, 'bob')
+  await eventually(() => expect(requests.delegates(3).flat()).toHaveLength(3))
+  await eventually(() => running.internals.services.placement.bestCandidates(3).length === 3)
+  // The peers are equal, so they take turns: two replicas leave one best candidate.
+  await requests.create({ cid: shared, replicationFactorMin: 2, replicationFactorMax: 2 })
+  const best = new Set(Array.from({ length: 20 }, () => requests.delegates(1)[0]?.[0]?.split('/').at(-1)))
+  await requests.create({ cid: fresh, ...ONE })
+  expect((await cluster.pinGet(fresh)).allocations).toEqual([...best])
 })
 
 it("a request for missing content fails after its own timeout, whenever another account's search began", async () => {

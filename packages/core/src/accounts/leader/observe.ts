@@ -1,18 +1,23 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type AbortOptions, distinctReplicas, isEverywhere, type PeerId, type Pin, PinType } from '@cluster/interface'
+import {
+  type AbortOptions,
+  ADMIN_ACCOUNT,
+  distinctReplicas,
+  isEverywhere,
+  type PeerId,
+  type Pin,
+  PinType,
+} from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
+import { isSizedByRoot } from '../../capacity/root-size.ts'
 import { decodePing } from '../../peers/index.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
-import { type Confirmations, isPadded } from './confirmations.ts'
 
 const TIMEOUT_MS = 5_000
 /** Most pins are done sooner, which saves them the log entry for `pinning`. */
 const PINNING_AFTER_MS = 1_000
-/** Hides whether IPFS or the later read has found the undecodable block. */
-const RELEASE_AFTER_MS = 2_000
 
 /** The peers' own errors can name other peers, addresses and other accounts' content. */
 const NOT_FETCHED = 'the content could not be fetched or stored; the cluster keeps retrying'
@@ -22,9 +27,18 @@ const NOT_DECODABLE =
 type Report = CommandOf<'report'>
 type Finding = Pick<Report, 'status' | 'size' | 'error' | 'releases'>
 
+/**
+ * The requests of one account whose blocks a peer reads in this round. The next round asks about them first. A peer
+ * keeps only so many results, so further reads would be lost before a sweep through a long backlog returns to them.
+ */
+export interface Reads {
+  readonly ids: string[]
+  readonly max: number
+}
+
 export interface Pending {
   readonly request: StoredRequest
-  readonly confirmations: Confirmations
+  readonly reads: Reads
 }
 
 interface Watched extends Pending {
@@ -52,14 +66,14 @@ export async function observe(
   const nodes = new Map(live.map((peer) => [peer, decodePing(monitor.latestOf('ping', peer)?.value).ipfsId]))
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
-  for (const { request, confirmations } of pending) {
+  for (const { request, reads } of pending) {
     const pin = await state.get(targetOf(request).cid)
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, confirmations, pin, checksQuota, allocated, answers: new Map(), nodes },
+      { request, reads, pin, checksQuota, allocated, answers: new Map(), nodes },
       live.filter((peer) => allocated.includes(peer)),
     ])
   }
@@ -77,24 +91,19 @@ export async function observe(
 }
 
 /** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
-function needsRead({ request, checksQuota }: Watched): boolean {
-  const { cid, mode, isSizeFinal } = request
-  if (mode === 'direct') return false
-  return checksQuota || (isPadded(request) ? !isRaw(cid) : !isSizeFinal && !isSizedByRoot(cid, -1))
-}
+const needsRead = ({ request: { cid, mode, isSizeFinal }, checksQuota }: Watched): boolean =>
+  mode === 'recursive' && !isSizeFinal && (checksQuota || !isSizedByRoot(cid, -1))
 
-/** Whether a request is replicated and may be sized now. */
+/** Returns false if the request has to wait for the account's other reads. */
 function admit(watched: Watched): boolean {
-  const { request, confirmations, answers } = watched
-  const isRead = needsRead(watched)
-  const begun = [...answers.values()].filter(({ status }) => status !== 'queued')
-  if (isRead && begun.length >= neededOf(watched)) confirmations.start(request.id)
-  if (isRead && isReplicated(watched)) return confirmations.admit(request.id)
-  confirmations.reading.delete(request.id)
-  return isReplicated(watched) && confirmations.isDue(request, undefined)
+  const { request, reads } = watched
+  if (!needsRead(watched)) return true
+  if (reads.ids.length >= reads.max) return false
+  reads.ids.push(request.id)
+  return true
 }
 
-/** Sizes the replicated requests, and returns the final answers for those that are due. Until then, nothing shows. */
+/** Sizes the replicated requests, and returns the final answers for those whose size is known. */
 async function confirm(
   deps: AccountDeps,
   reporter: ProgressReporter,
@@ -103,8 +112,8 @@ async function confirm(
 ): Promise<ReadonlyMap<Watched, Progress>> {
   const confirmed = new Map<Watched, Progress>()
   const sizing = new Map<Watched, readonly [Watched, readonly PeerId[]]>()
-  for (const watched of all.filter(admit))
-    if (watched.request.isSizeFinal && !needsRead(watched)) confirmed.set(watched, { status: 'pinned' })
+  for (const watched of all.filter(isReplicated).filter(admit))
+    if (watched.request.isSizeFinal) confirmed.set(watched, { status: 'pinned' })
     else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
   await ask(
     deps,
@@ -113,10 +122,9 @@ async function confirm(
     (watched) => (watched.checksQuota || needsRead(watched) ? 'measured' : 'declared'),
     options,
   )
-  for (const [watched, [{ request, confirmations, answers }]] of sizing) {
+  for (const [watched, [{ answers }]] of sizing) {
     const [answer] = answers.values()
-    if (answer?.sizing && answer.sizing !== 'running' && confirmations.isDue(request, answer.readMs))
-      confirmed.set(watched, answer)
+    if (answer?.sizing && answer.sizing !== 'running') confirmed.set(watched, answer)
   }
   return confirmed
 }
@@ -178,22 +186,20 @@ const isReplicated = (watched: Watched): boolean => replicasOn(watched, holdersO
  */
 function isUndecodable({ request, allocated, answers, checksQuota }: Watched, confirmed?: Progress): boolean {
   if (request.isSizeFinal) return false
-  if (confirmed !== undefined) return confirmed.sizing === 'impossible' && (checksQuota || isPadded(request))
+  const isByAdmin = request.account === ADMIN_ACCOUNT || request.isRestored
+  if (confirmed !== undefined) return confirmed.sizing === 'impossible' && (checksQuota || !isByAdmin)
   const count = allocated.filter((peer) => answers.get(peer)?.isUndecodable).length
-  return count > 0 && (isPadded(request) || count === allocated.length)
+  return count > 0 && (!isByAdmin || count === allocated.length)
 }
 
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
+  if (isUndecodable(watched, confirmed)) return { status: 'failed', error: NOT_DECODABLE, releases: true }
   const { request } = watched
-  const isInvalid = isUndecodable(watched, confirmed)
   const answers = [...watched.answers.values()]
-  // Only a Kubo peer gets as far as measuring undecodable content, so that size would reveal the allocation.
-  const sizes = (isInvalid ? answers : [...answers, confirmed]).flatMap((answer) => answer?.bytes ?? [])
+  const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
-  if (isInvalid && Math.abs(now - request.createdAt) < RELEASE_AFTER_MS) return { status: request.status, size }
-  if (isInvalid) return { status: 'failed', error: NOT_DECODABLE, releases: true, size }
   if (confirmed !== undefined) return { status: 'pinned', size }
-  // An attempt that began for someone else's pin times out early, so each request waits for a timeout of its own.
+  // Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout.
   const failed = answers.filter(({ status, timeoutMs }) =>
     timeoutMs === undefined ? status === 'failed' : Math.abs(now - request.createdAt) >= timeoutMs,
   ).length

@@ -12,8 +12,7 @@ import { formatOperation, newOperation } from '../../history/operation.ts'
 import { PROGRESS_MAX } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
-import { Confirmations } from './confirmations.ts'
-import { observe, type Pending } from './observe.ts'
+import { observe, type Pending, type Reads } from './observe.ts'
 
 /** Requests per account and round, if many accounts are waiting. */
 const SHARE_MIN = 10
@@ -29,7 +28,8 @@ const IDLE_MS = 1_000
 const UNUSED_MS = 3_600_000
 
 interface Turn {
-  readonly confirmations: Confirmations
+  /** Those of its last turn. */
+  reads?: Reads
   dueAt: number
   delayMs: number
   /** Where the sweep through the account's older requests goes on. */
@@ -81,24 +81,14 @@ export class RequestWatcher implements Startable {
     if (writes === undefined) this.#turns = undefined
     const turns = this.#turns
     if (turns !== undefined)
-      for (const write of writes ?? []) if (subjectOfKey(write.key) === 'request') this.#onRequest(turns, write)
+      for (const { key } of writes ?? [])
+        if (subjectOfKey(key) === 'request') this.#wake(turns, key.split(' ')[1] ?? '')
     if (this.#isAsleep) this.#loop.trigger()
   }
 
-  #onRequest(turns: Map<string, Turn>, { key, before, value }: RowWrite): void {
-    const account = key.split(' ')[1] ?? ''
-    this.#wake(turns, account)
-    const confirmations = turns.get(account)?.confirmations
-    if (before === undefined || confirmations === undefined || confirmations.isEmpty) return
-    // A later request can have the same ID, and must get its own padding.
-    const request: StoredRequest = JSON.parse(value ?? before)
-    if (value === undefined || !isPending(request)) confirmations.forget(request.id)
-  }
-
   #wake(turns: Map<string, Turn>, account: string): void {
-    const { clock } = this.#deps
-    const dueAt = clock.monotonic() + DELAY_MIN_MS
-    const turn = turns.get(account) ?? { dueAt, before: undefined, writes: 0, confirmations: new Confirmations(clock) }
+    const dueAt = this.#deps.clock.monotonic() + DELAY_MIN_MS
+    const turn = turns.get(account) ?? { dueAt, before: undefined, writes: 0 }
     turns.set(
       account,
       Object.assign(turn, { dueAt: Math.min(turn.dueAt, dueAt), delayMs: DELAY_MIN_MS, writes: turn.writes + 1 }),
@@ -147,7 +137,9 @@ export class RequestWatcher implements Startable {
       turn.pins = pins
       const own = await this.#pick(account, turn, share, options)
       if (own.length === 0 && turn.writes === writes) turns.delete(account)
-      pending.push(...own.map((request) => ({ request, confirmations: turn.confirmations })))
+      const reads: Reads = { ids: [], max: Math.floor(share / 2) }
+      turn.reads = reads
+      pending.push(...own.map((request) => ({ request, reads })))
       turn.dueAt = deps.clock.monotonic() + turn.delayMs
       turn.delayMs = Math.min(2 * turn.delayMs, DELAY_MAX_MS)
     }
@@ -163,13 +155,10 @@ export class RequestWatcher implements Startable {
 
   /** Up to half are the requests that are being read, so that their results are collected however long a sweep takes. */
   async #pick(account: string, turn: Turn, share: number, options: AbortOptions): Promise<readonly StoredRequest[]> {
-    const { confirmations } = turn
-    confirmations.readingMax = Math.floor(share / 2)
     const picked = new Map<string, StoredRequest>()
-    for (const id of confirmations.reading.values().take(confirmations.readingMax)) {
+    for (const id of turn.reads?.ids.slice(0, share / 2) ?? []) {
       const request = this.#deps.store.tables.request(account, id)
       if (request !== undefined && isPending(request)) picked.set(id, request)
-      else confirmations.forget(id)
     }
     for (const request of await this.#sweep(account, turn, share - picked.size, options))
       picked.set(request.id, request)
