@@ -1,15 +1,6 @@
-import type { PinWrite } from '@cluster/interface'
-import {
-  type CidText,
-  millisOf,
-  ownPinOf,
-  type Pin,
-  PinType,
-  requestersOf,
-  withoutRequesters,
-  withRequesters,
-} from '@cluster/interface'
+import { type CidText, millisOf, type Pin, PinType, type PinWrite } from '@cluster/interface'
 import { decodePinRecord, differingKeys, encodePinRecord } from '@cluster/pinset'
+import { type OwnChange, withoutOwnPin } from '../common/own-pins.ts'
 import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
 /** The pin that one log entry unpinned or overwrote. */
@@ -57,19 +48,20 @@ export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decode
  * Builds the history entry for a write. Returns undefined if the write leaves the pin options unchanged, as a
  * reallocation does.
  */
-export function entryOf(write: PinWrite, record: Uint8Array, now: number): StoredEntry | undefined {
+export function entryOf(
+  write: PinWrite,
+  record: Uint8Array,
+  { before, after }: OwnChange,
+  now: number,
+): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   const tagged = parseOperation(write.operation ?? '')
-  const stored = decodePinRecord(record, cid)
   // Requests have their own history. The end of one is recorded here only to start a grace period, and without the
   // administrator's own pin, which `undo` would restore.
-  if (write.endsRequest && tagged?.hasGrace && stored.type === PinType.data) {
-    const requested = encodePinRecord(withRequesters(withoutRequesters(stored), requestersOf(stored), undefined))
-    return { index, change: 'unpin', operation: tagged, recordedAt: now, record: requested }
-  }
-  const former = ownPinOf(stored)
-  const own = pin && ownPinOf(pin)
-  if (former === undefined || (own !== undefined && differingKeys(own, former).length === 0)) return undefined
+  const ended = write.endsRequest && tagged?.hasGrace ? decodePinRecord(record, cid) : undefined
+  if (tagged !== undefined && ended?.type === PinType.data)
+    return { index, change: 'unpin', operation: tagged, recordedAt: now, record: encodePinRecord(withoutOwnPin(ended)) }
+  if (before === undefined || (after !== undefined && differingKeys(after, before).length === 0)) return undefined
   // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
   // entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the change itself.
   const operation = tagged ?? {
@@ -77,10 +69,10 @@ export function entryOf(write: PinWrite, record: Uint8Array, now: number): Store
       term === 0
         ? operationId(bufferOf(record).toString('base64'), `${pin?.timestamp}`)
         : operationId(term, index, cid),
-    command: own === undefined ? 'unpin' : 'pin',
+    command: after === undefined ? 'unpin' : 'pin',
     user: '',
     time: pin?.timestamp === undefined ? now : Math.max(Math.round(millisOf(pin.timestamp)), 0),
     hasGrace: false,
   }
-  return { index, change: own === undefined ? 'unpin' : 'overwrite', operation, recordedAt: now, record }
+  return { index, change: after === undefined ? 'unpin' : 'overwrite', operation, recordedAt: now, record }
 }

@@ -6,14 +6,14 @@ import {
   ClusterError,
   errorText,
   type Logger,
-  ownPinOf,
   type Pin,
   PinType,
   pinOf,
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { decodePinRecord, isPart } from '@cluster/pinset'
+import { isPart } from '@cluster/pinset'
 import * as z from 'zod'
+import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
 import type { HistorySettings } from '../settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type Hold, Holds } from './holds.ts'
@@ -183,8 +183,9 @@ export class History implements StateJournal {
     // restart.
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
-    if (this.#takesOverHold(write, before) && this.holds.end(cid, index)) this.#onChange()
-    const entry = before && entryOf(write, before, Math.round(this.#deps.clock.now()))
+    const own = ownChangeOf(write, before)
+    if (this.#takesOverHold(cid, own) && this.holds.end(cid, index)) this.#onChange()
+    const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
     if (entry === undefined) return
     this.#put(entry)
     this.#recent.delete(entry.operation.id)
@@ -335,14 +336,11 @@ export class History implements StateJournal {
    * skipped. An account's request does not end a grace period, because it may be removed, or fail its quota, a moment
    * later.
    */
-  #takesOverHold({ cid, pin }: PinWrite, before: Uint8Array | undefined): boolean {
+  #takesOverHold(cid: CidText, { before, after }: OwnChange): boolean {
     const hold = this.holds.get(cid)
     if (hold === undefined) return false
-    const covers = (each: Pin | undefined) => {
-      const own = each && ownPinOf(each)
-      return own !== undefined && (own.maxDepth !== 0 || hold.maxDepth === 0)
-    }
-    return covers(before && decodePinRecord(before, cid)) ? !hold.isForRequest : covers(pin)
+    const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || hold.maxDepth === 0)
+    return covers(before) ? !hold.isForRequest : covers(after)
   }
 
   #beginGrace(cid: CidText, entry: StoredEntry): void {
@@ -382,7 +380,7 @@ export class History implements StateJournal {
 const holdOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): Hold => ({
   index,
   operations: [operation.id],
-  isForRequest: ownPinOf(pin) === undefined,
+  isForRequest: isOnlyRequested(pin),
   until,
   type: pin.type,
   maxDepth: pin.maxDepth,

@@ -1,25 +1,21 @@
 import {
-  type AbortOptions,
   type ChangeOptions,
   type CidText,
   ClusterError,
   isClusterError,
   isCommonCid,
   modeOfDepth,
-  ownPinOf,
   type PeerId,
   PIN_TYPE_NAMES,
   type Pin,
   PinType,
-  requestersOf,
   successorOf,
   type WriteOptions,
-  withoutNamedPins,
-  withoutRequesters,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { assertWritable, catchUp } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
+import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation } from '../history/operation.ts'
 import { replicationFault } from '../settings/cluster.ts'
@@ -65,15 +61,14 @@ export async function planPin(
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await catchUp(deps, options)
-  const stored = await deps.state.get(request.cid)
+  const { effective, own: existing } = await readPin(deps.state, request.cid)
   // A pin may still be changed, since lowering its replication frees space.
-  if (stored === undefined) deps.capacity.assertStateRoom()
-  const existing = stored && ownPinOf(stored)
+  if (effective === undefined) deps.capacity.assertStateRoom()
   // Shards would take the place of the replicas that accounts have asked for.
-  if (stored?.type === PinType.data && request.type !== PinType.data && requestersOf(stored).length > 0)
-    throw new ClusterError('PIN_REQUESTED', { cid: stored.cid, accounts: [...requestersOf(stored)] })
-  const given = withoutNamedPins(request)
-  const wanted = from === undefined ? withoutRequesters(given) : await updatedPin(deps, from, given, existing)
+  if (effective?.type === PinType.data && request.type !== PinType.data && isRequested(effective))
+    throw requestedError(effective)
+  const given = asOwnPin(request)
+  const wanted = from === undefined ? given : await updatedPin(deps, from, given, existing)
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
@@ -84,7 +79,7 @@ export async function planPin(
   const members = new Set(deps.peerSet.storagePeers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
-  const before = preset.length > 0 ? preset : (stored?.allocations ?? [])
+  const before = preset.length > 0 ? preset : (effective?.allocations ?? [])
   const size = await (options.size ?? deps.capacity.sizes.peek(pin, options))
   const allocations = await deps.placement.allocate(pin, before, { ...options, size }).catch((err: unknown) => {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
@@ -169,24 +164,13 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
   }
 }
 
-/**
- * Returns the stored pin for a CID. If there is none, this peer catches up with the log and looks again. A client may
- * unpin right after pinning, before this follower has applied the pin. Throws PIN_NOT_FOUND.
- */
-export async function storedPin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
-  const { state } = deps
-  const known = await state.get(cid)
-  if (known !== undefined) return known
-  await catchUp(deps, options)
-  const pin = await state.get(cid)
+/** Returns the pin that an update or a replacement starts from. Throws PIN_NOT_FOUND, PIN_INVALID. */
+export async function pinToUpdate({ state }: WriteDeps, cid: CidText): Promise<Pin> {
+  const pin = await ownPin(state, cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  // The root of sharded content represents the pins of many shards.
+  if (pin.type !== PinType.data) throw refuse('this pin type cannot be updated')
   return pin
-}
-
-/** The administrator's own pin of a CID, without what accounts have requested. */
-export async function ownPin(state: WriteDeps['state'], cid: CidText): Promise<Pin | undefined> {
-  const pin = await state.get(cid)
-  return pin && ownPinOf(pin)
 }
 
 /**
@@ -195,11 +179,8 @@ export async function ownPin(state: WriteDeps['state'], cid: CidText): Promise<P
  * greater depth or more replicas, those values are kept.
  */
 async function updatedPin(deps: WriteDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
-  const { state, clock } = deps
-  const old = await ownPin(state, from)
-  if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
-  if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
-  const expires = request.expireAt !== undefined && request.expireAt > now(clock)
+  const old = await pinToUpdate(deps, from)
+  const expires = request.expireAt !== undefined && request.expireAt > now(deps.clock)
   const updated = {
     ...old,
     cid: request.cid,

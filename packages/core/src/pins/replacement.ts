@@ -2,18 +2,16 @@ import {
   type AbortOptions,
   type ChangeOptions,
   type CidText,
-  ClusterError,
-  ownPinOf,
   type Pin,
-  PinType,
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
 import { assertWritable, catchUp, readModifyWrite } from '../common/consensus.ts'
 import { logUnpinned } from '../common/log-lines.ts'
+import { ownPin } from '../common/own-pins.ts'
 import { asOperation } from '../history/operation.ts'
 import type { ExpiryDeps, WriteDeps } from './deps.ts'
-import { ownPin, pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
+import { pinCid, pinToUpdate, strongerOptionsOf, withFactors } from './pin.ts'
 import { automaticUnpin, unpinRoot } from './unpin.ts'
 
 /**
@@ -30,10 +28,7 @@ export async function replacePin(
   assertWritable(deps)
   // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
   await catchUp(deps, options)
-  const old = ownPinOf(await storedPin(deps, from, options))
-  if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
-  // Sharded content cannot be replaced: its root represents the pins of many shards.
-  if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
+  const old = await pinToUpdate(deps, from)
   const requested = withFactors(deps, request)
   const existing = await ownPin(state, request.cid)
   const more = {
@@ -69,7 +64,7 @@ export async function unpinReplaced(deps: ExpiryDeps, replaced: readonly Pin[], 
   try {
     for (const pin of order.toReversed()) {
       const by = successorOf(pin) ?? ''
-      canUnpin.set(pin.cid, canUnpin.get(by) || (await isHeld(deps, by, options)))
+      canUnpin.set(pin.cid, canUnpin.get(by) || (await isReplicated(deps, by, options)))
     }
     // Unpin the oldest version first. A replaced pin is kept if its replacement is gone, so unpinning a newer version
     // first would leave the older version pinned.
@@ -80,7 +75,7 @@ export async function unpinReplaced(deps: ExpiryDeps, replaced: readonly Pin[], 
   }
 }
 
-async function isHeld(deps: ExpiryDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
+async function isReplicated(deps: ExpiryDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
   const pin = await ownPin(deps.state, cid)
   return pin !== undefined && deps.status.isHeld(pin, options)
 }

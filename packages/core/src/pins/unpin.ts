@@ -4,13 +4,9 @@ import {
   type CidText,
   ClusterError,
   errorText,
-  isClusterError,
-  ownPinOf,
   type Pin,
   PinType,
-  requestersOf,
   type WriteOptions,
-  withRequesters,
 } from '@cluster/interface'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
@@ -18,9 +14,9 @@ import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf } from '../common/cluster-da
 import { assertWritable, catchUp, missingCapability, readModifyWrite } from '../common/consensus.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { logUnpinned } from '../common/log-lines.ts'
+import { alsoRequestedBy, isRequested, removablePinOf, requestedError } from '../common/own-pins.ts'
 import { asOperation, formatOperation, newOperation } from '../history/operation.ts'
 import type { WriteDeps } from './deps.ts'
-import { storedPin } from './pin.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
 import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
 import { assertWrappersPinned, hasRequests, wrapperOwners } from './shards/wrappers.ts'
@@ -31,24 +27,24 @@ const DAG_TIMEOUT_MS = 60_000
 /** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
 export async function unpinCid(deps: WriteDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   assertWritable(deps)
-  const pin = await removablePin(deps, cid, options)
+  const pin = await pinToUnpin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
   logUnpinned(deps, pin, options)
-  const accounts = wrapperOwners(deps, cid)
-  return accounts.length === 0
-    ? pin
-    : withRequesters(pin, [...new Set([...requestersOf(pin), ...accounts])], ownPinOf(pin))
+  return alsoRequestedBy(pin, wrapperOwners(deps, cid))
 }
 
-async function removablePin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
-  const pin = await storedPin(deps, cid, options).catch((err: unknown) => {
-    const accounts = isClusterError(err, 'PIN_NOT_FOUND') ? wrapperOwners(deps, cid) : []
-    throw accounts.length === 0 ? err : new ClusterError('PIN_REQUESTED', { cid, accounts })
-  })
-  if (requestersOf(pin).length === 0) return pin
-  // The administrator's own pin may have been added a moment ago through another peer.
+/** Returns the effective pin. Throws PIN_NOT_FOUND, or PIN_REQUESTED if only wrappers pin the CID. */
+async function pinToUnpin(deps: WriteDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
+  const known = await deps.state.get(cid)
+  if (known !== undefined && !isRequested(known)) return known
+  // A client may unpin right after pinning through another peer, before this one has applied the pin.
   await catchUp(deps, options)
-  return storedPin(deps, cid, options)
+  const pin = await deps.state.get(cid)
+  if (pin !== undefined) return pin
+  const accounts = wrapperOwners(deps, cid)
+  throw accounts.length === 0
+    ? new ClusterError('PIN_NOT_FOUND', { cid })
+    : new ClusterError('PIN_REQUESTED', { cid, accounts })
 }
 
 export interface UnpinOptions extends WriteOptions {
@@ -58,12 +54,10 @@ export interface UnpinOptions extends WriteOptions {
 
 /**
  * Throws PIN_INVALID for a shard or cluster DAG node, which is unpinned only together with its root. Throws PIN_REQUESTED
- * if there is nothing to remove but what accounts need: they alone hold the pin, or they rely on its shards.
+ * if there is nothing to remove but what accounts need: they alone need the CID, or they rely on its shards.
  */
 export function assertRemovable(pin: Pin): void {
-  const accounts = [...requestersOf(pin)]
-  if (accounts.length > 0 && ownPinOf(pin)?.type !== PinType.data)
-    throw new ClusterError('PIN_REQUESTED', { cid: pin.cid, accounts })
+  if (removablePinOf(pin) === undefined) throw requestedError(pin)
   if (!isPart(pin)) return
   const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
   throw new ClusterError('PIN_INVALID', { why: `cannot unpin ${what} directly. Unpin content root CID instead` })

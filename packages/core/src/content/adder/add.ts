@@ -6,7 +6,6 @@ import {
   ClusterError,
   isAllocatedTo,
   nanosOf,
-  ownPinOf,
   type Pin,
   PinType,
   type Requester,
@@ -15,6 +14,7 @@ import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
+import { ownPin } from '../../common/own-pins.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { importCar } from './car.ts'
 import { Channel } from './channel.ts'
@@ -179,8 +179,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
-      const stored = addOptions.keepExisting && owner === undefined ? await deps.state.get(cid) : undefined
-      const existing = stored && ownPinOf(stored)
+      const existing = addOptions.keepExisting && owner === undefined ? await ownPin(deps.state, cid) : undefined
       // An expired pin is only waiting to be removed.
       if (existing !== undefined && (existing.expireAt ?? Infinity) > nanosOf(deps.clock.now())) {
         // A direct pin would leave the uploaded blocks to the garbage collector.

@@ -9,12 +9,10 @@ import {
   isClusterError,
   isEverywhere,
   isOneOf,
-  ownPinOf,
   type PeerId,
   type Pin,
   PinType,
   type RestoredPin,
-  requestersOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
@@ -22,9 +20,10 @@ import { pause } from '@cluster/runtime'
 import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable, catchUp } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
+import { isOnlyRequested, isRequested, ownPin } from '../../common/own-pins.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
-import { ownPin, type PlanOptions, planPin, refuse } from '../pin.ts'
+import { type PlanOptions, planPin, refuse } from '../pin.ts'
 import { assertRemovable, unpinRoot } from '../unpin.ts'
 import type { AccountSteps } from './account-steps.ts'
 import { BATCH_WEIGHT_MAX, PHASES, Plan, type Step, weightOf } from './plan.ts'
@@ -234,11 +233,9 @@ export class BulkOperation implements Disposable {
     const pin = await this.#deps.state.get(cid)
     // Not a failure, so that an interrupted change can be repeated.
     if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
-    if (ownPinOf(pin) === undefined)
-      return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
+    if (isOnlyRequested(pin)) return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
     result.name = pin.name
-    result.what =
-      requestersOf(pin).length > 0 ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
+    result.what = isRequested(pin) ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)
     if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })

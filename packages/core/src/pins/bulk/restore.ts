@@ -5,7 +5,6 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
-  ownPinOf,
   type Pin,
   PinType,
   type RestoredPin,
@@ -22,6 +21,7 @@ import {
   withNeeds,
 } from '@cluster/pinset'
 import { catchUp } from '../../common/consensus.ts'
+import { ownPins } from '../../common/own-pins.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
@@ -79,7 +79,7 @@ async function planRestore(
   const unrooted: Pin[] = []
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
     for await (const chunk of pinsOfBackup(backup, 'the backup', others)) {
-      const pins = chunk.flatMap((pin) => ownPinOf(pin) ?? []).map(withFactors)
+      const pins = ownPins(chunk).map(withFactors)
       for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
       unrooted.push(...pins.filter(isUnrooted))
       yield pins
@@ -109,8 +109,7 @@ const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
 
 async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerator<readonly Pin[]> {
   const options = signal && { signal }
-  for await (const records of view.records(options))
-    yield records.flatMap((record) => ownPinOf(decodePinRecord(record)) ?? [])
+  for await (const records of view.records(options)) yield ownPins(records.map((record) => decodePinRecord(record)))
 }
 
 function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {

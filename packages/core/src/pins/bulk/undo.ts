@@ -1,7 +1,7 @@
-import { type ChangeOptions, ClusterError, ownPinOf, type Pin, type RestoredPin } from '@cluster/interface'
+import { type ChangeOptions, ClusterError, type Pin, type RestoredPin } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
+import { ownPin, ownPins } from '../../common/own-pins.ts'
 import type { BulkDeps } from '../deps.ts'
-import { ownPin } from '../pin.ts'
 import type { AccountUndo } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
@@ -16,9 +16,7 @@ export async function* undoOperation(
 ): AsyncGenerator<readonly RestoredPin[]> {
   const { state, history, consensus, clock } = deps
   let lost = 0
-  const stepsOf = async (stored: Pin | undefined) => {
-    const pin = stored && ownPinOf(stored)
-    if (pin === undefined) return []
+  const stepsOf = async (pin: Pin) => {
     const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
     return stepsToRestore(former, await ownPin(state, pin.cid), clock)
   }
@@ -27,8 +25,9 @@ export async function* undoOperation(
     // Later steps overwrite earlier ones, so the plan ends up with each pin's oldest version.
     for await (const pins of accounts?.isExclusive ? [] : formerPins(deps, operation, options)) {
       isFound = true
-      lost += pins.filter((pin) => pin === undefined).length
-      await steps.add((await Promise.all(pins.map(stepsOf))).flat())
+      const found = pins.filter((pin) => pin !== undefined)
+      lost += pins.length - found.length
+      await steps.add((await Promise.all(ownPins(found).map(stepsOf))).flat())
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }

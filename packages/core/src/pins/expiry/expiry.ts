@@ -2,7 +2,6 @@ import {
   type AbortOptions,
   type CidText,
   nanosOf,
-  ownPinOf,
   type PeerId,
   type Pin,
   PinType,
@@ -13,6 +12,7 @@ import { Closest } from '../../common/closest.ts'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
 import { catchUp, isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import { logUnpinned } from '../../common/log-lines.ts'
+import { removablePinOf } from '../../common/own-pins.ts'
 import { isPast } from '../../common/time.ts'
 import { participantsOf, pingLifetimeMs } from '../../peers/index.ts'
 import type { ExpiryDeps } from '../deps.ts'
@@ -44,8 +44,8 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
   const tops: Pin[] = []
   let disputed = 0
   const isOurs = (pin: Pin): boolean => {
-    // Requests expire on their own, and keep sharded content as it is.
-    const { cid, expireAt, type } = (pin.type === PinType.data && ownPinOf(pin)) || pin
+    const { cid, type } = pin
+    const expireAt = removablePinOf(pin)?.expireAt
     const root = type === PinType.data || type === PinType.meta
     if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
