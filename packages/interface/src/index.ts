@@ -229,7 +229,16 @@ export {
   type ReplicaHealth,
   type Verdict,
 } from './replicas.ts'
-export { ownPinOf, REQUESTED_BY, requestersOf, VERSION_OF, withoutRequesters, withRequesters } from './requested-pin.ts'
+export {
+  ownPinOf,
+  type PinViews,
+  pinViews,
+  REQUESTED_BY,
+  requestersOf,
+  VERSION_OF,
+  withoutRequesters,
+  withRequesters,
+} from './requested-pin.ts'
 export type { AccountLog, Row, RowRange, Rows, RowWrite } from './rows.ts'
 export type {
   AbortOptions,

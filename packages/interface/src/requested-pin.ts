@@ -1,4 +1,5 @@
 import { modeOfDepth, type Pin } from './pin.ts'
+import { withoutNamedPins } from './pin-names.ts'
 
 /**
  * While accounts request a CID, its pin combines their needs with the administrator's own pin, if there is one. These
@@ -45,6 +46,21 @@ export function ownPinOf(pin: Pin): Pin | undefined {
     expireAt: expiry === 0 ? undefined : BigInt(expiry) * SECOND,
     origins: pin.origins.slice(0, origins),
   }
+}
+
+/** A pin that an API has returned, as ordinary pins without the metadata that the cluster adds for requests and names. */
+export interface PinViews {
+  /** What the peers pin. Pinning it would make all of its options the administrator's. */
+  readonly effective: Pin
+  /** The administrator's pin, which is what an edit or an unpin changes. Undefined if only requests need the CID. */
+  readonly own: Pin | undefined
+  /** Some of the accounts that request the CID, the latest first. */
+  readonly requesters: readonly string[]
+}
+
+export function pinViews(listed: Pin): PinViews {
+  const pin = withoutNamedPins(listed)
+  return { effective: withoutRequesters(pin), own: ownPinOf(pin), requesters: requestersOf(pin) }
 }
 
 /** Records in `combined` who requests it, and how to get `own` back. Its origins must start with those of `own`. */

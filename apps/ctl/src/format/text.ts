@@ -7,19 +7,17 @@ import {
   type Metric,
   millisOf,
   nanosOf,
-  ownPinOf,
   type PeerAdminState,
   type PeerId,
   type PeerInfo,
   type PeerStatus,
   PIN_TYPE_NAMES,
+  type PinViews,
+  pinViews,
   type QuorumStatus,
   type RepoGc,
-  requestersOf,
   type SizedPin,
   type SyncStatus,
-  withoutNamedPins,
-  withoutRequesters,
 } from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
@@ -81,11 +79,8 @@ const depthLabel = (depth: number): string => {
 }
 
 /** "Also" means that the administrator has pinned the CID too. */
-function requestersText(pin: SizedPin): string {
-  const accounts = requestersOf(pin)
-  if (accounts.length === 0) return ''
-  return ` | ${ownPinOf(pin) === undefined ? 'Requested' : 'Also requested'} by: ${accounts.join(', ')}`
-}
+const requestersText = ({ own, requesters }: PinViews): string =>
+  requesters.length === 0 ? '' : ` | ${own === undefined ? 'Requested' : 'Also requested'} by: ${requesters.join(', ')}`
 
 export function pinText(pin: SizedPin): string {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
@@ -95,10 +90,11 @@ export function pinText(pin: SizedPin): string {
   const type = `${PIN_TYPE_NAMES[pin.type].toUpperCase()}${pin.mode === 'direct' ? '-DIRECT' : ''}`
   const expires = isUnsetTime(pin.expireAt) ? '∞' : localTime(pin.expireAt)
   const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
+  const views = pinViews(pin)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
-    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(withoutNamedPins(withoutRequesters(pin)).metadata).length > 0 ? 'yes' : 'no'} | ` +
-    `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}${requestersText(pin)}`
+    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(views.effective.metadata).length > 0 ? 'yes' : 'no'} | ` +
+    `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}${requestersText(views)}`
   )
 }
 

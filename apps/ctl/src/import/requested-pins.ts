@@ -1,4 +1,4 @@
-import { ownPinOf, type Pin, requestersOf, withoutNamedPins, withoutRequesters } from '@cluster/interface'
+import { type Pin, pinViews } from '@cluster/interface'
 
 /**
  * Selects what an import compares: the source's pin (`theirs`) and the cluster's (`ours`). An import changes only the
@@ -6,8 +6,7 @@ import { ownPinOf, type Pin, requestersOf, withoutNamedPins, withoutRequesters }
  * undefined if the source has none. Otherwise the whole pin is imported, so that requested content is not lost.
  */
 export function comparable(listed: Pin, found: Pin | undefined): { theirs: Pin; ours: Pin | undefined } | undefined {
-  const [source, known] = [withoutNamedPins(listed), found && withoutNamedPins(found)]
-  if (known === undefined || requestersOf(known).length === 0) return { theirs: withoutRequesters(source), ours: known }
-  const theirs = ownPinOf(source)
-  return theirs && { theirs, ours: ownPinOf(known) }
+  const [source, known] = [pinViews(listed), found && pinViews(found)]
+  const theirs = known?.requesters.length ? source.own : source.effective
+  return theirs && { theirs, ours: known?.own }
 }

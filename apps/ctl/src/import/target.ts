@@ -1,4 +1,4 @@
-import { type CidText, ownPinOf, type Pin, type PinOptions, PinType, pinOf, VERSION_OF } from '@cluster/interface'
+import { type CidText, type Pin, type PinOptions, PinType, pinOf, pinViews, VERSION_OF } from '@cluster/interface'
 import { type FullRestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
@@ -72,8 +72,9 @@ export class Target {
    */
   async *others(known: ReadonlyMap<CidText, unknown>): AsyncGenerator<Pin> {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) {
-      const own = known.has(pin.cid) ? undefined : ownPinOf(pin)
-      if (own !== undefined && own.metadata[VERSION_OF] === undefined) yield own
+      const own = known.has(pin.cid) ? undefined : pinViews(pin).own
+      // The listed name may be that of a named pin, by which the user knows the content.
+      if (own !== undefined && own.metadata[VERSION_OF] === undefined) yield { ...own, name: pin.name }
     }
   }
 

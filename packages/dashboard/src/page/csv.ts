@@ -1,4 +1,4 @@
-import { escapeControls, formatTime, type SizedPin, withoutNamedPins, withoutRequesters } from '@cluster/interface'
+import { escapeControls, formatTime, pinViews, type SizedPin } from '@cluster/interface'
 
 type Cell = string | number | undefined
 
@@ -28,7 +28,7 @@ const COLUMNS: Readonly<Record<string, (pin: SizedPin) => Cell>> = {
   replication_max: (pin) => pin.replicationFactorMax,
   mode: (pin) => pin.mode,
   allocations: (pin) => pin.allocations.join(' '),
-  metadata: (pin) => JSON.stringify(withoutNamedPins(withoutRequesters(pin)).metadata),
+  metadata: (pin) => JSON.stringify(pinViews(pin).effective.metadata),
 }
 const LINES_PER_PART = 5_000
 

@@ -1,4 +1,4 @@
-import { contentPath, ownPinOf, type Pin, withoutNamedPins } from '@cluster/interface'
+import { contentPath, type Pin, pinViews } from '@cluster/interface'
 import { type CallOptions, RestError } from '@cluster/rest-api/client'
 import { server } from './server.ts'
 
@@ -17,7 +17,7 @@ export async function lookUp(content: Content, call: CallOptions = {}): Promise<
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
   const { cid } = 'cid' in content ? content : await server.pinPathDryRun(content.path, everywhere, call)
   try {
-    const existing = ownPinOf(withoutNamedPins(await server.allocation(cid, call)))
+    const existing = pinViews(await server.allocation(cid, call)).own
     return { cid, ...(existing && { existing }) }
   } catch (err) {
     if (err instanceof RestError && err.code === 'PIN_NOT_FOUND') return { cid }

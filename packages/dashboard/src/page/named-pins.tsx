@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, type Pin, type PinRequest, requestersOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type PinRequest, type PinViews } from '@cluster/interface'
 import { Fragment } from 'preact'
 import { ErrorMessage } from './error-message.tsx'
 import { pinTexts } from './pin-texts.ts'
@@ -16,9 +16,9 @@ interface Names {
   readonly isComplete: boolean
 }
 
-/** The named pins that `pin` is a version of. They are in the requests for its CID, not in the pin. */
-export function useNamedPins(pin: Pin | undefined): Polled<Names> {
-  const requesters = pin === undefined ? [] : requestersOf(pin)
+/** The named pins that a pin is a version of. They are in the requests for its CID, not in the pin. */
+export function useNamedPins(views: PinViews | undefined): Polled<Names> {
+  const { effective: pin, requesters = [] } = views ?? {}
   const request = async (signal: AbortSignal): Promise<Names> => {
     if (pin === undefined || requesters.length === 0) return { names: [], isComplete: true }
     const { requests, next } = await server.requests({ cids: [pin.cid], limit: REQUESTS_MAX }, { signal })

@@ -1,4 +1,4 @@
-import { errorText, type Pin, PinType, type RestoredPin, requestersOf } from '@cluster/interface'
+import { errorText, type Pin, PinType, pinViews, type RestoredPin } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { short } from '../format.ts'
 import { accountTexts } from './accounts/texts.ts'
@@ -88,7 +88,7 @@ export async function unpin(cid: string): Promise<void> {
       break
     }
   } finally {
-    const accounts = requestersOf(pin).join(', ')
+    const accounts = pinViews(pin).requesters.join(', ')
     const text = accounts === '' ? t.unpinnedOne(nameOf(pin)) : accountTexts.pin.stays(nameOf(pin), accounts)
     notify({ text, ...undoUnpin(operation) })
   }

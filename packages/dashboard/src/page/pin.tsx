@@ -2,13 +2,11 @@ import {
   ADMIN_ACCOUNT,
   type ClusterOverview,
   millisOf,
-  ownPinOf,
   type Pin,
   type PinsetCheck,
   PinType,
-  requestersOf,
-  withoutNamedPins,
-  withoutRequesters,
+  type PinViews,
+  pinViews,
 } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ago, bytes, dateTime, short } from '../format.ts'
@@ -40,13 +38,13 @@ const EXPLAIN_MS = 3_000
 const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
   min < 0 ? t.everywhere : min === max ? texts.counts.replicas(min) : t.between(min, max)
 
-const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
+const Options = ({ effective: pin, requesters, size }: PinViews & { size: number | undefined }) => (
   <dl class="facts options">
-    {requestersOf(pin).length > 0 && (
+    {requesters.length > 0 && (
       <>
         <dt>{accountTexts.pin.requestedBy}</dt>
         <dd>
-          <Requesters pin={pin} />
+          <Requesters cid={pin.cid} accounts={requesters} />
         </dd>
       </>
     )}
@@ -78,7 +76,7 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
         <dd class="mono">{pin.origins.join('\n')}</dd>
       </>
     )}
-    {Object.entries(withoutNamedPins(withoutRequesters(pin)).metadata).map(([key, value]) => (
+    {Object.entries(pin.metadata).map(([key, value]) => (
       <>
         <dt key={key}>{key}</dt>
         <dd>{value}</dd>
@@ -88,11 +86,11 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
 )
 
 /** Why a CID without an administrator's pin is pinned. The built-in account has only named pins. */
-const whyPinned = (pin: Pin): string =>
-  requestersOf(pin).every((account) => account === ADMIN_ACCOUNT) ? pinTexts.named.only : accountTexts.pin.onlyRequests
+const whyPinned = ({ requesters }: PinViews): string =>
+  requesters.every((account) => account === ADMIN_ACCOUNT) ? pinTexts.named.only : accountTexts.pin.onlyRequests
 
-const UnpinDialog = ({ pin, onClose }: { pin: Pin; onClose: () => void }) => {
-  const accounts = requestersOf(pin).join(', ')
+const UnpinDialog = ({ effective: pin, requesters, onClose }: PinViews & { onClose: () => void }) => {
+  const accounts = requesters.join(', ')
   return (
     <FormDialog
       title={texts.pins.unpinTitle(1)}
@@ -110,7 +108,8 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const request = (signal: AbortSignal) =>
     Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
   const { value, error, refresh } = usePolled(request, EXPLAIN_MS, cid)
-  const named = useNamedPins(value?.[0].pin)
+  const views = value?.[0].pin && pinViews(value[0].pin)
+  const named = useNamedPins(views)
   const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
   const [verified, setVerified] = useState<{ cid: string; checks: readonly PinsetCheck[] } | undefined>(undefined)
   const verify = async () => {
@@ -142,7 +141,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const [{ pin, peers }, status] = value
   const inMaintenance = peersInMaintenance(overview)
   const summary = replicaStatusOf(status, inMaintenance)
-  const own = pin && ownPinOf(withoutNamedPins(pin))
+  const own = views?.own
   const name = pin?.name || named.value?.names[0]?.name || ''
   return (
     <>
@@ -176,23 +175,23 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
-      {pin && !own && <p class="banner calm">{whyPinned(pin)}</p>}
+      {views && !own && <p class="banner calm">{whyPinned(views)}</p>}
       {verified?.cid === cid && <Verification checks={verified.checks} />}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
       {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} />}
       <div class="columns">
-        {pin && (
+        {views && (
           <Panel title={t.options}>
-            <Options pin={pin} size={status.size} />
+            <Options {...views} size={status.size} />
           </Panel>
         )}
         <PinHistory cid={cid} pin={pin} />
       </div>
       {dialog === 'change' && own && <PinForm pin={own} overview={overview} onClose={() => setDialog(undefined)} />}
       {dialog === 'version' && <VersionForm cid={cid} onClose={() => setDialog(undefined)} />}
-      {dialog === 'unpin' && pin && <UnpinDialog pin={pin} onClose={() => setDialog(undefined)} />}
+      {dialog === 'unpin' && views && <UnpinDialog {...views} onClose={() => setDialog(undefined)} />}
     </>
   )
 }

@@ -1,14 +1,6 @@
 /** Commands that change or remove pins, printed so that they can be pasted. */
 
-import {
-  ADMIN_ACCOUNT,
-  isUnsetTime,
-  ownPinOf,
-  type Pin,
-  type PinRequest,
-  PinType,
-  withoutNamedPins,
-} from '@cluster/interface'
+import { ADMIN_ACCOUNT, isUnsetTime, type Pin, type PinRequest, PinType, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
@@ -59,7 +51,7 @@ async function otherPinsOf({ client }: Session, { account, cid }: PinRequest): P
   const pin = await client.allocation(cid).catch((err: unknown) => {
     if (!(err instanceof RestError && err.code === 'PIN_NOT_FOUND')) throw err
   })
-  const own = pin && ownPinOf(withoutNamedPins(pin))
+  const own = pin && pinViews(pin).own
   // The named pin relies on the shards of sharded content, so their pin cannot be removed before it.
   if (own?.type !== PinType.data) return []
   return [{ mode: own.mode, name: own.name, expires: !isUnsetTime(own.expireAt), removal: `pin rm ${shellWord(cid)}` }]

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { type Pin, requestersOf, VERSION_OF } from '@cluster/interface'
+import { type Pin, pinViews, VERSION_OF } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
@@ -11,7 +11,7 @@ import { commandPrefix, removalAdvice } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 function stillPinnedNote(pin: Pin): string | undefined {
-  const [accounts, name] = [requestersOf(pin), pin.metadata[VERSION_OF]]
+  const [accounts, name] = [pinViews(pin).requesters, pin.metadata[VERSION_OF]]
   if (accounts.length > 0)
     return `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')})`
   return name && `The pin is removed, but the content stays pinned as a version of the named pin "${name}"`

@@ -1,12 +1,11 @@
-import { type Pin, requestersOf } from '@cluster/interface'
 import { to } from '../route.ts'
 
 /** Links to the requests that keep a CID pinned. */
-export const Requesters = ({ pin }: { pin: Pin }) => (
+export const Requesters = ({ cid, accounts }: { cid: string; accounts: readonly string[] }) => (
   <ul class="chips">
-    {requestersOf(pin).map((name) => (
+    {accounts.map((name) => (
       <li key={name}>
-        <a href={to(['accounts', name], { search: pin.cid })}>{name}</a>
+        <a href={to(['accounts', name], { search: cid })}>{name}</a>
       </li>
     ))}
   </ul>
