@@ -26,7 +26,7 @@ import {
 } from '@cluster/interface'
 import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/interface/forms'
 import { isPast } from '../common/time.ts'
-import { assertIsContent } from '../pins/index.ts'
+import { assertIsContent, planAllocation } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 
 /** Every peer stores and indexes a request, whatever the size of its content. */
@@ -127,7 +127,7 @@ export async function place(
   pin: Pin,
   options: PlaceOptions,
 ): Promise<readonly PeerId[]> {
-  const { state, placement, capacity, peerSet } = deps
+  const { state, placement, peerSet } = deps
   assertIsContent(pin.cid)
   if (pin.replicationFactorMax < 0) return []
   const plain = await state.get(pin.cid)
@@ -136,14 +136,12 @@ export async function place(
   const stored = isWrapped ? await state.get(cid) : plain
   if (isCovered(deps, account, { ...pin, cid })) return stored?.allocations ?? []
   const current = stored !== undefined && isEverywhere(stored) ? peerSet.storagePeers() : (stored?.allocations ?? [])
-  const size = await capacity.sizes.peek(pin, options)
   const request = { ...pin, userAllocations: options.preferred ?? [] }
   // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
   const present = current.filter(
     (peer) => peer === deps.self || deps.isConnected(peer) || !deps.adminStates.has('maintenance', peer),
   )
-  const allocations = await placement.allocate(request, present, { ...options, size }).catch(withoutPeers)
-  const gained = allocations.filter((peer) => !present.includes(peer))
+  const { allocations, gained, size } = await planAllocation(deps, request, present, options).catch(withoutPeers)
   if (!options.isDryRun) placement.reserve(gained, size)
   return allocations
 }

@@ -9,8 +9,8 @@ import {
   restoreCommandOf,
   type Tables,
 } from '@cluster/accounts'
-import { type ChangeOptions, ClusterError, isClusterError, type PeerId, pinOf, QUOTA_NAMES } from '@cluster/interface'
-import type { AccountSteps, Step, StepOptions } from '../pins/index.ts'
+import { type ChangeOptions, ClusterError, pinOf, QUOTA_NAMES } from '@cluster/interface'
+import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
@@ -79,7 +79,13 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
         assertMayEnable(deps.store.tables, options)
         return { commands: [{ type: 'account', account: line.account, isRestore: true, operation }] }
       }
-      const { allocations, isUnderReplicated } = await placeAgain(deps, line, options)
+      const pin = pinOfRequest(line.request)
+      // The former peers may still have the content.
+      const placing = { ...options, preferred: line.allocations, isWrapped: line.request.isWrapped }
+      const { allocations, isUnderReplicated } = await orWithOneReplica(pin.replicationFactorMin, async (min) => ({
+        allocations: await place(deps, line.request.account, { ...pin, replicationFactorMin: min }, placing),
+        isUnderReplicated: min < pin.replicationFactorMin,
+      }))
       const put: Command = {
         type: 'put',
         how: 'restore',
@@ -99,20 +105,3 @@ export const committer = ({ store }: AccountDeps): Pick<AccountSteps, 'commit'> 
     return outcomes.map(({ refusal, isRecorded }) => ({ error: refusal && errorOf(refusal), isRecorded }))
   },
 })
-
-/** Prefers the former peers, which may still have the content. Like a restored pin, it may be under-replicated. */
-async function placeAgain(
-  deps: AccountDeps,
-  { request, allocations: preferred }: { request: RequestRecord; allocations: readonly PeerId[] },
-  options: StepOptions,
-): Promise<{ allocations: readonly PeerId[]; isUnderReplicated?: true }> {
-  const pin = pinOfRequest(request)
-  const placing = { ...options, preferred, isWrapped: request.isWrapped }
-  try {
-    return { allocations: await place(deps, request.account, pin, placing) }
-  } catch (err) {
-    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || pin.replicationFactorMin <= 1) throw err
-    const allocations = await place(deps, request.account, { ...pin, replicationFactorMin: 1 }, placing)
-    return { allocations, isUnderReplicated: true }
-  }
-}

@@ -2,7 +2,8 @@
 
 export type { AccountRestore, AccountSteps, AccountUndo, StepOptions } from './bulk/account-steps.ts'
 export type { Plan, Step } from './bulk/plan.ts'
+export { orWithOneReplica } from './bulk/restore-pin.ts'
 export { isPastForMajority } from './expiry/expiry.ts'
-export { assertIsContent } from './pin.ts'
+export { assertIsContent, planAllocation } from './pin.ts'
 export { PinService, type PinsDeps } from './service.ts'
 export { PartPins } from './shards/part-pins.ts'

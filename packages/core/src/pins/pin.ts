@@ -1,3 +1,4 @@
+import { higher } from '@cluster/accounts'
 import {
   type ChangeOptions,
   type CidText,
@@ -80,15 +81,25 @@ export async function planPin(
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (effective?.allocations ?? [])
-  const size = await (options.size ?? deps.capacity.sizes.peek(pin, options))
-  const allocations = await deps.placement.allocate(pin, before, { ...options, size }).catch((err: unknown) => {
+  try {
+    const { allocations, gained, size } = await planAllocation(deps, pin, before, options)
+    return { pin: { ...pin, allocations, timestamp }, gained, size }
+  } catch (err) {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
     // allocations rather than fail, because the content is already stored.
-    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
+    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return { pin: { ...pin, timestamp }, gained: [] }
     throw err
-  })
-  const gained = allocations.filter((peer) => !before.includes(peer))
-  return { pin: { ...pin, allocations, timestamp }, gained, size }
+  }
+}
+
+/**
+ * Chooses the peers for a pin or a request, starting from the `current` ones. Has no side effects: the caller reserves
+ * `size` on the peers that are `gained`. Throws NOT_ENOUGH_PEERS.
+ */
+export async function planAllocation(deps: WriteDeps, pin: Pin, current: readonly PeerId[], options: PlanOptions) {
+  const size = await (options.size ?? deps.capacity.sizes.peek(pin, options))
+  const allocations = await deps.placement.allocate(pin, current, { ...options, size })
+  return { allocations, gained: allocations.filter((peer) => !current.includes(peer)), size }
 }
 
 /** Replaces a replication factor of 0 with the cluster default, not with the pin's previous factor. */
@@ -196,14 +207,13 @@ async function updatedPin(deps: WriteDeps, from: CidText, request: Pin, existing
  * already hold the content keep it.
  */
 export function strongerOptionsOf(existing: Pin, updated: Pin): Partial<Pin> {
-  const more = (a: number, b: number) => (a < 0 || b < 0 ? -1 : Math.max(a, b))
-  const maxDepth = more(existing.maxDepth, updated.maxDepth)
-  const replicationFactorMax = more(existing.replicationFactorMax, updated.replicationFactorMax)
+  const maxDepth = higher(existing.maxDepth, updated.maxDepth)
+  const replicationFactorMax = higher(existing.replicationFactorMax, updated.replicationFactorMax)
   const holders = new Set([...existing.allocations, ...updated.allocations])
   return {
     maxDepth,
     mode: modeOfDepth(maxDepth),
-    replicationFactorMin: more(existing.replicationFactorMin, updated.replicationFactorMin),
+    replicationFactorMin: higher(existing.replicationFactorMin, updated.replicationFactorMin),
     replicationFactorMax,
     allocations: replicationFactorMax < 0 ? [] : [...holders].slice(0, replicationFactorMax),
     expireAt: existing.expireAt && updated.expireAt && maxOf(existing.expireAt, updated.expireAt),

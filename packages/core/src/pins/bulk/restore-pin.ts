@@ -4,6 +4,13 @@ import type { WriteDeps } from '../deps.ts'
 import { type PlanOptions, planPin } from '../pin.ts'
 import { changePart } from '../shards/part-changes.ts'
 
+/** A restore of a pin or a request does not fail while one peer is available: it plans again with a minimum of 1. */
+export const orWithOneReplica = <T>(min: number, plan: (min: number) => Promise<T>): Promise<T> =>
+  plan(min).catch((err: unknown) => {
+    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || min <= 1) throw err
+    return plan(1)
+  })
+
 /**
  * Returns a former pin with its original timestamp, on its original peers if they are still members. If too few peers
  * are available, the pin keeps its replication factors, and is under-replicated. Has no side effects.
@@ -20,16 +27,10 @@ export async function planRestoredPin(
   // If the CID is already pinned, keep its current allocations. Clear `pinUpdate`, which would otherwise cause the
   // options of another pin to be copied.
   const preferred = stored === undefined ? former.allocations.filter((peer) => members.includes(peer)) : []
-  const isPreset = min > 0 && preferred.length >= min && preferred.length <= max
-  const request = {
-    ...former,
-    pinUpdate: undefined,
-    allocations: isPreset ? preferred : [],
-    userAllocations: preferred,
-  }
-  const { pin, gained } = await planPin(deps, request, options).catch((err: unknown) => {
-    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || min <= 1) throw err
-    return planPin(deps, { ...request, replicationFactorMin: 1, allocations: preferred }, options)
+  const { pin, gained } = await orWithOneReplica(min, (replicationFactorMin) => {
+    const isPreset = replicationFactorMin < min || (min > 0 && preferred.length >= min && preferred.length <= max)
+    const peers = { allocations: isPreset ? preferred : [], userAllocations: preferred }
+    return planPin(deps, { ...former, ...peers, replicationFactorMin, pinUpdate: undefined }, options)
   })
   const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
   const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin
