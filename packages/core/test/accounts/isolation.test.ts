@@ -36,6 +36,7 @@ describe('a request for a CID that another has pinned', () => {
     vi.spyOn(internals.components.capacity, 'isFull').mockReturnValue(true)
     await expect(bob.pin(pinOf(fresh, ONE))).rejects.toMatchObject({ code: 'NOT_ENOUGH_PEERS', data: { refused: [] } })
     expect(await bob.pin(pinOf(shared, ONE))).toMatchObject({ cid: shared })
+    expect(await alice.pin(pinOf(shared, { ...ONE, name: 'renamed' }))).toMatchObject({ name: 'renamed' })
   })
 
   it.each(['alice', 'the administrator'])('does not inherit the failure of the pin of %s', async (other) => {
