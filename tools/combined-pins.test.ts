@@ -13,7 +13,6 @@ const ALLOWED = [
   /^packages\/accounts\/src\/(combine|versions)\.ts$/,
   // The views for a peer's services, and for its tracker.
   /^packages\/core\/src\/(common\/own-pins|accounts\/pin-needs)\.ts$/,
-  /^packages\/core\/src\/(tracker\/|accounts\/store\.ts$)/,
   // Recognizes the effect of an unpin in the pin store.
   /^packages\/consensus-raft\/src\/session\/read-your-writes\.ts$/,
   // Readers of exports, backups and printed pins.
