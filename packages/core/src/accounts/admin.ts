@@ -25,7 +25,6 @@ import {
   type RequestQuery,
   type TokenOptions,
 } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { logAccountChange } from '../common/log-lines.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import type { AccountDeps } from './deps.ts'
@@ -101,7 +100,7 @@ export class Accounts implements AccountsApi {
   }
 
   catchUp(options: AbortOptions = {}): Promise<void> {
-    return catchUp(this.#deps, options)
+    return this.#deps.policy.catchUp(options)
   }
 
   throttle(account: string): void {
@@ -118,7 +117,7 @@ export class Accounts implements AccountsApi {
   async get(name: string, options: AbortOptions = {}): Promise<Account> {
     const deps = this.#deps
     await deps.whenReadable(options)
-    if (deps.store.find(name) === undefined) await catchUp(deps, options)
+    if (deps.store.find(name) === undefined) await deps.policy.catchUp(options)
     return accountOf(deps, deps.store.account(name))
   }
 
@@ -131,7 +130,7 @@ export class Accounts implements AccountsApi {
         `invalid account name ${JSON.stringify(name)}: use up to 128 letters, digits and the characters . _ @ + -, starting with a letter or digit`,
       )
     checkLimits(quota)
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     if (store.find(name) !== undefined) throw new ClusterError('ACCOUNT_EXISTS', { account: name })
     assertMayEnable(store.tables, options)
     await store.commit({ type: 'account', account: { name, createdAt: Math.round(clock.now()), quota } }, options)
@@ -196,7 +195,7 @@ export class Accounts implements AccountsApi {
 
   async #assertChangeable(name: string, options: AbortOptions): Promise<void> {
     if (name === ADMIN_ACCOUNT) throw badRequest(`the built-in account "${name}" cannot be changed or removed`)
-    await catchUp(this.#deps, options)
+    await this.#deps.policy.catchUp(options)
     this.#deps.store.account(name)
   }
 }

@@ -11,7 +11,6 @@ import {
   TOKEN_PREFIX,
   type TokenOptions,
 } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { logAccountChange } from '../common/log-lines.ts'
 import type { AccountDeps } from './deps.ts'
 
@@ -76,7 +75,7 @@ export async function createToken(
       `the built-in account "${ADMIN_ACCOUNT}" has no tokens: give another account a token with the scope admin`,
     )
   store.writableLog()
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   store.account(account)
   const id = randomBytes(8).toString('hex')
   const token = `${TOKEN_PREFIX}${id}_${randomBytes(32).toString('hex')}`
@@ -90,7 +89,7 @@ export async function createToken(
 export async function revokeToken(deps: AccountDeps, given: string, options: ChangeOptions): Promise<AccessToken> {
   const { store, clock } = deps
   const id = given.startsWith(TOKEN_PREFIX) ? given.slice(TOKEN_PREFIX.length, TOKEN_PREFIX.length + 16) : given
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const token = ID.test(id) ? store.tables.token(id) : undefined
   if (token === undefined) throw new ClusterError('TOKEN_NOT_FOUND', { id: id.slice(0, 20) })
   await store.commit({ type: 'revoke', id, at: Math.round(clock.now()) }, options)

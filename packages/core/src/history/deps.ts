@@ -1,14 +1,14 @@
 import type { Clock, ConsensusSession, IpfsConnector, Logger, PeerId, PeerSet } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { History } from './history.ts'
 
 export interface UndoDeps {
   readonly self: PeerId
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
+  readonly policy: ConsensusPolicy
   readonly history: History
   readonly consensus: Reads & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>

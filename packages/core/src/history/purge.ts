@@ -35,7 +35,7 @@ export async function purgeAll(
       : callWhileResponsive(deps, peer, to, (watched) => remote.purge(peer, operation, watched))
   const results: Purged[] = []
   // Without a membership, a peer that is offline is not listed, but keeps the content all the same.
-  const peers = [...new Set([...peerSet.storagePeers(), ...(deps.consensus.sync?.offlinePeers?.() ?? [])])]
+  const peers = [...new Set([...peerSet.storagePeers(), ...(deps.policy.sync.offlinePeers?.() ?? [])])]
   for await (const reply of callAll(peers, call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })

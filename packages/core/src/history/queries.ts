@@ -10,7 +10,6 @@ import {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, keyOfRecord } from '@cluster/pinset'
-import { catchUp } from '../common/consensus.ts'
 import type { UndoDeps } from './deps.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import { isHoldOf } from './holds.ts'
@@ -21,7 +20,7 @@ export const OPERATIONS_LIMIT = 100
 /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(deps: UndoDeps, options: AbortOptions): Promise<void> {
   assertNotDiverged(deps.consensus.divergence())
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   if (await fillGap(deps, options)) return
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching the history from other peers' })
 }

@@ -1,7 +1,6 @@
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import { isLeaderless } from '../common/consensus.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { UndoDeps } from './deps.ts'
@@ -56,15 +55,10 @@ export async function historyPage(
  * finished yet.
  */
 export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<boolean> {
-  const { history, consensus, peerSet, self, logger } = deps
+  const { history, consensus, policy, self, logger } = deps
   const { gap } = history
   if (gap === undefined) return true
-  if (isLeaderless(deps)) {
-    // The indexes of another peer name other writes, so this peer's history just starts after the gap.
-    await history.closeGap(gap.through, { isComplete: false, truncated: [] })
-    return history.gap === undefined
-  }
-  const members = peerSet.storagePeers()
+  const { members } = policy.logPeers()
   const { leader } = consensus.status()
   const others = members.filter((peer) => peer !== self).sort((a, b) => Number(b === leader) - Number(a === leader))
   const truncated: string[] = []
@@ -84,7 +78,7 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
     }
   }
   if (isComplete && gap.after > 0) await holdUnexplained(deps, gap.through, options)
-  const voters = peerSet.voters()
+  const { voters } = policy.logPeers()
   const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
   if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined

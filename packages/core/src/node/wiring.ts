@@ -320,7 +320,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const peers = new PeerService({
     self,
     version,
-    settings,
     policy,
     consensus,
     peerSet,
@@ -337,7 +336,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger,
   })
-  const invitations = new InvitationService({ self, settings, policy, consensus, peerSet, host, remote, clock })
+  const invitations = new InvitationService({ self, policy, consensus, peerSet, host, remote, clock })
   const monitoring = new MonitorService({
     self,
     policy,
@@ -364,7 +363,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const undo = new HistoryService({
     self,
-    settings,
+    policy,
     consensus,
     peerSet,
     history,
@@ -437,6 +436,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const pins = new PinService({
     self,
     settings,
+    policy,
     consensus,
     peerSet,
     state,
@@ -455,7 +455,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const content = new ContentService({
     self,
-    settings,
     policy,
     consensus,
     peerSet,
@@ -484,6 +483,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const accounts = new AccountService({
     self,
     settings,
+    policy,
     consensus,
     peerSet,
     state,

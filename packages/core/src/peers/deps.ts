@@ -14,7 +14,6 @@ import type {
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
 import type { AdminStates } from './admin-states.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
@@ -39,7 +38,6 @@ export interface HostInfo {
 export interface PeersDeps {
   readonly self: PeerId
   readonly version: string
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly policy: ConsensusPolicy
   readonly identity: OwnIdentity
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>

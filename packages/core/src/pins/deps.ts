@@ -12,6 +12,7 @@ import type {
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { History } from '../history/history.ts'
 import type { HistoryService } from '../history/service.ts'
 import type { Placement } from '../placement/index.ts'
@@ -22,6 +23,7 @@ import type { StatusService } from '../status/index.ts'
 export interface WriteDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
+  readonly policy: ConsensusPolicy
   readonly state: StateReader
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>

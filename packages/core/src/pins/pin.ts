@@ -14,7 +14,7 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
-import { assertWritable, catchUp } from '../common/consensus.ts'
+import { assertWritable } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
 import { isPast, now } from '../common/time.ts'
@@ -61,7 +61,7 @@ export async function planPin(
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
-  if (from !== undefined) await catchUp(deps, options)
+  if (from !== undefined) await deps.policy.catchUp(options)
   const { effective, own: existing } = await readPin(deps.state, request.cid)
   // A pin may still be changed, since lowering its replication frees space.
   if (effective === undefined) deps.capacity.assertStateRoom()

@@ -6,7 +6,7 @@ import {
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
-import { assertWritable, catchUp, readModifyWrite } from '../common/consensus.ts'
+import { assertWritable, readModifyWrite } from '../common/consensus.ts'
 import { logUnpinned } from '../common/log-lines.ts'
 import { ownPin } from '../common/own-pins.ts'
 import { asOperation } from '../history/operation.ts'
@@ -27,7 +27,7 @@ export async function replacePin(
   const { state } = deps
   assertWritable(deps)
   // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const old = await pinToUpdate(deps, from)
   const requested = withFactors(deps, request)
   const existing = await ownPin(state, request.cid)
@@ -43,7 +43,7 @@ export async function replacePin(
     deps,
     'logPin',
     async (to) => {
-      await catchUp(deps, to)
+      await deps.policy.catchUp(to)
       const stored = await state.get(from)
       return stored && withSuccessor(stored, pin.cid)
     },
@@ -93,7 +93,7 @@ async function settle(deps: WriteDeps, pin: Pin, canUnpin: boolean, options: Abo
    * again, that metadata is removed, and the CID stays pinned.
    */
   const marked = async (to: AbortOptions): Promise<Pin | undefined> => {
-    await catchUp(deps, to)
+    await deps.policy.catchUp(to)
     const stored = await state.get(cid)
     return stored !== undefined && successorOf(stored) === by ? stored : undefined
   }

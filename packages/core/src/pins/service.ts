@@ -15,8 +15,7 @@ import {
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
-import { catchUp, isLeaderless } from '../common/consensus.ts'
-import { isInFirstSync, untilKnown } from '../common/first-sync.ts'
+import { untilKnown } from '../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
@@ -48,7 +47,7 @@ export class PinService {
   }
 
   async get(cid: CidText): Promise<SizedPin> {
-    if (isInFirstSync(this.#deps)) await untilKnown(this.#deps, cid)
+    if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid)
     const pin = await this.#deps.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
     return showNames(this.#deps, await this.#deps.capacity.sizes.ofPin(pin))
@@ -56,7 +55,7 @@ export class PinService {
 
   async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
     const { status, capacity } = this.#deps
-    if (isInFirstSync(this.#deps)) await catchUp(this.#deps, options)
+    if (this.#deps.policy.isInFirstSync()) await this.#deps.policy.catchUp(options)
     const condition = conditionAskedBy(options)
     const chunks = condition ? status.health.list(condition, options) : listWithVersions(this.#deps, options)
     for await (const chunk of showAllNames(this.#deps, chunks, options)) {
@@ -73,7 +72,7 @@ export class PinService {
   async readBarrier(options?: AbortOptions): Promise<void> {
     const { consensus } = this.#deps
     // Clients fall back on an ordinary read, which would mislead them while this peer is not synced.
-    if (isLeaderless(this.#deps)) await catchUp(this.#deps, options ?? {})
+    await this.#deps.policy.awaitKnownWrites(options ?? {})
     if (consensus.readBarrier === undefined)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'read consistently', capability: 'read barriers' })
     await consensus.readBarrier(options)
@@ -98,7 +97,7 @@ export class PinService {
   }
 
   async unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
-    if (isInFirstSync(this.#deps) && !this.#deps.settings.followerMode) await untilKnown(this.#deps, cid, options)
+    if (this.#deps.policy.isInFirstSync() && this.#deps.policy.mayWrite) await untilKnown(this.#deps, cid, options)
     return unpinCid(this.#deps, cid, options)
   }
 
@@ -115,7 +114,7 @@ export class PinService {
   /** Pins the cluster DAG nodes that Go peers and earlier releases leave unpinned. */
   async pinClusterDags(options: AbortOptions): Promise<void> {
     const deps = this.#deps
-    if (deps.settings.followerMode) return
+    if (!deps.policy.mayWrite) return
     for await (const chunk of deps.state.list(options)) await pinAllNodes(deps, chunk.filter(mayBeTopOnly), options)
   }
 

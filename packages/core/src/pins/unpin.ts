@@ -11,7 +11,7 @@ import {
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf } from '../common/cluster-dag.ts'
-import { assertWritable, catchUp, missingCapability, readModifyWrite } from '../common/consensus.ts'
+import { assertWritable, missingCapability, readModifyWrite } from '../common/consensus.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { logUnpinned } from '../common/log-lines.ts'
 import { alsoRequestedBy, isRequested, removablePinOf, requestedError } from '../common/own-pins.ts'
@@ -38,7 +38,7 @@ async function pinToUnpin(deps: WriteDeps, cid: CidText, options: AbortOptions):
   const known = await deps.state.get(cid)
   if (known !== undefined && !isRequested(known)) return known
   // A client may unpin right after pinning through another peer, before this one has applied the pin.
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const pin = await deps.state.get(cid)
   if (pin !== undefined) return pin
   const accounts = wrapperOwners(deps, cid)
@@ -145,7 +145,7 @@ async function settleParts(deps: WriteDeps, cids: readonly CidText[], options: S
   if (cids.length > 0) assertCanShard(deps, 'unpin')
   let left = cids
   while (left.length > 0) {
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const seen = new Map<CidText, Pin>()
     for (const cid of left) {
       const part = await deps.state.get(cid)
@@ -213,7 +213,7 @@ async function ownParts(deps: WriteDeps, meta: Pin, options: AbortOptions): Prom
  */
 async function partsOfRoots(deps: WriteDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
       if (pin.type !== PinType.meta || (pin.cid === except?.cid && pin.reference === except.reference)) continue

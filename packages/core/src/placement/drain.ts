@@ -1,5 +1,4 @@
 import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { assertMember, NEVER_EXPIRES } from '../peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -47,7 +46,7 @@ export async function* drainPeer(
     let departure = await assess(replicas.survey(options), {})
     // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
     // without an error.
-    if (departure.movable > 0) await catchUp(deps, options)
+    if (departure.movable > 0) await deps.policy.catchUp(options)
     yield [{ ...progress.of(departure, replicas.departureReads.left(peer)), everywhere }]
     if (!(await isDone(departure))) continue
     const why = await shareWrites(deps, peer, options)

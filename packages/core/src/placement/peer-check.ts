@@ -7,7 +7,6 @@ import {
   type Pin,
   type Verdict,
 } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { assertMember, quorumObstacle } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -31,7 +30,7 @@ const RECHECKED_MAX = 1_000
  */
 export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
   assertListed(deps, peer)
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const unshared = await shareWrites(deps, peer, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })

@@ -1,5 +1,4 @@
 import { type AbortOptions, ClusterError, isEverywhere, type PeerId, type Rebalance } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
 import type { FailureDomains } from '../replicas/domains.ts'
 import { confirmedOf, type ObservedPin } from '../replicas/observed.ts'
@@ -30,7 +29,7 @@ export async function* rebalance(
   { isDryRun = false, perSecond, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
   const { adminStates, clock } = deps
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const { count, bytes, peers } = await plan(deps, options)
   const estimator = new Estimator()
   const first = { moved: 0, left: count, peers, ...estimator.fieldOf({ ...new Backlog(deps).sample, bytes }) }
@@ -49,7 +48,7 @@ export async function* rebalance(
     const isMoving = adminStates.has('rebalance', WHOLE_CLUSTER)
     const isCancelled = adminStates.records.some((record) => record.what === 'rebalance' && record.isCancelled)
     if (isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const counts = await arrivals.count(options)
     const { moved, reverted = 0 } = counts
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }

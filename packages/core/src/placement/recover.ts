@@ -1,5 +1,4 @@
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { MoveDeps } from './deps.ts'
 import { throttleOf } from './reconciler/backlog.ts'
@@ -36,7 +35,7 @@ export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Pro
     if (lost.size === 0) return
     // Reallocation needs a leader. `catchUp` throws if there is none, so that this loop fails instead of waiting
     // silently.
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
     if (throttleOf(deps).isPaused) {
       const why =

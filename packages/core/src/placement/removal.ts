@@ -1,5 +1,4 @@
 import { type AbortOptions, ClusterError, isOneOf, type PeerId, type PeerRemoval } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
@@ -57,7 +56,7 @@ export async function* removalOf(
   if (!deps.policy.changesMembers) throw new ClusterError('NO_MEMBERSHIP', {})
   if (peerSet.storagePeers().length === 1 && peerSet.storagePeers()[0] === peer) throw new ClusterError('LAST_PEER', {})
   const how = { ...options, isLenient }
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   if (!peerSet.storagePeers().includes(peer)) {
     // Clean up any admin records and addresses left from a former member.
     await expel(deps, peer, options)
@@ -158,7 +157,7 @@ async function* depart(
   if (isRemoved) {
     // `assess` also exchanges admin records with the other members. So if two peers are being removed concurrently, at
     // least one of the removals learns about the other.
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const { departure } = await assess(deps, peer, { ...how, readsAll: true })
     if (!isForced) await assertNoLastReplica(deps, peer, departure, options)
     warning = { lastReplicas: departure.lastReplicas }
@@ -242,7 +241,7 @@ async function* gracefully(deps: PlacementDeps, peer: PeerId, options: Departure
     // polling until the reconciler's `left` promise ends this loop.
     if (peer === deps.self && !peerSet.storagePeers().includes(peer)) continue
     // Catch up first, because the local peerset may reflect a log entry that is not committed yet.
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     if (!peerSet.storagePeers().includes(peer)) return await expel(deps, peer, options)
     if (!adminStates.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
   }
@@ -258,7 +257,7 @@ async function* abruptly(deps: PlacementDeps, peer: PeerId, options: DepartureOp
     yield { ...seen, waitingFor: undefined }
     const isDone = departure.movable === departure.arriving || departure.backlog.isPaused
     if (isDone || deps.clock.monotonic() >= until) return await expel(deps, peer, options)
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
   }
 }
 

@@ -1,5 +1,4 @@
 import { type AbortOptions, ClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
-import { catchUp } from '../common/consensus.ts'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assessDeparture } from './reconciler/departure.ts'
@@ -18,7 +17,7 @@ export async function retire(
   const done = { isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }
   if (peerSet.storagePeers().includes(peer) || deps.isConnected(peer)) throw new ClusterError('NO_MEMBERSHIP', {})
   if (!policy.sync.offlinePeers?.().includes(peer)) return { ...done, wasMember: false }
-  if (!isForced) await catchUp(deps, options)
+  if (!isForced) await deps.policy.catchUp(options)
   using survey = await replicas.survey(options)
   const departure = await assessDeparture(deps, survey, peer, options)
   if (!isForced) await assertNoLastReplica(deps, peer, departure, options)

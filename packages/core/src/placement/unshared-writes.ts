@@ -2,7 +2,6 @@
 
 import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
 import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
-import { catchUp } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -50,7 +49,7 @@ export async function shareWrites(
     const version = await (peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal))
     while (!(await (peer === self ? isFetched(deps, to) : policy.sync.includes(version))))
       await pause(clock, POLL_MS, to.signal)
-    await catchUp(deps, to)
+    await deps.policy.catchUp(to)
     return undefined
   } catch (err) {
     options.signal?.throwIfAborted()

@@ -19,7 +19,7 @@ import {
   type StatusFilter,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
-import { catchUp, type Reads } from '../common/consensus.ts'
+import type { Reads } from '../common/consensus.ts'
 import { untilKnown } from '../common/first-sync.ts'
 import { showAllNames, showNames } from '../common/named-pins.ts'
 import type { MonitorService } from '../monitor/index.ts'
@@ -52,8 +52,8 @@ export class StatusService {
 
   constructor(deps: StatusDeps) {
     this.#deps = deps
-    this.#overview = new Overview(deps, () => this.#conditions())
     this.health = new HealthMonitor(deps, () => deps.placement.reconciler.wake({ isUrgent: false }))
+    this.#overview = new Overview(deps, () => this.#conditions())
   }
 
   ofPeer(): PeerStatus {
@@ -80,7 +80,7 @@ export class StatusService {
   }
 
   async *ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    if (this.#deps.policy.isInFirstSync()) await catchUp(this.#deps, options)
+    if (this.#deps.policy.isInFirstSync()) await this.#deps.policy.catchUp(options)
     const named = showAllNames(this.#deps, statusAll(this.#deps, filter, options), options)
     const lists = this.#deps.capacity.sizes.ofStatuses(named)
     yield* options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)

@@ -17,7 +17,6 @@ const serviceAmong = (others: readonly PeerId[], followerMode = false) =>
     self: 'self',
     clock: new VirtualClock(),
     host: {},
-    settings: { followerMode },
     policy: { ...amongMembers(() => ['self', ...others]), mayWrite: !followerMode },
     consensus: { divergence: () => undefined },
     peerSet: { storagePeers: () => ['self', ...others] },

@@ -1,7 +1,6 @@
 import { differingOptions, isListed, type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import type { AbortOptions, RowWrite, StateChange } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
-import { catchUp } from '../../common/consensus.ts'
 import type { AccountDeps } from '../deps.ts'
 import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
@@ -25,7 +24,7 @@ export class RequestFeed {
             )
           }) ?? (() => undefined),
       },
-      catchUp: (options) => catchUp(deps, options),
+      catchUp: (options) => deps.policy.catchUp(options),
     })
   }
 

@@ -1,6 +1,5 @@
 import { scanHistory } from '@cluster/accounts'
 import type { AbortOptions, HistoryEntry, HistoryFilter, OperationSummary } from '@cluster/interface'
-import { catchUp } from '../../common/consensus.ts'
 import { parseOperation } from '../../history/operation.ts'
 import { OPERATIONS_LIMIT } from '../../history/queries.ts'
 import { pinOfRequest } from '../shapes.ts'
@@ -13,7 +12,7 @@ export async function* accountHistory(
 ): AsyncGenerator<readonly HistoryEntry[]> {
   const { deps, name: account } = requests
   await requests.begin(['read'], options)
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const { createdAt } = deps.store.account(account)
   for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
     const entries = chunk.flatMap(({ former: { request, change, generation, operation: text } }): HistoryEntry[] => {

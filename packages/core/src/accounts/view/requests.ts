@@ -25,7 +25,6 @@ import {
   type Scope,
   type WantedPin,
 } from '@cluster/interface'
-import { catchUp } from '../../common/consensus.ts'
 import { logPinned, logUnpinned } from '../../common/log-lines.ts'
 import { asOperation } from '../../history/operation.ts'
 import { decodePing } from '../../peers/index.ts'
@@ -64,7 +63,7 @@ export class AccountRequests implements RequestApi {
     this.need(...scopes)
     await this.deps.whenReadable(options)
     if (this.deps.store.find(this.name) !== undefined) return
-    await catchUp(this.deps, options)
+    await this.deps.policy.catchUp(options)
     this.deps.store.account(this.name)
   }
 
@@ -109,7 +108,7 @@ export class AccountRequests implements RequestApi {
     await this.begin(['pin', 'unpin'], options)
     if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
     // An outdated `keep` could release versions.
-    await catchUp(this.deps, options)
+    await this.deps.policy.catchUp(options)
     const named = tables.named(this.name, name)
     const [newest] = named.versions
     const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
@@ -211,7 +210,7 @@ export class AccountRequests implements RequestApi {
 
   async #find(id: string, options: AbortOptions): Promise<StoredRequest> {
     // The request may have been created a moment ago through another peer.
-    if (this.#listed(id) === undefined) await catchUp(this.deps, options)
+    if (this.#listed(id) === undefined) await this.deps.policy.catchUp(options)
     const request = this.#listed(id)
     if (request === undefined) throw new ClusterError('REQUEST_NOT_FOUND', { id })
     return request

@@ -14,7 +14,6 @@ import {
   withNamedPins,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { catchUp } from '../../common/consensus.ts'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
 import { accountUndo } from '../restore.ts'
@@ -179,7 +178,7 @@ function writes(requests: AccountRequests): Writes {
   }
   const unpin = async (cid: CidText, options: ChangeOptions = {}) => {
     await requests.begin(['unpin'], options)
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const shown = await own(requests, cid, options)
     const { removed, version } = await requests.toUnpin(cid, options)
     if (removed.length === 0 && version !== undefined)

@@ -199,7 +199,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
       const pin = await (owner?.pin(wanted, size).then(() => wanted) ??
         deps.pins.pin(wanted, { signal, ...(by && { by }) }))
       // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
-      if (!isAllocatedTo(pin, deps.self)) deps.consensus.sync?.publish()
+      if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
       if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
     }
     spread.checkMembers()

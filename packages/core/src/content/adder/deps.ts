@@ -10,18 +10,18 @@ import type {
   Pin,
 } from '@cluster/interface'
 import type { Capacity } from '../../capacity/capacity.ts'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { AdminStates } from '../../peers/index.ts'
 import type { PinService } from '../../pins/index.ts'
 import type { Placement } from '../../placement/index.ts'
 import type { FailureLog } from '../../rpc/failure-log.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
-import type { ClusterSettings } from '../../settings/cluster.ts'
 import type { BlockIntake } from './block-intake.ts'
 
 export interface AddDeps {
   readonly self: PeerId
-  readonly settings: Pick<ClusterSettings, 'followerMode'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'sync'>
+  readonly policy: ConsensusPolicy
+  readonly consensus: Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>

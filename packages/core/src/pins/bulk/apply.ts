@@ -18,7 +18,7 @@ import {
 import { differingKeys, isPart } from '@cluster/pinset'
 import { pause } from '@cluster/runtime'
 import { spoolGuard } from '../../capacity/state-disk.ts'
-import { assertWritable, catchUp } from '../../common/consensus.ts'
+import { assertWritable } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { isOnlyRequested, isRequested, ownPin } from '../../common/own-pins.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
@@ -58,7 +58,7 @@ export async function* applyBulkChange(
   options: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   assertWritable(deps)
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const shards = new ShardCheck(deps, mayLackShards ? undefined : deps.consensus.stateAge().appliedIndex)
   await using plan = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
   await fill(plan)
@@ -119,7 +119,7 @@ export class BulkOperation implements Disposable {
   [Symbol.dispose](): void {
     const counts = this.#counts
     // An undo on another peer would miss the part of the operation that is still in an open batch.
-    if (!this.#options.isDryRun) this.#deps.consensus.sync?.publish()
+    if (!this.#options.isDryRun) this.#deps.policy.sync.publish()
     if (!this.#options.isDryRun && Object.values(counts).some((count) => count > 0))
       logBulkChange(this.#deps, this.#command, { operation: this.#id, ...counts }, this.#options)
   }

@@ -10,7 +10,7 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { spoolGuard } from '../../capacity/state-disk.ts'
-import { assertWritable, catchUp } from '../../common/consensus.ts'
+import { assertWritable } from '../../common/consensus.ts'
 import { isCommand, SINGLE_COMMANDS } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
@@ -41,7 +41,7 @@ export async function* applyChanges(
       why: `invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`,
     })
   assertWritable(deps)
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const counts = { pin: 0, unpin: 0, invalid: 0 }
   let hasPinAfterUnpin = false
   async function* counted(): AsyncGenerator<BulkLine> {
@@ -66,7 +66,7 @@ export async function* applyChanges(
   let isVerified = false
   const verify = async (current: readonly BulkLine[]) => {
     await backlog.readAll()
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const refused = hasPinAfterUnpin ? await countRefusedPins([[current], backlog.waiting()], check) : 0
     await operation.allowRemovals({ removals: counts.unpin, invalid: counts.invalid + refused })
     isVerified = true

@@ -20,7 +20,6 @@ import {
   pinsOfBackup,
   withNeeds,
 } from '@cluster/pinset'
-import { catchUp } from '../../common/consensus.ts'
 import { ownPins } from '../../common/own-pins.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
@@ -30,7 +29,7 @@ import type { Plan, Step } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
 export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   const time = new Date(deps.clock.now()).toISOString()
   const view = await deps.view(options)
   const facts = { cluster: deps.consensus.status().cluster ?? null, time }

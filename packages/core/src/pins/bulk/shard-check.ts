@@ -2,7 +2,6 @@ import { type CidText, ClusterError, errorText, type Pin, type WriteOptions } fr
 import { isPart, needsOf } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../../common/cluster-dag.ts'
-import { catchUp } from '../../common/consensus.ts'
 import { formerPin } from '../../history/entry.ts'
 import type { WriteDeps } from '../deps.ts'
 import { restorePin } from './restore-pin.ts'
@@ -50,7 +49,7 @@ export class ShardCheck {
         await restorePin(deps, part, options)
         hasRestored = true
       }
-      await catchUp(deps, options)
+      await deps.policy.catchUp(options)
     }
   }
 
@@ -64,7 +63,7 @@ export class ShardCheck {
   }
 
   async #readHistory(options: WriteOptions): Promise<void> {
-    await catchUp(this.#deps, options)
+    await this.#deps.policy.catchUp(options)
     for await (const chunk of this.#deps.history.entries({ ...options, after: this.#through })) {
       for (const pin of chunk.map((entry) => formerPin(entry))) if (isPart(pin)) this.#former.set(pin.cid, pin)
       this.#through = Math.max(this.#through, chunk.at(-1)?.index ?? 0)

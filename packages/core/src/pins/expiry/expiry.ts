@@ -10,7 +10,6 @@ import {
 } from '@cluster/interface'
 import { Closest } from '../../common/closest.ts'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
-import { catchUp, isLeaderless, isUntrusted } from '../../common/consensus.ts'
 import { logUnpinned } from '../../common/log-lines.ts'
 import { removablePinOf } from '../../common/own-pins.ts'
 import { isPast } from '../../common/time.ts'
@@ -22,22 +21,15 @@ import { hasKilledAdd } from '../shards/part-changes.ts'
 import { automaticUnpin, endKilledAdds, unpinRoot } from '../unpin.ts'
 
 /**
- * Without a leader, the closest peer may never act: it may be a Go follower, not be synced, or trust other peers. After
- * this many runs, every peer unpins an expired pin.
- */
-const OVERDUE_INTERVALS = 2
-
-/**
  * Unpins expired pins. A pin counts as expired only if a majority of the voters' clocks agree, so that one wrong clock
- * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin. Without a
- * leader, the trusted peers that are online take the place of the voters, unless they are a minority.
+ * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
  *
  * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
  * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
  */
 export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promise<void> {
-  const { state, settings, self, steadyClock, logger } = deps
-  if (settings.followerMode) return
+  const { state, settings, policy, self, steadyClock, logger } = deps
+  if (!policy.mayWrite) return
   const closest = new Closest()
   const killed: Pin[] = []
   const replaced: Pin[] = []
@@ -49,12 +41,12 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
     const root = type === PinType.data || type === PinType.meta
     if (!root || expireAt === undefined || !isPast(expireAt, steadyClock)) return false
     const agreeing = peersPast(expireAt, deps)
-    if (!isMajority(deps, agreeing) || deps.consensus.sync?.isInMinority) {
+    if (!isMajority(deps, agreeing) || policy.sync.isInMinority) {
       disputed++
       return false
     }
-    if (isLeaderless(deps) && isPast(expireAt + nanosOf(OVERDUE_INTERVALS * settings.stateSyncIntervalMs), steadyClock))
-      return true
+    const runs = policy.expiryTakeoverRuns
+    if (runs !== undefined && isPast(expireAt + nanosOf(runs * settings.stateSyncIntervalMs), steadyClock)) return true
     return closest.isClosest(self, cid, participantsOf('expiry', agreeing, deps))
   }
   /**
@@ -62,7 +54,7 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
    * again.
    */
   const stillOurs = async (cid: CidText, options: AbortOptions): Promise<Pin | undefined> => {
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     const pin = await state.get(cid)
     return pin !== undefined && isOurs(pin) ? pin : undefined
   }
@@ -110,19 +102,16 @@ export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promi
 export const isPastForMajority = (deps: ExpiryDeps, time: UnixNanos): boolean => isMajority(deps, peersPast(time, deps))
 
 function isMajority(deps: ExpiryDeps, peers: readonly PeerId[]): boolean {
-  const voters = isLeaderless(deps) ? trustedPeers(deps) : deps.peerSet.voters()
+  const voters = deps.policy.clockVoters()
   return 2 * voters.filter((peer) => peers.includes(peer)).length > voters.length
 }
 
 /** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */
 function peersPast(time: UnixNanos, deps: ExpiryDeps): readonly PeerId[] {
-  const { monitor, self, settings } = deps
+  const { monitor, self, settings, peerSet, policy } = deps
   // A ping carries its expiry time. Subtracting the ping's TTL gives the time on the sender's clock when the ping was
   // sent.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))
-  return trustedPeers(deps).filter((peer) => peer === self || past.has(peer))
+  return peerSet.storagePeers().filter((peer) => !policy.distrusts(peer) && (peer === self || past.has(peer)))
 }
-
-const trustedPeers = (deps: ExpiryDeps): readonly PeerId[] =>
-  deps.peerSet.storagePeers().filter((peer) => !isUntrusted(deps, peer))

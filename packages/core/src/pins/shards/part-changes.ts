@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { needsOf } from '@cluster/pinset'
-import { catchUp, isLeaderless, missingCapability, readModifyWrite } from '../../common/consensus.ts'
+import { missingCapability, readModifyWrite } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 
 /** The names of the add operations (uploads) that are running in this process. */
@@ -15,8 +15,8 @@ let count = 0
  * Without a leader, the content of Go peers can be unpinned all the same. A peer that adds or restores a root
  * writes all of its shards, and such a write wins over a concurrent unpin.
  */
-export function assertCanShard({ consensus }: WriteDeps, verb: 'add' | 'unpin'): void {
-  if (verb === 'unpin' && isLeaderless({ consensus })) return
+export function assertCanShard({ consensus, policy }: WriteDeps, verb: 'add' | 'unpin'): void {
+  if (verb === 'unpin' && policy.pinWinsOverUnpin) return
   const capability = missingCapability(consensus)
   if (capability !== undefined)
     throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: `${verb} sharded content`, capability })
@@ -59,7 +59,7 @@ export async function changePart(deps: WriteDeps, cid: CidText, decide: Decide, 
   while (next !== undefined) {
     const type: 'pin' | 'unpin' = next
     const write = async (to: AbortOptions): Promise<Pin | undefined> => {
-      await catchUp(deps, to)
+      await deps.policy.catchUp(to)
       const change = await decide(await state.get(cid), to)
       next = change?.type === type ? undefined : change?.type
       return change?.type === type ? change.pin : undefined

@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { PinType } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
-import { catchUp, readModifyWrite } from '../../common/consensus.ts'
+import { readModifyWrite } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
 import { assertReplaceable, unpinParts } from '../unpin.ts'
@@ -62,7 +62,7 @@ export class PartPins {
     const deps = this.#deps
     let former: Pin | undefined
     const write = async (to: AbortOptions): Promise<Pin> => {
-      await catchUp(deps, to)
+      await deps.policy.catchUp(to)
       const stored = await deps.state.get(root.cid)
       // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
       // the current add may have written that pin itself, in an attempt whose response was lost.

@@ -1,6 +1,5 @@
 import { isPending, queryRequests, Tables, targetOf } from '@cluster/accounts'
 import { type AbortOptions, type CidText, ClusterError, PIN_MODES } from '@cluster/interface'
-import { catchUp } from '../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
 
 export const hasRequests = ({ consensus: { accountLog } }: WriteDeps): boolean =>
@@ -22,7 +21,7 @@ export async function assertWrappersPinned(
 ): Promise<void> {
   const rows = deps.consensus.accountLog?.rows
   if (rows === undefined) return
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   for (const cid of cids) {
     const owners = wrapperOwners(deps, cid)
     let cursor: string | undefined

@@ -1,6 +1,5 @@
 import { type AbortOptions, type CidText, ClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import { catchUp } from '../../common/consensus.ts'
 import type { RoundOptions } from '../../replicas/departure-reads.ts'
 import { type ConfirmOptions, isCovered } from '../../replicas/guard.ts'
 import type { Survey } from '../../replicas/survey.ts'
@@ -19,7 +18,7 @@ const SETTLE_MS = 500
  * compares the pinset with the pins in its IPFS node.
  */
 export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Promise<Survey> {
-  await catchUp(deps, options)
+  await deps.policy.catchUp(options)
   return deps.replicas.survey({ ...options, isVerified: true })
 }
 

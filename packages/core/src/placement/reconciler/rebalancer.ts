@@ -1,6 +1,5 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { catchUp } from '../../common/consensus.ts'
 import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -65,7 +64,7 @@ export class Rebalancer {
     if (record === undefined) return
     // `catchUp` throws if there is no leader. Without this check, a partitioned peer would consider itself responsible
     // for the rebalance, find nothing to move, and end it.
-    await catchUp(deps, options)
+    await deps.policy.catchUp(options)
     if (this.#round === undefined || (this.#round.queue.length === 0 && !isComplete(this.#round))) {
       const checksRoom = this.#round?.lacksRoom === true
       if (checksRoom && clock.monotonic() < (this.#round?.idleUntil ?? 0)) return

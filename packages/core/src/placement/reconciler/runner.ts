@@ -1,7 +1,7 @@
 import { type AbortOptions, isClusterError, type Pin } from '@cluster/interface'
 import { inPlaceOf } from '@cluster/pinset'
 import { pause } from '@cluster/runtime'
-import { catchUp, readModifyWrite } from '../../common/consensus.ts'
+import { readModifyWrite } from '../../common/consensus.ts'
 import { now } from '../../common/time.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
@@ -80,7 +80,7 @@ export async function writeAllocations(
   // Start from the latest version of the pin. The whole pin is rewritten, so an older version would overwrite a user's
   // concurrent change.
   const latest = async (attempt: AbortOptions): Promise<Pin | undefined> => {
-    await catchUp(deps, attempt)
+    await deps.policy.catchUp(attempt)
     const pin = await deps.state.get(seen.cid)
     isWritten = pin !== undefined && placementOf(pin) === placementOf(seen)
     return isWritten ? pin : undefined
