@@ -40,7 +40,6 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
     members: () => members,
     addresses: { addressesOf: () => [`/ip4/127.0.0.1/tcp/9096/p2p/${holder}`] },
     hasStalledPins: () => false,
-    onConnected: () => {},
   })
   const state = new MemoryState()
   const tracker = trackerOf({
