@@ -180,6 +180,9 @@ importers:
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@cluster/webhooks':
+        specifier: workspace:*
+        version: link:../../packages/webhooks
       '@libp2p/crypto':
         specifier: 5.1.23
         version: 5.1.23
@@ -213,9 +216,6 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
-      standardwebhooks:
-        specifier: ^1.4.2
-        version: 1.4.2
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -1061,6 +1061,40 @@ importers:
       oclif-core-4:
         specifier: npm:@oclif/core@4.14.0
         version: '@oclif/core@4.14.0'
+
+  packages/webhooks:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/core':
+        specifier: workspace:^
+        version: link:../core
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      classic-level:
+        specifier: ^3.0.0
+        version: 3.0.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/ipfs-connector':
+        specifier: workspace:*
+        version: link:../ipfs-connector
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      standardwebhooks:
+        specifier: ^1.4.2
+        version: 1.4.2
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
 
   tests/e2e:
     devDependencies:

@@ -28,6 +28,7 @@ const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[]
       'consensus-crdt',
       'pinset',
       'accounts',
+      'webhooks',
       'ipfs-connector',
       'kubo-connector',
       'host',

@@ -1,5 +1,5 @@
+import type { WebhookCounts } from '@cluster/webhooks'
 import { Counter, type Registry } from 'prom-client'
-import type { WebhookCounts } from '../webhooks/dispatcher.ts'
 import { gaugesIn } from './gauges.ts'
 
 /** Registers the metrics of each webhook endpoint. */

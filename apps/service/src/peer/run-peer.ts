@@ -4,6 +4,7 @@ import { HostPubSub, onDuplicateIdentity } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import { Stops, systemRandom } from '@cluster/runtime'
+import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
@@ -17,7 +18,6 @@ import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
-import { Webhooks } from '../webhooks/webhooks.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
@@ -107,8 +107,6 @@ async function startDaemonPeer(
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
-  const webhooks = new Webhooks({ ...options, network, facts })
-  observers.add(() => webhooks.close())
   const early = lateAccounts(config, logger.child('cluster'))
   const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
   const listening = new AbortController()
@@ -137,7 +135,7 @@ async function startDaemonPeer(
     logger,
     network,
     pubsub: new HostPubSub(network.host),
-    host: { ...hostInfoOf(options, network, apis), invitations: inviter, webhooks: (text) => webhooks.answer(text) },
+    host: { ...hostInfoOf(options, network, apis), invitations: inviter },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     requiresCredentials: early.accounts.requiresCredentials,
@@ -153,14 +151,13 @@ async function startDaemonPeer(
       },
       async stop() {
         listening.abort(new ClusterError('STOPPED', {}))
-        await webhooks.stop()
         await inviter.close()
         await apis.stop()
         await early.flush()
       },
     },
   })
-  await webhooks.start(peer)
+  const webhooks = await webhooksOf(options, peer, facts)
   metrics?.followWebhooks(() => webhooks.counts())
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
@@ -168,6 +165,19 @@ async function startDaemonPeer(
   late.open(peer.cluster)
   metrics?.follow(peer, network.host, facts)
   return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }
+}
+
+/** A peer runs even if its webhooks cannot start, so they get their endpoints in a second step. */
+async function webhooksOf(options: RunPeerOptions, peer: Peer, facts: DaemonFacts): Promise<Webhooks> {
+  const { config, configFolder, live, logger } = options
+  const webhooks = await startWebhooks(peer, { folder: join(configFolder, 'webhooks'), facts })
+  const configure = (next: ServiceConfig) =>
+    webhooks.configure(next.cluster).catch((err: unknown) => {
+      logger.child('cluster').error('cannot start webhooks: fix the cause, then reload', { err })
+    })
+  live?.onChange((next) => configure(next).then(() => []))
+  await configure(live?.config ?? config)
+  return webhooks
 }
 
 function networkOf(

@@ -2,10 +2,10 @@ import { checkClusterKeys, clusterKeys } from '@cluster/core'
 import { checkHostKeys, hostKeys } from '@cluster/host/section'
 import { errorText } from '@cluster/interface'
 import { about, multiaddress, refuseKey } from '@cluster/interface/settings'
+import { webhookKeys } from '@cluster/webhooks'
 import * as z from 'zod'
 import { backupKeys } from '../../backup/section.ts'
 import { parseLevels } from '../../logging.ts'
-import { webhookKeys } from '../../webhooks/section.ts'
 
 const peer = clusterKeys.shape
 const host = hostKeys.shape

@@ -5,11 +5,11 @@ import { alertOf } from '@cluster/runtime'
 import { fakeReadyStatus, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { conditionsOf, RULES } from '../../src/webhooks/conditions.ts'
+import { conditionsOf, RULES } from '../src/conditions.ts'
 
 const clock = new VirtualClock()
 const DAY = 86_400_000
-const read = (file: string) => readFileSync(join(import.meta.dirname, '../../../../docs/operations', file), 'utf8')
+const read = (file: string) => readFileSync(join(import.meta.dirname, '../../../docs/operations', file), 'utf8')
 
 const HEALTHY = {
   status: {} as Partial<PeerStatus>,

@@ -18,6 +18,13 @@ export interface Store {
   close(): Promise<void>
 }
 
+/** For a peer without a directory. Queues and alerts are in memory anyway, and read their tables only to resume. */
+export const noStore: Store = {
+  table: async () => ({ loaded: [], write() {} }),
+  async drop() {},
+  async close() {},
+}
+
 const rangeOf = (name: string) => ({ gt: `${name} `, lt: `${name}!` })
 
 /** Opens a store in LevelDB. Writes that arrive while the disk is busy are synced together. */

@@ -1,8 +1,8 @@
-import type { AbortOptions, Clock, Logger, Random } from '@cluster/interface'
+import type { AbortOptions, Random } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { EventType, WebhookEvent } from './events.ts'
 import { EventRejectedError } from './post.ts'
-import { type Entry, Queue, type QueueOptions, WARN_EVERY_MS, type Waiting, type Watch } from './queue.ts'
+import { type Claim, type Entry, Queue, type QueueOptions, WARN_EVERY_MS, type Waiting, type Watch } from './queue.ts'
 
 /** The entries of one round. It is also the limit of the RPCs that a round makes. */
 export const BATCH_MAX = 200
@@ -15,18 +15,14 @@ const CHECK_MAX_MS = 30_000
 /** The time that a preceding peer gets to notice an event too. */
 const GRACE_MS = 5_000
 
-/** What the preceding peers know of an entry. `unknown` is only reported by a peer that has the endpoint. */
-export type Claim = 'waiting' | 'finished' | 'unknown'
 /** What has become of a watched pin: an event, `gone` if it was removed or overwritten, or nothing yet. */
 export type Outcome = WebhookEvent | 'gone' | undefined
 
 export interface OutboxOptions extends QueueOptions {
-  readonly clock: Clock
   readonly random: Random
-  readonly logger: Logger
   wants(type: EventType): boolean
   post(event: WebhookEvent, options: AbortOptions): Promise<void>
-  /** Has no entry for an ID if this peer is the first that could send it. */
+  /** What the preceding peers with the endpoint know. Lacks an ID if this peer is the first that could send it. */
   claims(ids: readonly string[], options: AbortOptions): Promise<ReadonlyMap<string, Claim>>
   observe(watches: readonly (Watch & { id: string })[], options: AbortOptions): Promise<readonly Outcome[]>
 }

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers'
 import { VirtualClock } from '@cluster/testkit'
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test } from 'vitest'
-import { eventOf } from '../../src/webhooks/events.ts'
-import { post } from '../../src/webhooks/post.ts'
+import { eventOf } from '../src/events.ts'
+import { post } from '../src/post.ts'
 
 const secret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`
 const event = eventOf('pin.replicated', 'a', 0, { name: 'größe' })
@@ -21,7 +21,7 @@ async function receiver(respond: (response: ServerResponse) => void) {
   onTestFinished(() => void server.close().closeAllConnections())
   const url = `http://user:password@127.0.0.1:${(server.address() as AddressInfo).port}/hook`
   const clock = new VirtualClock(Date.now())
-  return { requests, clock, send: () => post({ url, secret }, event, { clock }) }
+  return { requests, clock, send: () => post({ url, secret }, event, { clock, version: '1.2.3' }) }
 }
 
 test('the reference library verifies the signature, and credentials in the URL are sent', async () => {
@@ -32,6 +32,7 @@ test('the reference library verifies the signature, and credentials in the URL a
   expect(verify(body)).toEqual({ type: event.type, timestamp: '1970-01-01T00:00:00.000Z', data: { name: 'größe' } })
   expect(() => verify(`${body} `)).toThrow('signature')
   expect(headers).toMatchObject({ 'webhook-id': event.id, authorization: `Basic ${btoa('user:password')}` })
+  expect(headers?.['user-agent']).toBe('ipfs-cluster-typescript/1.2.3')
 })
 
 test.each([301, 307])('status %i is a failure, and is not followed', async (status) => {

@@ -3,7 +3,6 @@ import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { AbortOptions, Clock } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import pjson from '../../package.json' with { type: 'json' }
 import type { WebhookEvent } from './events.ts'
 import type { Endpoint } from './section.ts'
 
@@ -19,13 +18,13 @@ const REJECTIONS = new Set([400, 409, 413, 422])
 export async function post(
   { url, secret }: Endpoint,
   { id, body }: Pick<WebhookEvent, 'id' | 'body'>,
-  { clock, ...options }: { readonly clock: Clock } & AbortOptions,
+  { clock, version, ...options }: { readonly clock: Clock; readonly version: string } & AbortOptions,
 ): Promise<void> {
   const timestamp = Math.floor(clock.now() / 1000)
   const key = Buffer.from(secret.slice('whsec_'.length), 'base64')
   const headers = {
     'content-type': 'application/json',
-    'user-agent': `ipfs-cluster-typescript/${pjson.version}`,
+    'user-agent': `ipfs-cluster-typescript/${version}`,
     'webhook-id': id,
     'webhook-timestamp': timestamp,
     'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')}`,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/config/load.ts'
-import { initFile, serviceSchema } from '../../src/config/schema.ts'
-import { shownValues } from '../../src/config/show.ts'
-import { displayConfig, fileOf, formatConfig } from '../../src/config/write.ts'
+import { readConfig } from '../src/config/load.ts'
+import { initFile, serviceSchema } from '../src/config/schema.ts'
+import { shownValues } from '../src/config/show.ts'
+import { displayConfig, fileOf, formatConfig } from '../src/config/write.ts'
 
 const endpoint = { url: 'https://example.org/TOKEN', secret: `whsec_TOKEN${'A'.repeat(38)}=` }
 const load = (webhooks: unknown) =>

@@ -21,6 +21,9 @@ export type Entry = {
 /** A row is a waiting entry, or the time at which the entry was finished. */
 export type Row = Entry | number
 
+/** What a queue knows of an entry. */
+export type Claim = 'waiting' | 'finished' | 'unknown'
+
 export interface Waiting {
   entry: Entry
   attempts: number
@@ -62,7 +65,7 @@ export class Queue {
     return this.#waiting.size
   }
 
-  stateOf(id: string): 'waiting' | 'finished' | 'unknown' {
+  stateOf(id: string): Claim {
     return this.#waiting.has(id) ? 'waiting' : this.#finished.has(id) ? 'finished' : 'unknown'
   }
 

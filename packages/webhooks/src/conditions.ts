@@ -1,6 +1,5 @@
-import type { Peer } from '@cluster/core'
+import type { IpfsFacts, Peer, PeerFacts } from '@cluster/core'
 import { type Clock, millisOf, type PeerId } from '@cluster/interface'
-import type { DaemonFacts, IpfsFacts } from '../metrics/facts.ts'
 import type { Condition, Conditions } from './alerts.ts'
 
 const MINUTE = 60_000
@@ -48,15 +47,21 @@ const RULE_OF_ALERT = new Map<string, Name>([
   ['scrub_behind', 'ClusterScrubBehind'],
 ])
 
+/** What a peer knows about itself. Only a program that makes backups or serves TLS has the optional methods. */
+export interface Facts extends Pick<PeerFacts, 'ipfs' | 'stateDisk'> {
+  backup?(): Promise<{ intervalMs: number; lastSuccessMs: number | undefined; error: string | undefined } | undefined>
+  certificates?(): readonly { readonly api: string; readonly expiresMs: number }[]
+}
+
 export interface ConditionsDeps {
   readonly self: PeerId
   readonly peername: string
   readonly cluster: Pick<Peer['cluster'], 'peerStatus' | 'unreachablePeers' | 'adminStates' | 'work' | 'alerts'>
-  readonly facts: Pick<DaemonFacts, 'ipfs' | 'stateDisk' | 'backup' | 'certificates'>
+  readonly facts: Facts
   memberCount(): number
   /** Whether a peer still belongs to the cluster, and has no valid ping. */
   isSilent(peer: PeerId): boolean
-  /** When this process started, in Unix milliseconds. */
+  /** When the webhooks started, in Unix milliseconds. */
   readonly startedAt: number
   readonly clock: Clock
 }
@@ -126,7 +131,7 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
   const [{ error, storage }, disk, backup, work] = await Promise.all([
     facts.ipfs(),
     facts.stateDisk(),
-    facts.backup(),
+    facts.backup?.(),
     // This reads the disk, whose failure must not silence the other alerts.
     cluster.work().catch(() => undefined),
   ])
@@ -148,7 +153,7 @@ async function ofPeer(deps: ConditionsDeps, found: Findings, isInMaintenance: bo
   if (backup?.error !== undefined) add('ClusterBackupFailing', `the last backup failed: ${backup.error}`)
   if (backup !== undefined && now - (backup.lastSuccessMs ?? 0) > 1.5 * backup.intervalMs)
     add('ClusterBackupTooOld', 'there is no recent backup.')
-  for (const { api, expiresMs } of facts.certificates())
+  for (const { api, expiresMs } of facts.certificates?.() ?? [])
     if (expiresMs - now < 14 * DAY)
       add(
         'ClusterCertificateExpiring',

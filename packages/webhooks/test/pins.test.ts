@@ -1,7 +1,7 @@
 import { ClusterError, type Pin, pinOf, TrackerStatus } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { observePins, type PinsDeps, watchIdOf } from '../../src/webhooks/pins.ts'
+import { observePins, type PinsDeps, watchIdOf } from '../src/pins.ts'
 
 /** Each peer is named after its answer. */
 async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}): Promise<string | undefined> {

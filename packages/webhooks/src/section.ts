@@ -21,7 +21,7 @@ const endpoint = z.strictObject({
 })
 export type Endpoint = z.output<typeof endpoint>
 
-/** The settings for webhooks in the `cluster` section of service.json. */
+/** The settings of webhooks. In service.json, they are keys of the `cluster` section. */
 export const webhookKeys = z.object({
   webhooks: about(
     z

@@ -1,19 +1,10 @@
-import {
-  type Clock,
-  type Logger,
-  millisOf,
-  PinType,
-  type Random,
-  type RowWrite,
-  type StateChange,
-} from '@cluster/interface'
+import { type AbortOptions, millisOf, PinType, type RowWrite, type StateChange } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { Alerts, type Conditions, type Episode } from './alerts.ts'
-import { digestOf } from './events.ts'
+import { digestOf, type WebhookEvent } from './events.ts'
 import { Outbox, type OutboxOptions } from './outbox.ts'
 import { type Answer, Peers, type PeersDeps, question } from './peers.ts'
 import { requestEventOf, watchIdOf } from './pins.ts'
-import type { post } from './post.ts'
 import type { Row } from './queue.ts'
 import type { Endpoint, WebhookSettings } from './section.ts'
 import type { Store, Table } from './store.ts'
@@ -29,17 +20,15 @@ const START_MS = 30_000
 /** A pin's timestamp comes from the clock of another peer. */
 const SKEW_MS = 60_000
 
-export interface DispatcherDeps extends PeersDeps, Pick<OutboxOptions, 'observe'> {
+export interface DispatcherDeps extends PeersDeps, Pick<OutboxOptions, 'observe' | 'random'> {
   readonly store: Store
-  readonly post: typeof post
+  post(endpoint: Endpoint, event: WebhookEvent, options: AbortOptions): Promise<void>
   /** Whether this peer's pinset is current. */
   isReady(): boolean
   conditions(): Promise<Conditions>
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
 }
 
+/** The counts of one endpoint, which is named by its host and a digest of its URL. */
 export interface WebhookCounts {
   readonly endpoint: string
   readonly queued: number
@@ -137,7 +126,7 @@ export class Dispatcher {
         capacity: CAPACITIES[kind],
         endpoint: label,
         wants: (type) => current.endpoint.events?.includes(type) ?? true,
-        post: (event, options) => deps.post(current.endpoint, event, { ...options, clock }),
+        post: (event, options) => deps.post(current.endpoint, event, options),
         claims: async (ids, options) =>
           clock.monotonic() < this.#startingUntil
             ? new Map(ids.map((id) => [id, 'waiting']))

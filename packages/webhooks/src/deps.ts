@@ -1,0 +1,49 @@
+import type { Peer, PeerContext } from '@cluster/core'
+import type { PeerId } from '@cluster/interface'
+import { type ConditionsDeps, conditionsOf, type Facts } from './conditions.ts'
+import type { DispatcherDeps } from './dispatcher.ts'
+import { observePins, type PinsDeps } from './pins.ts'
+import { post } from './post.ts'
+
+/** Derives from a peer everything that the dispatcher needs to know about the cluster. */
+export function depsOf(peer: Peer, context: PeerContext, facts: Facts): Omit<DispatcherDeps, 'store'> {
+  const { cluster, session, local } = peer
+  const { self, network, remote, settings, version, clock, random } = context
+  const logger = context.logger.child('cluster')
+  const isTrusted = (member: PeerId) => member === self || session.peers.isTrusted(member)
+  const pingedPeers = () => new Set(cluster.metrics('ping').map((ping) => ping.peer))
+  const live = () => {
+    const pinged = pingedPeers()
+    const isUp = (member: PeerId) => member === self || pinged.has(member) || network.connections.isConnected(member)
+    return session.peers.storagePeers().filter(isUp)
+  }
+  const trackers: PinsDeps['remote'] = {
+    status: (member, cid, options) => remote.status(member, cid, options),
+    progress: (member, questions, { signal = new AbortController().signal } = {}) =>
+      member === self
+        ? local.progress(questions, { from: self, signal })
+        : remote.progress(member, questions, { signal }),
+  }
+  const pins: PinsDeps = { pinset: session.pinset, cluster, remote: trackers, live, isTrusted, clock, logger }
+  // A crdt cluster has no list of members.
+  const isMember = (member: PeerId) =>
+    cluster.peerStatus().sync === undefined ? session.peers.storagePeers().includes(member) : isTrusted(member)
+  const conditions: ConditionsDeps = {
+    ...{ self, peername: settings.cluster.peername || self, cluster, facts, clock, startedAt: clock.now() },
+    memberCount: () => session.peers.storagePeers().length,
+    isSilent: (member) => isMember(member) && !pingedPeers().has(member),
+  }
+  return {
+    ...{ self, clock, logger, random },
+    senders() {
+      const { leader } = session.status()
+      const rank = (member: PeerId) => Number(member !== leader)
+      return [...new Set([self, ...live().filter(isTrusted)])].sort().sort((a, b) => rank(a) - rank(b))
+    },
+    call: (member, text, options) => remote.webhooks(member, text, options),
+    post: (endpoint, event, options) => post(endpoint, event, { ...options, clock, version }),
+    isReady: () => session.status().ready,
+    observe: (watches, options) => observePins(pins, watches, options),
+    conditions: () => conditionsOf(conditions),
+  }
+}
