@@ -16,8 +16,18 @@ import { gossipOf } from './gossip.ts'
 import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
+import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { storesIn } from './stores.ts'
+import { WebhooksSlot } from './webhooks-slot.ts'
+
+/** What `@cluster/webhooks` needs from a peer, besides its API and its session. */
+export interface PeerContext extends ConsensusContext {
+  readonly version: string
+  readonly folder: string | undefined
+  readonly facts: PeerFacts
+  readonly webhooks: Pick<WebhooksSlot, 'attach'>
+}
 
 export interface Peer<Session extends ConsensusSession = ConsensusSession> extends AssembledPeer<Session> {
   /**
@@ -31,6 +41,8 @@ export interface Peer<Session extends ConsensusSession = ConsensusSession> exten
   stop(): Promise<void>
   /** Stops the peer without leaving its cluster, and makes `stopped` reject with `cause`. */
   fail(cause: unknown): void
+  /** Every peer from `createPeer` has it. */
+  readonly context?: PeerContext
 }
 
 type Platform = Pick<ConsensusContext, 'clock' | 'random' | 'logger'>
@@ -48,7 +60,7 @@ export async function startPeer<Session extends ConsensusSession>(
   let peer: Peer<Session>
   try {
     const context = await contextOf(options, { clock, random, logger }, stops)
-    const { opened, provider } = await open(options, context, consensus, { stops, signal })
+    const { opened, provider, offered } = await open(options, context, consensus, { stops, signal })
     const { ready, stopped, stop, fail } = new Lifecycle({
       ...context,
       peer: opened,
@@ -60,7 +72,7 @@ export async function startPeer<Session extends ConsensusSession>(
       logger: logger.child('cluster'),
     })
     // A program written for `composePeer` may call `start` and `startTasks`, which must not start anything twice.
-    peer = { ...opened, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
+    peer = { ...opened, context: offered, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
   } catch (err) {
     await stops.run().catch((stopErr: unknown) => logger.error(errorText(stopErr)))
     release()
@@ -120,6 +132,8 @@ async function open<Session extends ConsensusSession>(
 ) {
   const { self, network, settings } = context
   const { ipfs, listeners } = options
+  const webhooks = new WebhooksSlot()
+  stops.add(() => webhooks.close())
   const provider = consensus(context)
   const { folder } = provider
   if (folder) await releaseBallastToOpen(folder.path)
@@ -162,7 +176,7 @@ async function open<Session extends ConsensusSession>(
     subscribe: (topic, handler) => transport.subscribe(topic, handler),
   }
   const disk = folder && new FolderDisk(folder.path, { ...context, logger: context.logger.child('diskinfo') })
-  const { stateDisk = disk, freeBytes = (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
+  const { stateDisk = disk, freeBytes = async (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
   const ports = {
     version: 'library',
     pubsub,
@@ -185,12 +199,14 @@ async function open<Session extends ConsensusSession>(
   if (opened.session.sync !== undefined) transport = gossipOf(options.libp2p) ?? direct
   signal.throwIfAborted()
   await opened.start()
-  serving = opened
+  serving = { ...opened, local: webhooks.servedBy(opened.local) }
   // Components stop in reverse order, so these two stop before the peer that handles their calls.
   stops.add(() => server.stop())
   if (listeners) stops.add(() => listeners.stop())
+  stops.add(() => webhooks.stop())
   signal.throwIfAborted()
-  return { opened, provider }
+  const facts = new PeerFacts({ ipfs, freeBytes, stateFolder: folder?.path, clock: context.clock })
+  return { opened, provider, offered: { ...context, version: ports.version, folder: options.folder, facts, webhooks } }
 }
 
 async function untilReady(peer: Peer, signal: AbortSignal): Promise<void> {

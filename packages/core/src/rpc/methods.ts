@@ -370,7 +370,7 @@ export const peerMethods = defineMethods({
     argBytesMax: SIZES_BYTES_MAX,
     replyBytesMax: SIZES_BYTES_MAX,
   }),
-  /** Asks which webhook events the peer takes care of. The daemon defines the texts; without webhooks, the reply is empty. */
+  /** Asks which webhook events the peer takes care of. `@cluster/webhooks` defines the texts; without it, the reply is empty. */
   'Cluster.Webhooks': unary({
     as: 'webhooks',
     arg: text(),
