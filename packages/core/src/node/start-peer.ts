@@ -16,8 +16,18 @@ import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
 import type { PeerPorts } from './peer-adapters.ts'
+import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { storesIn } from './stores.ts'
+import { WebhooksSlot } from './webhooks-slot.ts'
+
+/** What `@cluster/webhooks` needs from a peer, besides its API and its session. */
+export interface PeerContext extends ConsensusContext {
+  readonly version: string
+  readonly folder: string | undefined
+  readonly facts: PeerFacts
+  readonly webhooks: Pick<WebhooksSlot, 'attach'>
+}
 
 export interface Peer<Session extends ConsensusSession = ConsensusSession> extends AssembledPeer<Session> {
   /**
@@ -31,6 +41,8 @@ export interface Peer<Session extends ConsensusSession = ConsensusSession> exten
   stop(): Promise<void>
   /** Stops the peer without leaving its cluster, and makes `stopped` reject with `cause`. */
   fail(cause: unknown): void
+  /** Every peer from `createPeer` has it. */
+  readonly context?: PeerContext
 }
 
 type Platform = Pick<ConsensusContext, 'clock' | 'random' | 'logger'>
@@ -48,7 +60,7 @@ export async function startPeer<Session extends ConsensusSession>(
   let peer: Peer<Session>
   try {
     const context = await contextOf(options, { clock, random, logger }, stops)
-    const { opened, policy, provider } = await open(options, context, consensus, { stops, signal })
+    const { opened, policy, provider, offered } = await open(options, context, consensus, { stops, signal })
     const { ready, stopped, stop, fail } = new Lifecycle({
       self: context.self,
       clock,
@@ -62,7 +74,7 @@ export async function startPeer<Session extends ConsensusSession>(
       logger: logger.child('cluster'),
     })
     // A program written for `composePeer` may call `start` and `startTasks`, which must not start anything twice.
-    peer = { ...opened, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
+    peer = { ...opened, context: offered, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
   } catch (err) {
     await stops.run().catch((stopErr: unknown) => logger.error(errorText(stopErr)))
     release()
@@ -122,6 +134,8 @@ async function open<Session extends ConsensusSession>(
 ) {
   const { self, network, remote, settings, clock, logger } = context
   const { ipfs, listeners, requiresCredentials, onCredentialsRequired } = options
+  const webhooks = new WebhooksSlot()
+  stops.add(() => webhooks.close())
   const provider = consensus(context)
   const { folder } = provider
   if (folder) await releaseBallastToOpen(folder.path)
@@ -167,7 +181,7 @@ async function open<Session extends ConsensusSession>(
       logger,
     })
   const disk = folder && new FolderDisk(folder.path, { clock, logger: logger.child('diskinfo') })
-  const { stateDisk = disk, freeBytes = (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
+  const { stateDisk = disk, freeBytes = async (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
   const ports = {
     version: 'library',
     pubsubOf,
@@ -188,12 +202,19 @@ async function open<Session extends ConsensusSession>(
   await disk?.start()
   signal.throwIfAborted()
   await opened.start()
-  serving = opened
+  serving = { ...opened, local: webhooks.servedBy(opened.local) }
   // Components stop in reverse order, so these two stop before the peer that handles their calls.
   stops.add(() => server.stop())
   if (listeners) stops.add(() => listeners.stop())
+  stops.add(() => webhooks.stop())
   signal.throwIfAborted()
-  return { opened, policy, provider }
+  const facts = new PeerFacts({ ipfs, freeBytes, stateFolder: folder?.path, clock })
+  return {
+    opened,
+    policy,
+    provider,
+    offered: { ...context, version: ports.version, folder: options.folder, facts, webhooks },
+  }
 }
 
 async function untilReady(peer: Peer, signal: AbortSignal): Promise<void> {
