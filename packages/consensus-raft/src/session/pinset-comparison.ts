@@ -19,11 +19,7 @@ export interface PinsetComparisonDeps {
   readonly members: () => readonly PeerId[]
   /** Former members that may have been recovered into a second cluster. */
   readonly leftOut?: readonly PeerId[]
-  /** `onDiverged` is called when a majority of the voters agree on a pinset that differs from this peer's. */
-  readonly majority?: {
-    voters(): readonly PeerId[]
-    onDiverged(divergence: PinsetDivergence): void
-  }
+  readonly voters: () => readonly PeerId[]
   readonly raft?: {
     status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'> & Partial<Pick<RaftStatus, 'group'>>
     termAt?(index: number): number | undefined
@@ -86,6 +82,7 @@ export class PinsetComparison implements Startable {
   readonly #compared = Promise.withResolvers<void>()
   readonly #admitted = new Set<PeerId>()
   readonly #awaitingComparison = new Set<PeerId>()
+  #onDiverged = (_: PinsetDivergence) => {}
   #isStarted = false
 
   constructor(deps: PinsetComparisonDeps) {
@@ -103,6 +100,11 @@ export class PinsetComparison implements Startable {
       return deps.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
     }
     this.#loop = new Loop({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, clock, logger, run })
+  }
+
+  /** Sets the listener that is called when a majority of the voters agree on a pinset that differs from this peer's. */
+  onDiverged(listener: (divergence: PinsetDivergence) => void): void {
+    this.#onDiverged = listener
   }
 
   start(): Promise<void> {
@@ -135,7 +137,7 @@ export class PinsetComparison implements Startable {
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
-    const voters = this.#deps.majority?.voters() ?? []
+    const voters = this.#deps.voters()
     // Never ignore a peer that is not a voter in the local peerset. If it is a leader whose log contradicts the local
     // log, raft detects that and stops this peer.
     if (!voters.includes(peer)) return false
@@ -174,7 +176,7 @@ export class PinsetComparison implements Startable {
   }
 
   async #compareWithMembers(signal: AbortSignal): Promise<void> {
-    const { self, members, majority, raft, remote, state, clock } = this.#deps
+    const { self, members, raft, remote, state, clock } = this.#deps
     this.#forget()
     const ours = this.#pointAt(state.appliedIndex())
     const lastTerm = raft?.status().lastTerm ?? 0
@@ -193,7 +195,7 @@ export class PinsetComparison implements Startable {
       if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
       return indexOf(theirs)
     }
-    const voters = majority?.voters() ?? []
+    const voters = this.#deps.voters()
     const isNonVoter = (peer: PeerId) => voters.length > 0 && !voters.includes(peer)
     // Two non-voters that both agree with the voters also agree with each other.
     const isImplied = (peer: PeerId) => isNonVoter(self) && isNonVoter(peer) && !this.#found.has(peer)
@@ -214,7 +216,7 @@ export class PinsetComparison implements Startable {
         if (differing.size > voters.length / 2) await this.#findMajority(differing, voters.length, signal)
       }
       const behind = voters.filter((peer) => rolledBack.has(peer)).sort()
-      if (behind.length > voters.length / 2) majority?.onDiverged({ index: ours.index, majority: behind })
+      if (behind.length > voters.length / 2) this.#onDiverged({ index: ours.index, majority: behind })
       reportIfSettled()
     }
   }
@@ -224,7 +226,7 @@ export class PinsetComparison implements Startable {
    * they are all compared at the same log index.
    */
   async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
-    const { remote, majority, clock } = this.#deps
+    const { remote, clock } = this.#deps
     const ours = this.#pointAt(Math.min(...differing.values()))
     const index = indexOf(ours)
     if (index === 0) return
@@ -239,7 +241,7 @@ export class PinsetComparison implements Startable {
         if (!key) continue
         const agreeing = [...(groups.get(key) ?? []), answer.peer].sort()
         groups.set(key, agreeing)
-        if (agreeing.length > voters / 2) return majority?.onDiverged({ index, majority: agreeing })
+        if (agreeing.length > voters / 2) return this.#onDiverged({ index, majority: agreeing })
       }
     }
   }

@@ -4,6 +4,7 @@ import { withTrailer } from '@cluster/runtime/backup'
 import { linesWithLogTail } from '../log/log-tail.ts'
 import type { PinState } from '../log/pin-state.ts'
 import type { Membership } from './membership.ts'
+import type { PinsetComparison } from './pinset-comparison.ts'
 import type { TransportGate } from './transport-gate.ts'
 
 /** Maximum time that raft waits for the first pinset comparison after startup. */
@@ -28,7 +29,8 @@ export interface QuarantineDeps {
   readonly raft: Pick<RaftNode, 'entriesAfter'>
   readonly raftGate: TransportGate
   readonly membership: Pick<Membership, 'stop'>
-  /** Stops everything that acts on the pinset. */
+  readonly comparison: Pick<PinsetComparison, 'startAndCompare' | 'stop' | 'distrusts' | 'onDiverged'>
+  /** Stops everything else that acts on the pinset. */
   readonly stopWork: () => Promise<void>
   readonly clusterId: () => string | undefined
   readonly clock: Clock
@@ -50,6 +52,7 @@ export class Quarantine {
   constructor(deps: QuarantineDeps) {
     this.#deps = deps
     this.#logger = deps.logger.child('cluster')
+    deps.comparison.onDiverged((divergence) => this.#enter(divergence))
   }
 
   get divergence(): PinsetDivergence | undefined {
@@ -57,23 +60,24 @@ export class Quarantine {
   }
 
   /**
-   * Opens the raft transport once the first pinset comparison (`compare`) resolves, unless this peer has diverged. The
+   * Opens the raft transport once the first pinset comparison has ended, unless this peer has diverged. The
    * delay is needed because a data directory restored from a backup may have a higher term than the running cluster:
    * this peer would depose the leader and could be elected with its diverged log.
    */
-  async start(compare: () => Promise<void>): Promise<void> {
-    const { quarantine, raftGate, clock } = this.#deps
+  async start(): Promise<void> {
+    const { quarantine, comparison, raftGate, clock } = this.#deps
     const known = await quarantine?.read()
     if (known !== undefined) {
-      this.enter(known)
+      this.#enter(known)
       await this.#entering
       return
     }
-    this.#timer = clock.schedule(FIRST_COMPARISON_MS, () => raftGate.open())
-    void compare().then(() => {
+    const open = () => {
       this.#timer?.cancel()
-      raftGate.open()
-    })
+      raftGate.open((peer) => comparison.distrusts(peer))
+    }
+    this.#timer = clock.schedule(FIRST_COMPARISON_MS, open)
+    void comparison.startAndCompare().then(open)
   }
 
   async stop(): Promise<void> {
@@ -83,9 +87,9 @@ export class Quarantine {
   }
 
   /** Takes this peer out of service immediately. A backup of its pins is saved in the background. */
-  enter(divergence: PinsetDivergence): void {
+  #enter(divergence: PinsetDivergence): void {
     if (this.#divergence !== undefined || this.#stop.signal.aborted) return
-    const { raftGate, stopWork, membership } = this.#deps
+    const { raftGate, comparison, stopWork, membership } = this.#deps
     this.#divergence = divergence
     const logged = (what: string) => (err: unknown) => this.#logger.error(`cannot ${what}`, { err })
     const announce = () => {
@@ -95,7 +99,7 @@ export class Quarantine {
     }
     this.#entering = Promise.all([
       raftGate.close().catch(logged('stop the raft transport')),
-      stopWork().catch(logged('stop the background tasks')),
+      Promise.all([comparison.stop(), stopWork()]).catch(logged('stop the background tasks')),
       this.#save(divergence).catch(logged('save the pins of this peer')).then(announce),
     ])
   }

@@ -77,9 +77,7 @@ export async function openRaftSession(
   const state = await PinState.open({ clock, logger: logger.child('dsstate'), stores: deps.stateStores, journal })
   void state.buildIndex()
   const raftGate = new TransportGate(deps.raftTransport)
-  // `raftGate` lets no request through before `comparison` exists.
-  const admits = (request: Request): boolean => !comparison.distrusts(request.from) && (deps.admits?.(request) ?? true)
-  const watch = new CommitWatch(raftGate.transport, admits)
+  const watch = new CommitWatch(raftGate.transport, deps.admits)
   const stateMachine = onTrace ? withTraces(state, onTrace) : state
   const raft = new RaftNode(
     { storage: deps.raftStorage, transport: watch.transport, stateMachine, clock, random, logger },
@@ -99,22 +97,15 @@ export async function openRaftSession(
   const policy =
     deps.voterPorts && new VoterPolicy({ ...settings, ...deps.voterPorts, raft, tags, clock, logger: raftLogger })
   const membership = new Membership({ ...deps, raft, watch, voting: policy && { policy, clock }, logger: raftLogger })
-  const quarantine = new Quarantine({
-    ...deps,
-    state,
-    raft,
-    raftGate,
-    membership,
-    stopWork: async () => void (await Promise.all([comparison.stop(), stopWork()])),
-  })
-  const comparison: PinsetComparison = new PinsetComparison({
+  const comparison = new PinsetComparison({
     ...deps,
     members: () => membership.peers(),
-    majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
+    voters: () => membership.voters(),
     raft,
     state,
     logger: logger.child('cluster'),
   })
+  const quarantine = new Quarantine({ ...deps, state, raft, raftGate, membership, comparison, stopWork })
   return sessionOf({ ...deps, requireCredentials }, settings, {
     raft,
     state,
@@ -207,7 +198,7 @@ function sessionOf(
     alerts: () => comparison.alerts,
     async start() {
       await removal.start()
-      await quarantine.start(() => comparison.startAndCompare())
+      await quarantine.start()
       // Compare again once the peer has caught up, since the first comparison may have found nothing in common.
       membership.onReady(() => void comparison.start())
     },

@@ -1,4 +1,4 @@
-import type { RaftTransport } from '@cluster/raft'
+import type { NodeId, RaftTransport } from '@cluster/raft'
 
 /** Holds back raft messages until the gate is opened. Closing the gate disconnects this peer from raft permanently. */
 export class TransportGate {
@@ -7,6 +7,7 @@ export class TransportGate {
   readonly #inner: RaftTransport
   readonly #decided = Promise.withResolvers<void>()
   #state: 'held' | 'open' | 'closed' = 'held'
+  #distrusts: (peer: NodeId) => boolean = () => false
   #stopping: Promise<void> | undefined
 
   constructor(inner: RaftTransport) {
@@ -17,9 +18,10 @@ export class TransportGate {
     }
     this.transport = {
       onRequest: (handler) =>
-        inner.onRequest((request, payload) =>
-          this.#state === 'open' ? handler(request, payload) : later(() => handler(request, payload)),
-        ),
+        inner.onRequest((request, payload) => {
+          const handle = () => (this.#distrusts(request.from) ? Promise.resolve(undefined) : handler(request, payload))
+          return this.#state === 'open' ? handle() : later(handle)
+        }),
       onResponse: (listener) => inner.onResponse(listener),
       onUnreachable: (listener) => inner.onUnreachable(listener),
       onDisconnected: (listener) => inner.onDisconnected(listener),
@@ -35,8 +37,12 @@ export class TransportGate {
     }
   }
 
-  /** Lets raft messages through, including those that were held back. Does nothing after `close`. */
-  open(): void {
+  /**
+   * Lets raft messages through, including those that were held back, except for the requests of a peer while `distrusts`
+   * returns true for it. Does nothing after `close`.
+   */
+  open(distrusts: (peer: NodeId) => boolean): void {
+    this.#distrusts = distrusts
     if (this.#state === 'held') this.#state = 'open'
     this.#decided.resolve()
   }

@@ -47,10 +47,7 @@ class Peers {
     const comparison = new PinsetComparison({
       self,
       members: () => this.members.get(self) ?? [],
-      majority: {
-        voters: () => (this.members.get(self) ?? []).filter((peer) => !this.nonVoters.has(peer)),
-        onDiverged: (found) => this.diverged.set(self, found),
-      },
+      voters: () => (this.members.get(self) ?? []).filter((peer) => !this.nonVoters.has(peer)),
       raft: { status: () => ({ term: 1, leader: undefined, group: this.clusterIds.get(self) }) },
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
@@ -63,6 +60,7 @@ class Peers {
       clock: this.clock,
       logger,
     })
+    comparison.onDiverged((found) => this.diverged.set(self, found))
     this.all.set(self, { state, logger, comparison })
   }
 

@@ -42,12 +42,13 @@ it('a peer that crashed before saving its pins saves them on restart, including 
     raft: { entriesAfter: (index) => log.slice(index) },
     raftGate: new TransportGate(new MemoryNetwork().transport('self')),
     membership: { stop() {} },
+    comparison: { async startAndCompare() {}, async stop() {}, distrusts: () => false, onDiverged() {} },
     async stopWork() {},
     clusterId: () => undefined,
     clock,
     logger,
   })
-  await quarantine.start(async () => {})
+  await quarantine.start()
   expect(marker).toEqual({ ...DIVERGENCE, file: 'saved.json' })
   const pins = await Array.fromAsync(pinsOfBackup(ReadableStream.from([Buffer.from(saved)]), 'saved.json'))
   expect(pins.flat().map(({ cid }) => cid)).toEqual([ONLY_IN_LOG, APPLIED])

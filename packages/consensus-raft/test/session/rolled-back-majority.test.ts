@@ -13,12 +13,7 @@ async function divergenceWith(ledTerms: Readonly<Record<string, number | undefin
   const comparison = new PinsetComparison({
     self: 'self',
     members: voters,
-    majority: {
-      voters,
-      onDiverged: (divergence) => {
-        found = divergence
-      },
-    },
+    voters,
     raft: { status: () => ({ term: 9, lastTerm: 9, leader: undefined }) },
     remote: {
       async comparePinset(peer) {
@@ -29,6 +24,9 @@ async function divergenceWith(ledTerms: Readonly<Record<string, number | undefin
     state: { appliedIndex: () => 68, digestAt: (index) => (index === 68 ? 'ours' : undefined) },
     clock: new VirtualClock(),
     logger: new MemoryLogger(),
+  })
+  comparison.onDiverged((divergence) => {
+    found = divergence
   })
   await comparison.startAndCompare()
   await comparison.stop()
@@ -56,7 +54,7 @@ async function afterFindingDifference(voters: readonly string[], agreeing: reado
   const comparison = new PinsetComparison({
     self: 'self',
     members: () => voters,
-    majority: { voters: () => voters, onDiverged: () => {} },
+    voters: () => voters,
     remote: {
       async comparePinset(peer, ours) {
         if (peer === 'a') return { ...ours, digest: 'theirs' }
