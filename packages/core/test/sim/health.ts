@@ -92,5 +92,5 @@ function realCount({ members, ready, isCrdt }: World, pin: Pin, inMaintenance: r
 /** A replica that has been handed over, and only stays for a grace period, does not count. */
 function isOnlyForUndo({ id, process }: Host, pin: Pin): boolean {
   const { history, operations } = process?.peer?.internals.components ?? {}
-  return !isAllocatedTo(pin, id) && history?.formerPin(pin.cid) !== undefined && !operations?.has(pin.cid)
+  return !isAllocatedTo(pin, id) && history?.formerPin(pin.cid) !== undefined && !operations?.get(pin.cid)?.state.error
 }
