@@ -27,7 +27,7 @@ const QUERIED_PEERS_MAX = 3
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
   /** Whether IPFS still keeps the content of a removed pin, so that the removal can be undone. */
-  isHeld?: (cid: CidText) => boolean
+  isInGracePeriod?: (cid: CidText) => boolean
   /** The members with a valid ping. */
   livePeers: () => readonly PeerId[]
 }
@@ -68,7 +68,7 @@ export class SizeService implements Startable {
     else if (change.type === 'replaced') store.clear()
     else {
       this.#learner.forget(change.cid)
-      if (!this.#deps.isHeld?.(change.cid)) store.delete(change.cid)
+      if (!this.#deps.isInGracePeriod?.(change.cid)) store.delete(change.cid)
     }
   }
 

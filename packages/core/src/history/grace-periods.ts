@@ -4,10 +4,10 @@ import { CidSet, isPart } from '@cluster/pinset'
 import { bufferOf, type StoredEntry } from './entry.ts'
 
 /**
- * A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. Others may have the
+ * A grace period keeps an unpinned CID pinned in IPFS, so that the unpin can be undone. Others may have the
  * CID in the pinset meanwhile, directly or on other peers.
  */
-export interface Hold {
+export interface GracePeriod {
   /** The log index of the latest unpin. */
   readonly index: number
   /** The IDs of the operations that can be undone. There are several if several parties had pinned the CID. */
@@ -23,7 +23,7 @@ export interface Hold {
   readonly maxDepth: number
 }
 
-export const isHoldOf = ({ operations }: Hold, { change, operation }: StoredEntry): boolean =>
+export const isStartedBy = ({ operations }: GracePeriod, { change, operation }: StoredEntry): boolean =>
   change === 'unpin' && operations.includes(operation.id)
 
 const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
@@ -31,10 +31,10 @@ const CHUNK = 500
 
 const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
 
-const encode = ({ index, operations, until, maxDepth, type, isForRequest }: Hold): Uint8Array =>
+const encode = ({ index, operations, until, maxDepth, type, isForRequest }: GracePeriod): Uint8Array =>
   Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)}`)
 
-function decode(value: Uint8Array): Hold {
+function decode(value: Uint8Array): GracePeriod {
   const [index, operations = '', until, maxDepth, code, isForRequest] = bufferOf(value).toString('latin1').split(' ')
   const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
   return {
@@ -51,7 +51,7 @@ function decode(value: Uint8Array): Hold {
  * The unpinned CIDs that IPFS keeps for a grace period, so that the unpin can be undone. `History` writes changes to
  * this set in the same batch as its entries.
  */
-export class Holds {
+export class GracePeriodStore {
   readonly #level: Level
   /**
    * A superset of the CIDs that are in their grace period. Checking this set first avoids a database lookup for most
@@ -61,43 +61,43 @@ export class Holds {
   /** The roots of sharded content that are in their grace period, with the log index of their unpin. */
   readonly #roots = new Map<CidText, number>()
   /** Changes that are not on disk yet. An undefined value deletes the CID's entry. */
-  readonly #unwritten = new Map<CidText, Hold | undefined>()
+  readonly #unwritten = new Map<CidText, GracePeriod | undefined>()
 
   private constructor(level: Level) {
     this.#level = level
   }
 
-  static async open(level: Level): Promise<Holds> {
-    const holds = new Holds(level)
-    for await (const chunk of holds.list()) for (const [cid, hold] of chunk) holds.#track(cid, hold)
-    return holds
+  static async open(level: Level): Promise<GracePeriodStore> {
+    const gracePeriods = new GracePeriodStore(level)
+    for await (const chunk of gracePeriods.list()) for (const [cid, period] of chunk) gracePeriods.#track(cid, period)
+    return gracePeriods
   }
 
   get hasUnwritten(): boolean {
     return this.#unwritten.size > 0
   }
 
-  get(cid: CidText): Hold | undefined {
+  get(cid: CidText): GracePeriod | undefined {
     if (this.#known.size === 0 || !this.#known.has(cid)) return undefined
     if (this.#unwritten.has(cid)) return this.#unwritten.get(cid)
     const value = this.#level.getSync(keyOf(cid))
     return value && decode(value)
   }
 
-  set(cid: CidText, hold: Hold): void {
-    this.#track(cid, hold)
-    this.#unwritten.set(cid, hold)
+  set(cid: CidText, period: GracePeriod): void {
+    this.#track(cid, period)
+    this.#unwritten.set(cid, period)
   }
 
   /** Starts a grace period. If the CID has one, the result keeps as much as either does, and for as long. */
-  add(cid: CidText, hold: Hold): void {
-    const other = this.get(cid) ?? hold
+  add(cid: CidText, period: GracePeriod): void {
+    const other = this.get(cid) ?? period
     this.set(cid, {
-      ...(hold.index >= other.index ? hold : other),
-      operations: [...new Set([...other.operations, ...hold.operations])],
-      isForRequest: hold.isForRequest || other.isForRequest,
-      until: Math.max(hold.until, other.until),
-      maxDepth: hold.maxDepth === 0 ? other.maxDepth : hold.maxDepth,
+      ...(period.index >= other.index ? period : other),
+      operations: [...new Set([...other.operations, ...period.operations])],
+      isForRequest: period.isForRequest || other.isForRequest,
+      until: Math.max(period.until, other.until),
+      maxDepth: period.maxDepth === 0 ? other.maxDepth : period.maxDepth,
     })
   }
 
@@ -105,11 +105,11 @@ export class Holds {
    * Whether this shard may belong to a root that is still in its grace period. Any root that was unpinned before the
    * shard may own it, because a shared shard stays pinned until the last root that needs it is unpinned.
    */
-  mayBeShared(hold: Pick<Hold, 'type' | 'index'>): boolean {
-    return isPart(hold) && this.#roots.values().some((index) => index < hold.index)
+  mayBeShared(period: Pick<GracePeriod, 'type' | 'index'>): boolean {
+    return isPart(period) && this.#roots.values().some((index) => index < period.index)
   }
 
-  #track(cid: CidText, { type, index }: Hold): void {
+  #track(cid: CidText, { type, index }: GracePeriod): void {
     this.#known.add(cid)
     if (type === PinType.meta) this.#roots.set(cid, index)
   }
@@ -119,8 +119,8 @@ export class Holds {
    * period.
    */
   end(cid: CidText, index: number): boolean {
-    const hold = this.get(cid)
-    if (hold === undefined || hold.index > index) return false
+    const period = this.get(cid)
+    if (period === undefined || period.index > index) return false
     this.#roots.delete(cid)
     this.#unwritten.set(cid, undefined)
     return true
@@ -129,17 +129,17 @@ export class Holds {
   /** Adds the buffered changes to a batch. Call the returned function once the batch is written. */
   writeTo(batch: ReturnType<Level['batch']>): () => void {
     const changes = [...this.#unwritten]
-    for (const [cid, hold] of changes) {
-      if (hold === undefined) batch.del(keyOf(cid))
-      else batch.put(keyOf(cid), encode(hold))
+    for (const [cid, period] of changes) {
+      if (period === undefined) batch.del(keyOf(cid))
+      else batch.put(keyOf(cid), encode(period))
     }
     return () => {
-      for (const [cid, hold] of changes) if (this.#unwritten.get(cid) === hold) this.#unwritten.delete(cid)
+      for (const [cid, period] of changes) if (this.#unwritten.get(cid) === period) this.#unwritten.delete(cid)
     }
   }
 
   /** Lists the CIDs in their grace period as stored on disk, excluding buffered changes. */
-  async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, Hold])[]> {
+  async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, GracePeriod])[]> {
     await using iterator = this.#level.iterator(RANGE)
     for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
       signal?.throwIfAborted()

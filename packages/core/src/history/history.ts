@@ -16,7 +16,7 @@ import * as z from 'zod'
 import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
 import type { HistorySettings } from '../settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
-import { type Hold, Holds } from './holds.ts'
+import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
 import { SINGLE_COMMANDS } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
@@ -63,7 +63,7 @@ export interface EntryRange extends AbortOptions {
  * crash loses a history entry, raft replays the log entry and recreates it.
  */
 export class History implements StateJournal {
-  readonly holds: Holds
+  readonly gracePeriods: GracePeriodStore
   readonly stores: HistoryStores
   readonly #deps: HistoryDeps
   readonly #level: Level
@@ -77,12 +77,12 @@ export class History implements StateJournal {
   #serial = 0
   #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void) | undefined
 
-  private constructor(deps: HistoryDeps, level: Level, meta: Meta, holds: Holds) {
+  private constructor(deps: HistoryDeps, level: Level, meta: Meta, gracePeriods: GracePeriodStore) {
     this.#deps = deps
     this.#level = level
     this.#meta = meta
     this.stores = deps.stores
-    this.holds = holds
+    this.gracePeriods = gracePeriods
   }
 
   /** Throws DISK_FAILED. */
@@ -94,7 +94,7 @@ export class History implements StateJournal {
       const stored = await level.get(META_KEY)
       const empty = { since: 0, through: 0, bytes: 0, truncated: [] }
       const meta = stored === undefined ? empty : Meta.parse(JSON.parse(bufferOf(stored).toString()))
-      return new History(deps, level, meta, await Holds.open(level))
+      return new History(deps, level, meta, await GracePeriodStore.open(level))
     } catch (err) {
       await level.close()
       throw err
@@ -133,13 +133,13 @@ export class History implements StateJournal {
    * true for every CID, because a missing entry could start a grace period for any of them.
    */
   isInGracePeriod(cid: CidText): boolean {
-    return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
+    return this.#meta.gap !== undefined || this.gracePeriods.get(cid) !== undefined
   }
 
   /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
   formerPin(cid: CidText): Pin | undefined {
-    const hold = this.holds.get(cid)
-    return hold && { ...pinOf(cid), maxDepth: hold.maxDepth }
+    const period = this.gracePeriods.get(cid)
+    return period && { ...pinOf(cid), maxDepth: period.maxDepth }
   }
 
   /** Whether this peer has seen every log entry after `index`. */
@@ -184,7 +184,7 @@ export class History implements StateJournal {
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
     const own = ownChangeOf(write, before)
-    if (this.#takesOverHold(cid, own) && this.holds.end(cid, index)) this.#onChange()
+    if (this.#takesOverGracePeriod(cid, own) && this.gracePeriods.end(cid, index)) this.#onChange()
     const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
     if (entry === undefined) return
     this.#put(entry)
@@ -203,18 +203,18 @@ export class History implements StateJournal {
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
     const pin = formerPin(entry)
     const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs > 0) this.holds.add(pin.cid, holdOf(entry, pin, until))
+    if (heldMs > 0) this.gracePeriods.add(pin.cid, gracePeriodOf(entry, pin, until))
   }
 
   /**
    * Starts a grace period for a CID that the snapshot at `index` removed from the pinset. Returns false if the CID
    * already has one.
    */
-  holdUnexplained(cid: CidText, index: number): boolean {
+  keepUnexplained(cid: CidText, index: number): boolean {
     const { clock, settings } = this.#deps
-    if (this.holds.get(cid) !== undefined) return false
+    if (this.gracePeriods.get(cid) !== undefined) return false
     const until = Math.round(clock.now() + settings.gracePeriodMs)
-    this.holds.set(cid, {
+    this.gracePeriods.set(cid, {
       index,
       operations: ['snapshot'],
       isForRequest: false,
@@ -269,16 +269,16 @@ export class History implements StateJournal {
    * period.
    */
   async *release(
-    matches: (hold: Hold, operation: string) => boolean,
+    matches: (period: GracePeriod, operation: string) => boolean,
     options: AbortOptions,
   ): AsyncGenerator<readonly CidText[]> {
-    const { holds } = this
+    const { gracePeriods } = this
     for (const areParts of [false, true]) {
       await this.flush()
-      for await (const chunk of holds.list(options)) {
+      for await (const chunk of gracePeriods.list(options)) {
         const ended: CidText[] = []
-        for (const [cid, hold] of chunk) {
-          if (isPart(hold) === areParts && this.#release(cid, hold, matches)) ended.push(cid)
+        for (const [cid, period] of chunk) {
+          if (isPart(period) === areParts && this.#release(cid, period, matches)) ended.push(cid)
         }
         await this.flush()
         if (ended.length === 0) continue
@@ -289,15 +289,15 @@ export class History implements StateJournal {
   }
 
   /** Returns whether the CID's last grace period has ended. */
-  #release(cid: CidText, listed: Hold, matches: (hold: Hold, operation: string) => boolean): boolean {
-    const { holds } = this
-    const isDue = (hold: Hold, operation: string) => hold.until === 0 || matches(hold, operation)
-    const hold = listed.operations.some((operation) => isDue(listed, operation)) ? holds.get(cid) : undefined
-    if (hold?.index !== listed.index) return false
-    const operations = hold.operations.filter((operation) => !isDue(hold, operation))
-    if (operations.length > 0) holds.set(cid, { ...hold, operations })
-    else if (!holds.mayBeShared(hold)) return holds.end(cid, hold.index)
-    else if (hold.until !== 0) holds.set(cid, { ...hold, until: 0 })
+  #release(cid: CidText, listed: GracePeriod, matches: (period: GracePeriod, operation: string) => boolean): boolean {
+    const { gracePeriods } = this
+    const isDue = (period: GracePeriod, operation: string) => period.until === 0 || matches(period, operation)
+    const period = listed.operations.some((operation) => isDue(listed, operation)) ? gracePeriods.get(cid) : undefined
+    if (period?.index !== listed.index) return false
+    const operations = period.operations.filter((operation) => !isDue(period, operation))
+    if (operations.length > 0) gracePeriods.set(cid, { ...period, operations })
+    else if (!gracePeriods.mayBeShared(period)) return gracePeriods.end(cid, period.index)
+    else if (period.until !== 0) gracePeriods.set(cid, { ...period, until: 0 })
     return false
   }
 
@@ -336,11 +336,11 @@ export class History implements StateJournal {
    * skipped. An account's request does not end a grace period, because it may be removed, or fail its quota, a moment
    * later.
    */
-  #takesOverHold(cid: CidText, { before, after }: OwnChange): boolean {
-    const hold = this.holds.get(cid)
-    if (hold === undefined) return false
-    const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || hold.maxDepth === 0)
-    return covers(before) ? !hold.isForRequest : covers(after)
+  #takesOverGracePeriod(cid: CidText, { before, after }: OwnChange): boolean {
+    const period = this.gracePeriods.get(cid)
+    if (period === undefined) return false
+    const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || period.maxDepth === 0)
+    return covers(before) ? !period.isForRequest : covers(after)
   }
 
   #beginGrace(cid: CidText, entry: StoredEntry): void {
@@ -349,14 +349,15 @@ export class History implements StateJournal {
     const pin = formerPin(entry, cid)
     const { type } = pin
     // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
-    const mayBeShared = this.holds.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
+    const mayBeShared =
+      this.gracePeriods.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
-    this.holds.add(cid, holdOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
+    this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
     this.#onChange()
   }
 
   async #write(): Promise<void> {
-    if (this.#unwritten.size === 0 && !this.holds.hasUnwritten && !this.#isMetaChanged) return
+    if (this.#unwritten.size === 0 && !this.gracePeriods.hasUnwritten && !this.#isMetaChanged) return
     const entries = this.#unwritten
     this.#unwritten = new Map()
     this.#isMetaChanged = false
@@ -366,7 +367,7 @@ export class History implements StateJournal {
         if (value === undefined) batch.del(entryKey(index))
         else batch.put(entryKey(index), value)
       }
-      const written = this.holds.writeTo(batch)
+      const written = this.gracePeriods.writeTo(batch)
       // PinWrite with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
@@ -377,7 +378,7 @@ export class History implements StateJournal {
   }
 }
 
-const holdOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): Hold => ({
+const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): GracePeriod => ({
   index,
   operations: [operation.id],
   isForRequest: isOnlyRequested(pin),

@@ -83,11 +83,11 @@ export class HistoryMaintenance implements Startable {
     let nextExpiry = Number.POSITIVE_INFINITY
     this.#nextExpiry = 0
     await history.flush()
-    for await (const chunk of history.holds.list(options)) {
+    for await (const chunk of history.gracePeriods.list(options)) {
       const pins: Pin[] = []
-      for (const [cid, hold] of chunk) {
-        const { until, maxDepth } = hold
-        if (!history.holds.mayBeShared(hold)) nextExpiry = Math.min(nextExpiry, until)
+      for (const [cid, period] of chunk) {
+        const { until, maxDepth } = period
+        if (!history.gracePeriods.mayBeShared(period)) nextExpiry = Math.min(nextExpiry, until)
         if (await tracker.released.isInIpfs(cid)) pins.push({ ...pinOf(cid), maxDepth })
       }
       const sizes = await capacity.sizes.known.cached(pins)

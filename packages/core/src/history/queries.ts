@@ -12,7 +12,7 @@ import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, keyOfRecord } from '@cluster/pinset'
 import type { UndoDeps } from './deps.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
-import { isHoldOf } from './holds.ts'
+import { isStartedBy } from './grace-periods.ts'
 import { fillGap } from './sync.ts'
 
 export const OPERATIONS_LIMIT = 100
@@ -71,13 +71,13 @@ export async function listOperations(
 }
 
 function infoOf({ history }: UndoDeps, entry: StoredEntry, { cid }: Pin): OperationInfo {
-  const hold = history.holds.get(cid)
+  const period = history.gracePeriods.get(cid)
   const { id, command, user, time } = entry.operation
   return {
     operation: id,
     command,
     user,
     time,
-    heldUntil: hold !== undefined && isHoldOf(hold, entry) && hold.until > 0 ? hold.until : undefined,
+    heldUntil: period !== undefined && isStartedBy(period, entry) && period.until > 0 ? period.until : undefined,
   }
 }

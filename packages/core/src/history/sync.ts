@@ -5,7 +5,7 @@ import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
-import { isHoldOf } from './holds.ts'
+import { isStartedBy } from './grace-periods.ts'
 
 const PAGE_BYTES = 1 << 20
 const PROBE_TIMEOUT_MS = 2_000
@@ -39,8 +39,8 @@ export async function historyPage(
   for await (const chunk of history.entries({ ...options, after, through })) {
     for (const entry of chunk) {
       if (bytes >= PAGE_BYTES) return { entries, hasMore: true, isComplete, truncated: [] }
-      const hold = history.holds.get(formerPin(entry).cid)
-      const heldMs = hold !== undefined && isHoldOf(hold, entry) ? Math.max(hold.until - clock.now(), 1) : 0
+      const period = history.gracePeriods.get(formerPin(entry).cid)
+      const heldMs = period !== undefined && isStartedBy(period, entry) ? Math.max(period.until - clock.now(), 1) : 0
       const value = bufferOf(encodeEntry(entry)).toString('base64')
       entries.push({ index: entry.index, value, heldMs })
       bytes += value.length
@@ -77,7 +77,7 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
-  if (isComplete && gap.after > 0) await holdUnexplained(deps, gap.through, options)
+  if (isComplete && gap.after > 0) await keepUnexplained(deps, gap.through, options)
   const { voters } = policy.logPeers()
   const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
   if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
@@ -89,14 +89,14 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
  * unpin for them. That happens if the snapshot came from a peer whose pinset has diverged from this peer's. Such a
  * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared.
  */
-async function holdUnexplained(deps: UndoDeps, index: number, options: AbortOptions): Promise<void> {
+async function keepUnexplained(deps: UndoDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
     for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
   const found = { pins: 0, cids: [] as CidText[] }
   for await (const cid of tracker.released.unwanted(options)) {
-    if (unpinned.has(cid) || !history.holdUnexplained(cid, index)) continue
+    if (unpinned.has(cid) || !history.keepUnexplained(cid, index)) continue
     if (++found.pins <= LOGGED_MAX) found.cids.push(cid)
   }
   unpinned.clear()

@@ -134,7 +134,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remote: {
       pinSizes: (peer, cids, to) => (policy.distrusts(peer) ? Promise.resolve([]) : remote.pinSizes(peer, cids, to)),
     },
-    isHeld: (cid) => history.isInGracePeriod(cid),
+    isInGracePeriod: (cid) => history.isInGracePeriod(cid),
     isBusy: (cid) => operations.has(cid),
     metrics: (name) => metricStore.latest(name, members()),
     isLive: (peer) => metricStore.isValid('ping', peer) && members().includes(peer),

@@ -39,7 +39,7 @@ export interface WriteDeps {
 export interface ExpiryDeps extends WriteDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
-  readonly status: Pick<StatusService, 'isHeld'>
+  readonly status: Pick<StatusService, 'isReplicated'>
   /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
   readonly steadyClock: Pick<Clock, 'now'>
 }

@@ -77,7 +77,7 @@ export async function unpinReplaced(deps: ExpiryDeps, replaced: readonly Pin[], 
 
 async function isReplicated(deps: ExpiryDeps, cid: CidText, options: AbortOptions): Promise<boolean> {
   const pin = await ownPin(deps.state, cid)
-  return pin !== undefined && deps.status.isHeld(pin, options)
+  return pin !== undefined && deps.status.isReplicated(pin, options)
 }
 
 /**

@@ -65,7 +65,7 @@ export interface PlacementDeps extends MoveDeps {
   readonly addresses: Pick<PeerAddresses, 'forget'>
   readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'replicaReport' | 'holdings' | 'status' | 'sealBatch'>
   readonly tracker: Pick<ControlledTracker, 'pause' | 'holding'>
-  readonly history: Pick<History, 'holds' | 'flush' | 'gap'>
+  readonly history: Pick<History, 'gracePeriods' | 'flush' | 'gap'>
   readonly changes: Pick<ChangeFeed, 'read'>
   readonly failureLog: FailureLog
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */

@@ -1,11 +1,11 @@
 import { type AbortOptions, type BlockedPins, type PeerId, PinType, pinOf } from '@cluster/interface'
-import type { Hold } from '../history/holds.ts'
+import type { GracePeriod } from '../history/grace-periods.ts'
 import { sourcesOf } from '../peers/index.ts'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import type { PlacementDeps } from './deps.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 
-type Held = readonly [cid: string, hold: Hold]
+type Held = readonly [cid: string, period: GracePeriod]
 
 /**
  * Finds the unpinned content that `peer` may keep for undo, and that no other peer that stays has. It is not in the
@@ -38,7 +38,7 @@ export async function keptOnlyBy(deps: PlacementDeps, peer: PeerId, options: Abo
 
   const found = new PinTally()
   await history.flush()
-  for await (const chunk of history.holds.list(options)) {
+  for await (const chunk of history.gracePeriods.list(options)) {
     const stored = chunk.filter(([, { type }]) => type !== PinType.meta)
     for (let at = 0; at < stored.length; at += HOLDINGS_MAX) {
       const batch = stored.slice(at, at + HOLDINGS_MAX)
@@ -47,11 +47,11 @@ export async function keptOnlyBy(deps: PlacementDeps, peer: PeerId, options: Abo
         const elsewhere = await keptBy(other, left)
         left = left.filter((held) => !elsewhere?.includes(held))
       }
-      for (const [cid, hold] of left) found.add(pinOf(cid), whyKept(hold))
+      for (const [cid, period] of left) found.add(pinOf(cid), whyKept(period))
     }
   }
   return found.result
 }
 
-const whyKept = ({ operations, until }: Hold): string =>
+const whyKept = ({ operations, until }: GracePeriod): string =>
   `kept for the undo of ${operations.join(', ')}${until === 0 ? '' : ` until ${new Date(until).toISOString()}`}`

@@ -86,15 +86,15 @@ export class StatusService {
     yield* options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
   }
 
-  /** Whether enough peers have pinned the content. Untrusted ones count only if it is allocated to no others. */
-  async isHeld(pin: Pin, options: AbortOptions): Promise<boolean> {
+  /** Whether enough peers hold the pin. If it is allocated to any trusted peers, those must hold it too. */
+  async isReplicated(pin: Pin, options: AbortOptions): Promise<boolean> {
     const info = await statusOfCid(this.#deps, pin.cid, options)
     const trusted = [...info.peerMap].filter(([peer]) => isAllocatedTo(pin, peer) && !this.#deps.policy.distrusts(peer))
     const hasUntrusted = [...info.peerMap.keys()].some((peer) => this.#deps.policy.distrusts(peer))
     if (!hasUntrusted || trusted.length === 0) return replicationStatusOf(pin, info).isHeld
     const trustedOnly = { ...pin, replicationFactorMin: Math.min(pin.replicationFactorMin, trusted.length) }
-    const isHeldByTrusted = replicationStatusOf(trustedOnly, { ...info, peerMap: new Map(trusted) }).isHeld
-    return isHeldByTrusted && (isEverywhere(pin) || replicationStatusOf(pin, info).isHeld)
+    const isOnTrusted = replicationStatusOf(trustedOnly, { ...info, peerMap: new Map(trusted) }).isHeld
+    return isOnTrusted && (isEverywhere(pin) || replicationStatusOf(pin, info).isHeld)
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {

@@ -2,7 +2,6 @@ import {
   type AbortOptions,
   type Clock,
   type IpfsConnector,
-  IpfsPinStatus,
   type Logger,
   type PeerId,
   type Pin,
@@ -14,6 +13,7 @@ import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { OwnIdentity } from '../../peers/index.ts'
 import { type ClusterSettings, scrubSettingsOf } from '../../settings/cluster.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
+import { isPinned } from '../../tracker/ipfs-pins.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
 
 export interface ReaderDeps {
@@ -71,8 +71,7 @@ export class ReplicaReader {
     // Ask IPFS whether the CID is pinned before reading its blocks, because missing blocks are normal while a pin is in
     // progress. The tracker's status is not used for this, because the tracker can queue a pin that IPFS has already
     // completed.
-    const held = await ipfs.pinLsCid(pin, options)
-    const isHeld = held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct
+    const isInIpfs = await isPinned(ipfs, pin, options)
     let paced = 0
     const resumable = whole && {
       from: whole.from,
@@ -82,13 +81,13 @@ export class ReplicaReader {
         await this.#pace(Math.max(bytes, PAGE_BYTES), options)
       },
     }
-    const found = await ipfs.readBack?.(pin, { ...options, ...(isHeld && resumable && { isWhole: true, resumable }) })
+    const found = await ipfs.readBack?.(pin, { ...options, ...(isInIpfs && resumable && { isWhole: true, resumable }) })
     if (found === undefined) return 'done'
     if (found.bad > 0) {
       const hasFailed = (await tracker.status(cid, options)).status === TrackerStatus.pinError
-      if (isHeld && !hasFailed) this.#logLoss({ cid, why: found.why })
+      if (isInIpfs && !hasFailed) this.#logLoss({ cid, why: found.why })
       // Repair in only two cases: pinning had completed, or pinning failed and a corrupt block may be the cause.
-      if (isHeld || (hasFailed && found.hasCorruptBlock)) await tracker.repair(cid)
+      if (isInIpfs || (hasFailed && found.hasCorruptBlock)) await tracker.repair(cid)
     }
     // This covers the read of a path, and a connector that does not support `resumable`.
     await this.#pace(found.bytes - paced, options)

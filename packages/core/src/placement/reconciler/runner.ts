@@ -44,12 +44,12 @@ export async function reconcilePin(
   observed: ObservedPin,
   { gate, ...options }: AbortOptions & { readonly gate?: Gate },
 ): Promise<boolean> {
-  let isHeld = false
+  let isDelayed = false
   const { move } = await planner.final(observed, options, (plan, size) => {
-    isHeld = plan.move !== undefined && gate?.admit(copyOf(plan.move), size) === false
-    if (!isHeld) deps.inFlight.add(plan.move?.added ?? [], size)
+    isDelayed = plan.move !== undefined && gate?.admit(copyOf(plan.move), size) === false
+    if (!isDelayed) deps.inFlight.add(plan.move?.added ?? [], size)
   })
-  if (move === undefined || isHeld) return false
+  if (move === undefined || isDelayed) return false
   const { pin } = observed
   // Before deallocating a peer that may hold a replica, ask the other peers again whether they hold theirs. Their
   // earlier reports may be outdated, and a Go peer unpins as soon as it loses its allocation.
