@@ -6,8 +6,8 @@ import { Readable } from 'node:stream'
 import { type Logger, pinOf } from '@cluster/interface'
 import { FakeClusterApi, systemClock } from '@cluster/testkit'
 import { fastify } from 'fastify'
-import { peerInfo } from '../src/contract/peer-json.ts'
 import { storedPin } from '../src/contract/pin-json.ts'
+import { ROUTES } from '../src/contract/routes.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 
 const [, , kind, recordsText] = process.argv
@@ -50,7 +50,7 @@ const startRest = async (): Promise<string> => {
 
 const startBare = async (): Promise<string> => {
   const app = fastify()
-  const id = `${peerInfo.encode(api.self)}\n`
+  const id = `${ROUTES.id.answer.codec.encode(api.self)}\n`
   const lines = pins.map((pin) => `${storedPin.encode(pin)}\n`).join('')
   app.get('/id', (_request, reply) => reply.type('application/json').send(id))
   const one = `${storedPin.encode(ONE)}\n`

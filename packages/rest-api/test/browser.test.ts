@@ -22,7 +22,7 @@ const WEB = {
   setTimeout,
 }
 
-/** Bundles the client for browsers, by package name. Fails if it imports a Node module. */
+/** Bundles the client for browsers, by package name. Fails if it imports a Node module or zod. */
 const bundled = async (): Promise<typeof createClient> => {
   const { outputFiles } = await build({
     stdin: {
@@ -36,6 +36,7 @@ const bundled = async (): Promise<typeof createClient> => {
     globalName: 'cluster',
     conditions: ['@cluster/source'],
   })
+  expect(outputFiles[0]?.text).not.toContain('node_modules/zod/')
   const browser = createContext({ ...WEB })
   runInContext(outputFiles[0]?.text ?? '', browser)
   return runInContext('cluster.createClient', browser)

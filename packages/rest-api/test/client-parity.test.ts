@@ -15,7 +15,6 @@ import {
 } from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import type { AccountCalls } from '../src/client/account-calls.ts'
 import { createClient, type FullRestClient, RestError } from '../src/client/index.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
@@ -24,42 +23,12 @@ const B: CidText = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 
 /** The client methods that can also be implemented directly on a ClusterApi. */
-type Access = Omit<
+type Access = Pick<
   FullRestClient,
-  | keyof AccountCalls
-  | 'token'
-  | 'login'
-  | 'logout'
-  | 'health'
-  | 'openapi'
-  | 'statusCids'
-  | 'add'
-  | 'addCar'
-  | 'verify'
-  | 'peerRemoval'
-  | 'backup'
-  | 'restore'
-  | ('bulk' | 'history' | 'operations' | 'undo' | 'purge')
-  | 'reloadConfig'
-  | 'repoGcWithProgress'
-  | ('invite' | 'invitations' | 'revokeInvitation')
-  | 'overview'
-  | ('peerLog' | 'peerConfig')
-  | ('folder' | 'cat' | 'download')
-  | 'metricHistory'
-  | ('peerCheck' | 'peerNames' | 'replicaHealth')
-  | ('moves' | 'movesPause' | 'movesResume' | 'movesLimit')
-  | ('logLevels' | 'setLogLevels')
-  | (
-      | 'peerDrain'
-      | 'peerUndrain'
-      | 'peerMaintenance'
-      | 'endMaintenance'
-      | 'adminStates'
-      | 'upkeep'
-      | 'rebalance'
-      | 'rebalanceStop'
-    )
+  | ('id' | 'version' | 'ready' | 'peers' | 'peerAdd' | 'peerRemove' | 'repoGc')
+  | ('pin' | 'pinPath' | 'pinDryRun' | 'pinPathDryRun' | 'unpin' | 'unpinPath' | 'changes')
+  | ('allocations' | 'allocation' | 'statusAll' | 'status' | 'recover' | 'recoverAll' | 'explain')
+  | ('graph' | 'alerts' | 'bandwidth' | 'metrics' | 'metricNames')
 >
 
 async function* flat<T>(lists: AsyncIterable<readonly T[]>): AsyncIterable<T> {

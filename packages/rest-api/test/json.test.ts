@@ -1,9 +1,13 @@
 import { PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
 import { parseJson } from '../src/contract/json-values.ts'
-import { addedOutput, alerts, metrics } from '../src/contract/metric-json.ts'
 import { storedPin, submittedPin } from '../src/contract/pin-json.ts'
+import { ROUTES } from '../src/contract/routes.ts'
 import { globalPinInfo } from '../src/contract/status-json.ts'
+
+const { codec: addedOutput } = ROUTES.add.answer
+const { codec: alerts } = ROUTES.alerts.answer
+const { codec: metrics } = ROUTES.metrics.answer
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
@@ -103,4 +107,14 @@ test('a pin from an older or newer peer is decoded as far as possible', () => {
     timestamp: undefined,
   })
   expect(() => storedPin.decode('no pin')).toThrow(TypeError)
+})
+
+test('any other response from an older or newer peer is decoded as far as possible', () => {
+  const { decode } = ROUTES.ready.answer.codec
+  expect(decode({ role: 'later', applied_index: 'x', quorum: null, replicas: {}, later: true })).toStrictEqual({
+    ...{ ready: false, role: 'outsider', appliedIndex: 0, commitIndex: 0 },
+    ...{ leader: undefined, leaderContactMs: undefined, cluster: undefined },
+    replicas: { underReplicated: 0, unavailable: 0 },
+  })
+  expect(() => decode([])).toThrow(TypeError)
 })

@@ -5,8 +5,6 @@ import { describe, expect, test } from 'vitest'
 import { openApiDocument } from '../src/contract/openapi.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES, type RouteName } from '../src/contract/routes.ts'
-
-import { SCHEMAS } from '../src/contract/schemas.ts'
 import { busyCluster, headersOf, requestOf } from './busy-cluster.ts'
 import { checkDocumented } from './documented.ts'
 import { type RawResponse, rawRequest } from './raw-request.ts'
@@ -28,12 +26,6 @@ test('the server serves it, with every route', async () => {
     Object.values(path).map(({ operationId }) => operationId),
   )
   expect(operations.sort()).toEqual(Object.keys(ROUTES).sort())
-})
-
-test('every type of the contract is described', () => {
-  for (const { answer } of Object.values<Route>(ROUTES)) {
-    if ('codec' in answer) expect(Object.keys(SCHEMAS)).toContain(answer.codec.name)
-  }
 })
 
 describe('the recorded responses of Go peers match the document', () => {

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorText, isOneOf } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
-import { addedOutput } from '../contract/metric-json.ts'
+import { addedOutput } from '../contract/routes/content.ts'
 import { type ListFormat, listFormatOf } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'

@@ -9,12 +9,15 @@ import type {
   QuotaChange,
   RequestPage,
   RequestQuery,
+  Scope,
   TokenOptions,
 } from '@cluster/interface'
 import { TOKEN_PREFIX } from '@cluster/interface'
-import type { WhoAmI } from '../contract/account-json.ts'
+import type { WhoAmI } from '../contract/routes/accounts.ts'
+import { ROUTES } from '../contract/routes.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { type Entry, pinOptionEntries, queryText } from './to-query.ts'
+import type { RouteCalls } from './route-calls.ts'
+import { metadataEntries, optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
 /**
  * Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers and earlier releases
@@ -24,7 +27,6 @@ export interface AccountCalls {
   /** Describes the client's credentials, with the quota and usage of its account. */
   whoAmI(options?: CallOptions): Promise<WhoAmI>
 
-  accounts(options?: CallOptions): Promise<readonly Account[]>
   account(name: string, options?: CallOptions): Promise<Account>
   /** The first account ends anonymous access to all APIs of the cluster, so it needs credentials. */
   createAccount(name: string, quota?: Quota, options?: CallOptions): Promise<Account>
@@ -54,20 +56,6 @@ export interface AccountCalls {
   ): Promise<PinRequest>
 }
 
-const timeText = (ms: number | undefined): string | undefined =>
-  ms === undefined ? undefined : new Date(ms).toISOString()
-
-/** JSON would turn NaN into null, which means "no limit". */
-const rejectNaN = (key: string, value: unknown): unknown => {
-  if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`${key} cannot be ${value}`)
-  return value
-}
-
-const json = (value: object) => ({
-  headers: { 'content-type': 'application/json' },
-  body: JSON.stringify(value, rejectNaN),
-})
-
 /** Throws TypeError for a name that would select another route, because servers decode and normalize paths. */
 function segment(name: string): string {
   if (/\/|^\.\.?$/.test(name))
@@ -75,48 +63,33 @@ function segment(name: string): string {
   return name
 }
 
-const requestEntries = (query: RequestQuery): readonly Entry[] => [
-  ['cid', query.cids?.join()],
-  ['name', query.name],
-  ['match', query.match],
-  ['status', query.statuses?.join()],
-  ...Object.entries(query.metadata ?? {}).map(([key, value]): Entry => [`meta-${key}`, value]),
-  ['before', timeText(query.before)],
-  ['after', timeText(query.after)],
-  ['cursor', query.cursor],
-  ['limit', query.limit],
-  ['count', query.withCount || undefined],
-]
-
-export const accountCalls = (exchange: Exchange): AccountCalls => ({
-  whoAmI: (o) => exchange.one('whoAmI', o),
-  accounts: (o) => exchange.one('accounts', o),
-  account: async (name, o) => exchange.one('account', { ...o, params: { account: segment(name) } }),
-  createAccount: async (name, quota, o) => exchange.one('createAccount', { ...o, ...json({ name, quota }) }),
-  setQuota: async (name, quota, o) =>
-    exchange.one('setQuota', { ...o, params: { account: segment(name) }, ...json({ quota }) }),
-  removeAccount: async (name, { isForced, signal } = {}) =>
-    exchange.one('removeAccount', {
-      signal,
-      params: { account: segment(name) },
-      query: queryText([['force', isForced || undefined]]),
-    }),
-  tokens: ({ account, signal } = {}) => exchange.one('tokens', { signal, query: queryText([['account', account]]) }),
-  // Unknown options are passed on, so that the server rejects a misspelled expiry.
-  createToken: async ({ expiresAt, ...others }, o) =>
-    exchange.one('createToken', { ...o, ...json({ ...others, expires_at: timeText(expiresAt) }) }),
-  revokeToken: async (id, o) => {
-    // A whole token must not end up in a URL, which servers and proxies log.
-    if (id.startsWith(TOKEN_PREFIX)) throw new TypeError('a token is revoked by its ID, not by the token itself')
-    return exchange.one('revokeToken', { ...o, params: { id: segment(id) } })
-  },
-  requests: async (query = {}, o) => exchange.one('requests', { ...o, query: queryText(requestEntries(query)) }),
-  request: async (id, o) => exchange.one('request', { ...o, params: { id: segment(id) } }),
-  removeRequest: async (id, o) => exchange.one('removeRequest', { ...o, params: { id: segment(id) } }),
-  setNamedPin: async (name, target, pin = {}, { keep, signal } = {}) =>
-    exchange.one('setNamedPin', {
-      signal,
-      params: { name: segment(name) },
-      query: queryText([[target.includes('/') ? 'path' : 'cid', target], ['keep', keep], ...pinOptionEntries(pin)]),
-    }),
-})
+export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
+  ({
+    account: async (name, o) => calls.account(segment(name), o),
+    createAccount: async (name, quota, o) => calls.createAccount({ name, quota }, o),
+    setQuota: async (name, quota, o) => calls.setQuota(segment(name), { quota }, o),
+    removeAccount: async (name, o) => calls.removeAccount(segment(name), o),
+    // Unknown options are passed on, so that the server rejects a misspelled expiry.
+    createToken: async ({ expiresAt, ...others }, o) => {
+      const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
+      // The cast only drops `readonly`, which zod's type of the body lacks.
+      return calls.createToken({ ...others, scopes: others.scopes as Scope[], expires_at: expiry }, o)
+    },
+    revokeToken: async (id, o) => {
+      // A whole token must not end up in a URL, which servers and proxies log.
+      if (id.startsWith(TOKEN_PREFIX)) throw new TypeError('a token is revoked by its ID, not by the token itself')
+      return calls.revokeToken(segment(id), o)
+    },
+    requests: async (wanted = {}, o) => {
+      const query = queryText([...optionEntries(ROUTES.requests, wanted), ...metadataEntries(wanted.metadata)])
+      return exchange.one('requests', { ...o, query })
+    },
+    request: async (id, o) => calls.request(segment(id), o),
+    removeRequest: async (id, o) => calls.removeRequest(segment(id), o),
+    setNamedPin: async (name, target, pin = {}, { keep, signal } = {}) =>
+      exchange.one('setNamedPin', {
+        signal,
+        params: { name: segment(name) },
+        query: queryText([[target.includes('/') ? 'path' : 'cid', target], ['keep', keep], ...pinOptionEntries(pin)]),
+      }),
+  }) satisfies Partial<AccountCalls>

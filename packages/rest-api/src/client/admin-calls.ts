@@ -10,10 +10,9 @@ import type {
   Rebalance,
   ReplicaHealth,
 } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
 import { peerNames } from './allocation-names.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { queryText } from './to-query.ts'
+import type { RouteCalls } from './route-calls.ts'
 
 /**
  * Methods for taking peers out of service and for moving pins. Go peers only support `peerRemove`, and respond to the
@@ -46,7 +45,6 @@ export interface AdminCalls {
    * Lets the peer be offline for `duration`, such as `2h`, without its pins being reallocated or alerts being raised.
    */
   peerMaintenance(peer: PeerId, duration: string, options?: CallOptions): Promise<void>
-  endMaintenance(peer: PeerId, options?: CallOptions): Promise<void>
   /** The peers that are drained, leaving or in maintenance. */
   adminStates(options?: CallOptions): AsyncIterable<PeerAdminState>
   /** @deprecated Use `adminStates`. */
@@ -79,53 +77,18 @@ export interface AdminCalls {
   replicaHealth(options?: CallOptions): Promise<ReplicaHealth>
 }
 
-/**
- * Lists the peers that are drained, leaving or in maintenance. Uses the deprecated route `GET /peers/upkeep`, because
- * earlier releases do not serve `GET /peers/admin-state`.
- */
-const adminStates = (exchange: Exchange, { signal }: CallOptions = {}): AsyncIterable<PeerAdminState> =>
-  exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal })
-
-export const adminCalls = (exchange: Exchange): AdminCalls => ({
-  peerNames: (o) => peerNames(exchange, o),
-  peerRemove: (peer, o) => exchange.one('peerRemove', { ...o, params: { peer } }),
-  peerRemoval: (peer, { isForced, signal } = {}) =>
-    exchange.stream('removal', ROUTES.removal.answer.codec, {
-      signal,
-      params: { peer },
-      query: queryText([['force', isForced || undefined]]),
-    }),
-  peerDrain: (peer, { isForced, isDryRun, signal } = {}) =>
-    exchange.stream('drain', ROUTES.drain.answer.codec, {
-      signal,
-      params: { peer },
-      query: queryText([
-        ['force', isForced || undefined],
-        ['dry-run', isDryRun || undefined],
-      ]),
-    }),
-  peerUndrain: (peer, o) => exchange.one('undrain', { ...o, params: { peer } }),
-  peerMaintenance: (peer, duration, o) =>
-    exchange.one('maintenance', { ...o, params: { peer }, query: queryText([['for', duration]]) }),
-  endMaintenance: (peer, o) => exchange.one('endMaintenance', { ...o, params: { peer } }),
-  adminStates: (options) => adminStates(exchange, options),
-  upkeep: (options) => adminStates(exchange, options),
-  rebalanceStop: (o) => exchange.one('stopRebalance', { ...o }),
-  rebalance: ({ isDryRun, perSecond, signal } = {}) =>
-    exchange.stream('rebalance', ROUTES.rebalance.answer.codec, {
-      signal,
-      query: queryText([
-        ['dry-run', isDryRun || undefined],
-        ['rate', perSecond],
-      ]),
-    }),
-  moves: (o) => exchange.one('moves', o),
-  movesPause: (o) => exchange.one('pauseMoves', { ...o }),
-  movesResume: (o) => exchange.one('resumeMoves', { ...o }),
-  movesLimit: (limit, o) =>
-    limit === undefined
-      ? exchange.one('unlimitMoves', { ...o })
-      : exchange.one('limitMoves', { ...o, query: queryText([['bytes-per-second', limit]]) }),
-  peerCheck: (peer, o) => exchange.one('peerCheck', { ...o, params: { peer } }),
-  replicaHealth: (o) => exchange.one('replicaHealth', o),
-})
+export const adminCalls = (exchange: Exchange, calls: RouteCalls) =>
+  ({
+    peerNames: (o) => peerNames(exchange, o),
+    peerRemoval: calls.removal,
+    peerDrain: calls.drain,
+    peerUndrain: calls.undrain,
+    peerMaintenance: (peer, duration, o) => calls.maintenance(peer, { ...o, duration }),
+    // Uses the deprecated route, because earlier releases do not serve `GET /peers/admin-state`.
+    adminStates: calls.upkeep,
+    rebalanceStop: calls.stopRebalance,
+    movesPause: calls.pauseMoves,
+    movesResume: calls.resumeMoves,
+    movesLimit: (bytesPerSecond, o) =>
+      bytesPerSecond === undefined ? calls.unlimitMoves(o) : calls.limitMoves({ ...o, bytesPerSecond }),
+  }) satisfies Partial<AdminCalls>

@@ -1,5 +1,5 @@
 import { type BulkChange, type BulkOptions, ClusterError, type RestoredPin } from '@cluster/interface'
-import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/history-json.ts'
+import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/bulk-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { AllocationNames, hasOnlyIds } from './allocation-names.ts'
@@ -8,7 +8,7 @@ import { pathParams } from './content-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { rejectUnknownPinOptions } from './known-options.ts'
 import { affectsAllPins, RestError } from './rest-error.ts'
-import { type Entry, pinOptionEntries, queryText } from './to-query.ts'
+import { optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
 type Change = BulkChange | BulkPathChange
 type Changes = Iterable<Change> | AsyncIterable<Change>
@@ -40,14 +40,7 @@ const NO_ROUTE: ReadonlySet<number> = new Set([404, 405, 501])
 /** How long the result of asking a peer for the route is reused. Peers get upgraded, and the client fails over. */
 const PROBE_VALID_MS = 10_000
 
-const { codec } = ROUTES.bulk.answer
 const headers = { 'content-type': NDJSON }
-
-export const bulkEntries = ({ isDryRun, purges, maxRemovals }: BulkOptions): readonly Entry[] => [
-  ['dry-run', isDryRun || undefined],
-  ['purge', purges || undefined],
-  ['max-removals', maxRemovals],
-]
 
 export function bulkCalls(exchange: Exchange): BulkCalls {
   let probed = { hasRoute: false, validUntil: 0 }
@@ -63,9 +56,9 @@ export function bulkCalls(exchange: Exchange): BulkCalls {
 }
 
 async function hasRoute(exchange: Exchange, { signal }: CallOptions): Promise<boolean> {
-  const query = queryText(bulkEntries({ isDryRun: true }))
+  const query = queryText(optionEntries(ROUTES.bulk, { isDryRun: true }))
   try {
-    for await (const _ of exchange.stream('bulk', codec, { signal, headers, query, body: encodeBulkEnd(0) }));
+    for await (const _ of exchange.stream('bulk', { signal, headers, query, body: encodeBulkEnd(0) }));
     return true
   } catch (err) {
     if (err instanceof RestError && NO_ROUTE.has(err.status)) return false
@@ -102,9 +95,9 @@ async function* streamed(exchange: Exchange, changes: AsyncIterable<Change>, o: 
     }
     yield encoder.encode(`${encodeBulkEnd(sent)}\n`)
   }
-  const query = queryText([['command', o.command], ...bulkEntries(o)])
+  const query = queryText(optionEntries(ROUTES.bulk, o))
   const call = { signal: o.signal, body: coalesced(lines()), headers, query }
-  for await (const line of exchange.uploaded('bulk', codec, call)) {
+  for await (const line of exchange.uploaded('bulk', call)) {
     if ('type' in line) isComplete = line.changes === sent
     else {
       answered++

@@ -1,9 +1,9 @@
-import type { AddedOutput, StateAge } from '@cluster/interface'
-import { errorText, jsonList, withToJson } from '@cluster/interface'
+import type { StateAge } from '@cluster/interface'
+import { errorText, withToJson } from '@cluster/interface'
 import { parseAge } from '../contract/age-headers.ts'
 import type { Codec } from '../contract/codec.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
-import { parseJson } from '../contract/json-values.ts'
+import { asList, parseJson } from '../contract/json-values.ts'
 import type { Route } from '../contract/route.ts'
 import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
 import { type Endpoint, endpointText } from './host.ts'
@@ -116,6 +116,12 @@ const watched = (content: AsyncIterable<Uint8Array>) => {
   return { body: body(), failure: () => failure }
 }
 
+/** Returns the codec of a route. TypeScript cannot infer that it decodes that route's value type, so callers cast. */
+const codecOf = (name: RouteName): Codec<unknown> | undefined => {
+  const { answer }: Route = ROUTES[name]
+  return 'codec' in answer ? answer.codec : undefined
+}
+
 /** Sends each call to the first reachable host, and decodes the response with the route's codec. */
 export class Exchange {
   readonly #deps: ExchangeDeps
@@ -127,13 +133,10 @@ export class Exchange {
   }
 
   async one<N extends RouteName>(name: N, call: Call = {}): Promise<ValueOf<N>> {
-    const { answer: kind } = ROUTES[name] satisfies Route
     const { response, endpoint } = await this.#send(name, call)
     try {
       const text = await readAll(response.body)
-      // TypeScript cannot infer that a route's codec returns that route's value type.
-      const codec = 'codec' in kind ? (kind.codec as Codec<ValueOf<N>>) : undefined
-      return codec === undefined ? (undefined as ValueOf<N>) : withToJson(codec.decode(parseJson(text)))
+      return withToJson(codecOf(name)?.decode(parseJson(text))) as ValueOf<N>
     } catch (err) {
       throw transportError(endpoint, err)
     }
@@ -143,7 +146,8 @@ export class Exchange {
    * Yields the items of a streamed response. The request is sent when the iteration starts, and is cancelled if the
    * iteration ends early.
    */
-  async *stream<T>(name: RouteName, codec: Codec<T>, call: Call = {}): AsyncIterable<T> {
+  async *stream<N extends RouteName>(name: N, call: Call = {}): AsyncIterable<ValueOf<N>> {
+    const codec = codecOf(name) as Codec<ValueOf<N>>
     // Ask for NDJSON, so that the server reports errors in the body. Otherwise it would use HTTP trailers, which carry
     // no error code and which some transports cannot read. Go peers always use trailers.
     const headers = { ...call.headers, accept: NDJSON }
@@ -161,7 +165,10 @@ export class Exchange {
         for (const json of batch) {
           const error = decodeInBandError(json)
           if (error !== undefined) throw new RestError(error.status, error.message, error.code)
-          yield withToJson(codec.decode(json))
+          // With `stream-channels=false`, `POST /add` sends all its items as one list, which Go writes as `null` if empty.
+          if (name === 'add' && (json === null || Array.isArray(json)))
+            yield* withToJson(asList(json).map(codec.decode))
+          else yield withToJson(codec.decode(json))
         }
     } catch (err) {
       throw transportError(endpoint, err)
@@ -200,30 +207,16 @@ export class Exchange {
     }
   }
 
-  /** Yields the output items of `POST /add`, whether the server streams them or sends them as one JSON array. */
-  async *added(
-    codec: Codec<AddedOutput>,
-    call: Call & { body: AsyncIterable<Uint8Array> },
-  ): AsyncIterable<AddedOutput> {
-    const listed: Codec<readonly AddedOutput[]> = {
-      name: codec.name,
-      encode: (list) => jsonList(list, codec.encode),
-      decode: (json) => (Array.isArray(json) ? json.map(codec.decode) : json === null ? [] : [codec.decode(json)]),
-    }
-    for await (const lines of this.uploaded('add', listed, call)) yield* lines
-  }
-
   /** Sends an upload and yields the items of the response. */
-  async *uploaded<T>(
-    name: RouteName,
-    codec: Codec<T>,
+  async *uploaded<N extends RouteName>(
+    name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
-  ): AsyncIterable<T> {
+  ): AsyncIterable<ValueOf<N>> {
     // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
     if (this.#deps.endpoints.length > 1) await this.one('version', { signal: call.signal })
     const upload = watched(call.body)
     try {
-      yield* this.stream(name, codec, { ...call, body: upload.body })
+      yield* this.stream(name, { ...call, body: upload.body })
     } catch (err) {
       // If reading the content to upload failed, report that error. The broken connection is only its consequence.
       throw upload.failure() ?? err

@@ -1,7 +1,6 @@
 import type { HistoryEntry, HistoryFilter, OperationSummary, Purged, RestoredPin } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
-import type { CallOptions, Exchange } from './exchange.ts'
-import { queryText } from './to-query.ts'
+import type { CallOptions } from './exchange.ts'
+import type { RouteCalls } from './route-calls.ts'
 
 /** Methods for the history of unpinned and overwritten pins. Go peers and older releases respond with 404. */
 export interface HistoryCalls {
@@ -19,29 +18,9 @@ export interface HistoryCalls {
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }
 
-export const historyCalls = (exchange: Exchange): HistoryCalls => ({
-  history: ({ cid, operation, signal } = {}) =>
-    exchange.stream('history', ROUTES.history.answer.codec, {
-      signal,
-      query: queryText([
-        ['cid', cid],
-        ['operation', operation],
-      ]),
-    }),
-  operations: ({ limit, signal } = {}) =>
-    exchange.stream('operations', ROUTES.operations.answer.codec, { signal, query: queryText([['limit', limit]]) }),
-  undo: (operation, { isDryRun, signal } = {}) =>
-    exchange.stream('undo', ROUTES.undo.answer.codec, {
-      signal,
-      params: { operation },
-      query: queryText([['dry-run', isDryRun || undefined]]),
-    }),
+export const historyCalls = (calls: RouteCalls): Pick<HistoryCalls, 'purge'> => ({
   purge: async ({ operation, signal } = {}) => {
-    const { codec } = ROUTES.purge.answer
-    const results =
-      operation === undefined
-        ? exchange.stream('purgeAll', codec, { signal })
-        : exchange.stream('purge', codec, { signal, params: { operation } })
+    const results = operation === undefined ? calls.purgeAll({ signal }) : calls.purge(operation, { signal })
     const peers: Purged[] = []
     for await (const result of results) peers.push(result)
     return peers

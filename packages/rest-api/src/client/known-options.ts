@@ -1,4 +1,7 @@
 import type { AddedOutput, AddOptions, GlobalPinInfo, PinOptions, SizedPin } from '@cluster/interface'
+import { DRY_RUN } from '../contract/parameters.ts'
+import type { Route } from '../contract/route.ts'
+import { ROUTES } from '../contract/routes.ts'
 
 /**
  * Throws TypeError for unknown client options. If they were ignored, a misspelled `host` would silently send all
@@ -54,8 +57,8 @@ export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): v
 
 /** The client methods that accept `isDryRun` or always perform a dry run. */
 const DRY_RUNS: ReadonlySet<string> = new Set([
-  ...['restore', 'bulk', 'undo', 'peerDrain', 'rebalance'],
-  ...['pinDryRun', 'pinPathDryRun'],
+  ...Object.entries<Route>(ROUTES).flatMap(([name, { query }]) => (query.includes(DRY_RUN) ? [name] : [])),
+  ...['peerDrain', 'pinDryRun', 'pinPathDryRun'],
 ])
 
 function rejectUnknownDryRun(call: string, options: unknown): void {

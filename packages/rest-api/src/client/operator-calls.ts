@@ -1,13 +1,12 @@
-import type { ConfigReload, GcProgress, RestoredPin, RestoreOptions } from '@cluster/interface'
+import type { GcProgress, RestoredPin, RestoreOptions } from '@cluster/interface'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
-import { bulkEntries } from './bulk-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { historyCalls } from './history-calls.ts'
 import { RestError } from './rest-error.ts'
-import { queryText } from './to-query.ts'
+import type { RouteCalls } from './route-calls.ts'
+import { optionEntries, queryText } from './to-query.ts'
 
-/** Backup, restore, garbage collection and configuration reload. Go peers respond with 404. */
+/** Backup, restore and garbage collection. Go peers respond with 404. */
 export interface OperatorCalls {
   /**
    * Streams a backup, which is a snapshot of the pinset at one log index. The last line carries a checksum; a file
@@ -22,8 +21,6 @@ export interface OperatorCalls {
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
   /** Like `repoGc`, but reports each peer as it starts and finishes. In the last item, `left` is 0. */
   repoGcWithProgress(options?: CallOptions): AsyncIterable<GcProgress>
-  /** Makes the peer reload its service.json. */
-  reloadConfig(options?: CallOptions): Promise<ConfigReload>
 }
 
 /**
@@ -31,9 +28,9 @@ export interface OperatorCalls {
  * them. Those options were introduced in the same release as the history routes, so such a peer responds to a history
  * request with 404.
  */
-async function rejectOlderPeer(exchange: Exchange, options: CallOptions): Promise<void> {
+async function rejectOlderPeer(calls: RouteCalls, options: CallOptions): Promise<void> {
   try {
-    for await (const _ of historyCalls(exchange).operations({ ...options, limit: 1 }));
+    for await (const _ of calls.operations({ ...options, limit: 1 }));
   } catch (err) {
     if (!(err instanceof RestError) || err.status !== 404) throw err
     const why = 'the contacted peer cannot limit removals or override replication factors in a restore'
@@ -41,24 +38,11 @@ async function rejectOlderPeer(exchange: Exchange, options: CallOptions): Promis
   }
 }
 
-export const operatorCalls = (exchange: Exchange): OperatorCalls => ({
-  backup: (o) => exchange.text('backup', o),
+export const operatorCalls = (exchange: Exchange, calls: RouteCalls): Pick<OperatorCalls, 'restore'> => ({
   async *restore(body, o = {}) {
     const { signal, maxRemovals, replicationMin, replicationMax } = o
-    if ((maxRemovals ?? replicationMin ?? replicationMax) !== undefined) await rejectOlderPeer(exchange, { signal })
-    yield* exchange.uploaded('restore', ROUTES.restore.answer.codec, {
-      signal,
-      body,
-      headers: { 'content-type': NDJSON },
-      query: queryText([
-        ...bulkEntries(o),
-        ['remove', o.removesOthers || undefined],
-        ['replication-min', replicationMin],
-        ['replication-max', replicationMax],
-      ]),
-    })
+    if ((maxRemovals ?? replicationMin ?? replicationMax) !== undefined) await rejectOlderPeer(calls, { signal })
+    const query = queryText(optionEntries(ROUTES.restore, o))
+    yield* exchange.uploaded('restore', { signal, body, headers: { 'content-type': NDJSON }, query })
   },
-  repoGcWithProgress: ({ signal } = {}) =>
-    exchange.stream('repoGcWithProgress', ROUTES.repoGcWithProgress.answer.codec, { signal }),
-  reloadConfig: (o) => exchange.one('reloadConfig', o),
 })

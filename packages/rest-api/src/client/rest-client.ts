@@ -2,16 +2,14 @@ import type {
   AddedOutput,
   AddOptions,
   AddSource,
-  Alert,
-  Bandwidth,
   CidText,
   ClusterOverview,
   ConfigValue,
-  ConnectGraph,
   ContentEntry,
   GlobalPinInfo,
-  Metric,
+  InviteOptions,
   MetricHistory,
+  NewInvitation,
   PeerId,
   PeerInfo,
   PeerStatus,
@@ -27,9 +25,8 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
-import { ACCOUNT_HEADER } from '../contract/account-json.ts'
+import { ACCOUNT_HEADER } from '../contract/access.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
-import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
 import { type AddInput, sourcesOf } from './add-input.ts'
@@ -40,11 +37,11 @@ import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
-import { type InvitationCalls, invitationCalls } from './invitation-calls.ts'
 import { withDryRunCheck } from './known-options.ts'
 import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
-import { addOptionEntries, type Entry, pinOptionEntries, queryText } from './to-query.ts'
+import { type RouteCalls, routeCalls } from './route-calls.ts'
+import { addOptionEntries, type Entry, metadataEntries, pinOptionEntries, queryText } from './to-query.ts'
 import type { Transport } from './transport.ts'
 
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
@@ -133,20 +130,10 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 }
 
 /**
- * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
- * iterable sends its request when the iteration starts.
+ * The methods whose name, arguments or documentation differ from those that derive from their routes (`RouteCalls`).
+ * A new route needs no entry.
  */
-export interface FullRestClient
-  extends OperatorCalls,
-    AdminCalls,
-    BulkCalls,
-    HistoryCalls,
-    ContentCalls,
-    InvitationCalls,
-    AccountCalls {
-  id(options?: CallOptions): Promise<PeerInfo>
-  version(options?: CallOptions): Promise<string>
-  peers(options?: CallOptions): AsyncIterable<PeerInfo>
+interface DeclaredCalls extends OperatorCalls, AdminCalls, BulkCalls, HistoryCalls, ContentCalls, AccountCalls {
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
   add(sources: AddInput, add?: Partial<AddOptions>, options?: CallOptions): AsyncIterable<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
@@ -164,7 +151,6 @@ export interface FullRestClient
    * caller can connect to any peer and resume from the last index.
    */
   changes(options?: ReadOptions & { since?: number }): AsyncIterable<StateChange>
-  allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
   statusAll(filter: StatusFilter, options?: StatusSelection): AsyncIterable<GlobalPinInfo>
   statusCids(cids: readonly CidText[], options?: StatusOptions): AsyncIterable<GlobalPinInfo>
   /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
@@ -190,10 +176,6 @@ export interface FullRestClient
   folder(path: string, options?: CallOptions): AsyncIterable<ContentEntry>
   /** `isForced` also deletes the blocks of pins without a confirmed replica. A peer's result says whether it did. */
   repoGc(options?: { readonly isForced?: boolean } & LocalOptions): Promise<readonly RepoGc[]>
-  graph(options?: CallOptions): Promise<ConnectGraph>
-  alerts(options?: CallOptions): Promise<readonly Alert[]>
-  bandwidth(options?: CallOptions): Promise<ReadonlyMap<string, Bandwidth>>
-  metrics(name: string, options?: CallOptions): Promise<readonly Metric[]>
   /** The time series of a numeric metric on each peer. Go peers respond with 404. */
   metricHistory(name: string, options?: CallOptions): Promise<readonly MetricHistory[]>
   /** Returns the health of each peer and the pin counts. Does not scan the pinset. Go peers respond with 404. */
@@ -204,19 +186,32 @@ export interface FullRestClient
   peerConfig(peer: PeerId, options?: CallOptions): Promise<readonly ConfigValue[]>
   /** Sets a session cookie, which a browser then sends in place of `auth`: a password or an access token. */
   login(options?: CallOptions): Promise<void>
-  logout(options?: CallOptions): Promise<void>
-  metricNames(options?: CallOptions): Promise<readonly string[]>
-  token(options?: CallOptions): Promise<string>
-  health(options?: CallOptions): Promise<void>
   /** Returns the peer's readiness status. Does not throw if the peer is not ready. */
   ready(options?: CallOptions): Promise<PeerStatus>
   /** The log levels of the contacted peer, such as `info,pintracker:debug`. Go peers respond with 404. */
   logLevels(options?: CallOptions): Promise<string>
   /** Changes the given log levels until the peer restarts. Returns all log levels that are now in effect. */
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
-  /** The OpenAPI document of the contacted peer. */
-  openapi(options?: CallOptions): Promise<unknown>
+  /**
+   * Creates an invitation on the contacted peer. Whoever has its token can obtain the cluster secret. An API without
+   * users accepts this call only from its own machine. Go peers and earlier releases respond with 404.
+   */
+  invite(options?: InviteOptions & CallOptions): Promise<NewInvitation>
 }
+
+/** The routes that have no method of their own name, because another method serves their purpose. */
+const WITHOUT_METHOD = [
+  ...(['removal', 'drain', 'undrain', 'maintenance', 'stopRebalance', 'pauseMoves', 'resumeMoves'] as const),
+  ...(['limitMoves', 'unlimitMoves', 'plan', 'planPath', 'verifyCid', 'purgeAll', 'file', 'live'] as const),
+]
+
+/**
+ * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
+ * iterable sends its request when the iteration starts.
+ */
+export interface FullRestClient
+  extends DeclaredCalls,
+    Omit<RouteCalls, keyof DeclaredCalls | (typeof WITHOUT_METHOD)[number]> {}
 
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 
@@ -232,8 +227,6 @@ const endpointsOf = ({ host = DEFAULT_HOST, tls }: ClientOptions): readonly [End
   return [parseHost(first, tls), ...others.map((other) => parseHost(other, tls))]
 }
 
-const localQuery = ({ local }: LocalOptions) => queryText([['local', local || undefined]])
-const signalOf = ({ signal }: CallOptions) => ({ signal })
 const callOf = ({ signal, onAge }: ReadOptions) => ({ signal, onAge })
 const readEntries = ({ consistent }: ReadOptions): readonly Entry[] => [['consistent', consistent || undefined]]
 const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
@@ -242,7 +235,7 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
   ['name', o.name],
   ['search', o.search],
   ['holder', o.holder],
-  ...Object.entries(o.metadata ?? {}).map(([key, value]): Entry => [`meta-${key}`, value]),
+  ...metadataEntries(o.metadata),
   ['after', o.after === undefined ? undefined : formatTime(o.after)],
   ['before', o.before === undefined ? undefined : formatTime(o.before)],
 ]
@@ -292,29 +285,20 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
     },
     timeoutMs: options.timeoutMs ?? 0,
   })
-  const { codec: addedOutput } = ROUTES.add.answer
-  const { codec: peerInfo } = ROUTES.peers.answer
-  const { codec: storedPin } = ROUTES.allocations.answer
-  const { codec: stateChange } = ROUTES.changes.answer
-  const { codec: contentEntry } = ROUTES.folder.answer
-  const { codec: pinsetCheck } = ROUTES.verify.answer
-  const { codec: globalPinInfo } = ROUTES.statusAll.answer
+  const calls = routeCalls(exchange)
   const names = (call: CallOptions | undefined) => new AllocationNames(exchange, call)
-  return withDryRunCheck<FullRestClient>({
-    ...operatorCalls(exchange),
-    ...adminCalls(exchange),
+  const client: FullRestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
+    ...calls,
+    ...operatorCalls(exchange, calls),
+    ...adminCalls(exchange, calls),
     ...bulkCalls(exchange),
-    ...invitationCalls(exchange),
-    ...accountCalls(exchange),
-    ...historyCalls(exchange),
+    ...accountCalls(exchange, calls),
+    ...historyCalls(calls),
     ...contentCalls(exchange),
-    id: (o) => exchange.one('id', o),
-    version: (o) => exchange.one('version', o),
-    peers: (o) => exchange.stream('peers', peerInfo, o),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
     add: (sources, add = {}, o) =>
       names(o).stream(add, (resolved) =>
-        exchange.added(addedOutput, {
+        exchange.uploaded('add', {
           ...o,
           query: queryText(addOptionEntries(resolved)),
           ...multipart(sourcesOf(sources, add)),
@@ -322,14 +306,14 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
       ),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
       names(o).stream(add, (resolved) =>
-        exchange.added(addedOutput, {
+        exchange.uploaded('add', {
           ...o,
           query: queryText(addOptionEntries({ ...resolved, format: 'car' })),
           ...multipart([{ type: 'file', path: fileName, content }]),
         }),
       ),
     allocations: (filter, o = {}) =>
-      exchange.stream('allocations', storedPin, {
+      exchange.stream('allocations', {
         ...callOf(o),
         ...selectionCall(o, [
           ['filter', formatTypeFilter(filter)],
@@ -340,20 +324,18 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
         ]),
       }),
     changes: (o = {}) =>
-      exchange.stream('changes', stateChange, {
+      exchange.stream('changes', {
         ...callOf(o),
         isEndless: true,
         query: queryText([['since', o.since], ...readEntries(o)]),
       }),
-    allocation: (hash, o = {}) =>
-      exchange.one('allocation', { ...callOf(o), params: { hash }, query: queryText(readEntries(o)) }),
     statusAll: (filter, o = {}) =>
-      exchange.stream('statusAll', globalPinInfo, {
+      exchange.stream('statusAll', {
         ...callOf(o),
         ...selectionCall(o, [...statusEntries(o), ['filter', formatStatusFilter(filter)]], replicaEntries(o)),
       }),
     statusCids: (cids, o = {}) =>
-      exchange.stream('statusAll', globalPinInfo, {
+      exchange.stream('statusAll', {
         ...callOf(o),
         query: queryText([...statusEntries(o), ['cids', cids.join()]]),
       }),
@@ -363,8 +345,6 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
         params: { hash },
         query: queryText([...statusEntries(o), ['mode', o.mode]]),
       }),
-    recover: (hash, o = {}) => exchange.one('recover', { ...signalOf(o), params: { hash }, query: localQuery(o) }),
-    recoverAll: (o = {}) => exchange.stream('recoverAll', globalPinInfo, { ...signalOf(o), query: localQuery(o) }),
     pin: async (hash, pin = {}, o) =>
       exchange.one('pin', { ...o, params: { hash }, query: queryText(pinOptionEntries(await names(o).resolve(pin))) }),
     pinPath: async (path, pin = {}, o) =>
@@ -385,42 +365,9 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
         params: pathParams(path),
         query: queryText([...pinOptionEntries(await names(o).resolve(pin)), ...readEntries(o)]),
       }),
-    explain: (hash, o = {}) =>
-      exchange.one('explain', { ...callOf(o), params: { hash }, query: queryText(readEntries(o)) }),
-    verify: ({ cid, isWhole, ...o } = {}) =>
-      cid === undefined
-        ? exchange.stream('verify', pinsetCheck, {
-            ...signalOf(o),
-            query: queryText([['whole', isWhole || undefined], ...statusEntries(o)]),
-          })
-        : exchange.stream('verifyCid', pinsetCheck, { ...signalOf(o), params: { hash: cid }, query: localQuery(o) }),
-    unpin: (hash, o) => exchange.one('unpin', { ...o, params: { hash } }),
-    unpinPath: (path, o) => exchange.one('unpinPath', { ...o, params: pathParams(path) }),
-    folder: (path, o) => exchange.stream('folder', contentEntry, { ...o, params: pathParams(path) }),
-    repoGc: (o = {}) =>
-      exchange.one('repoGc', {
-        ...signalOf(o),
-        query: queryText([
-          ['local', o.local || undefined],
-          ['force', o.isForced || undefined],
-        ]),
-      }),
-    graph: (o) => exchange.one('graph', o),
-    alerts: (o) => exchange.one('alerts', o),
-    bandwidth: (o) => exchange.one('bandwidth', o),
-    metrics: (name, o) => exchange.one('metrics', { ...o, params: { name } }),
-    metricHistory: (name, o) => exchange.one('metricHistory', { ...o, params: { name } }),
-    overview: (o) => exchange.one('overview', o),
-    peerLog: (peer, o) => exchange.one('peerLog', { ...o, params: { peer } }),
-    peerConfig: (peer, o) => exchange.one('peerConfig', { ...o, params: { peer } }),
-    login: (o) => exchange.one('login', o),
-    logout: (o) => exchange.one('logout', o),
-    metricNames: (o) => exchange.one('metricNames', o),
-    token: (o) => exchange.one('token', o),
-    health: (o) => exchange.one('health', o),
-    ready: (o) => exchange.one('ready', o),
-    logLevels: (o) => exchange.one('logLevels', o),
-    setLogLevels: (levels, o) => exchange.one('setLogLevels', { ...o, query: queryText([['set', levels]]) }),
-    openapi: (o) => exchange.one('openapi', o),
-  })
+    verify: ({ cid, ...o } = {}) => (cid === undefined ? calls.verify(o) : calls.verifyCid(cid, o)),
+    setLogLevels: (levels, o) => calls.setLogLevels({ ...o, levels }),
+  }
+  for (const name of WITHOUT_METHOD) delete client[name]
+  return withDryRunCheck(client)
 }

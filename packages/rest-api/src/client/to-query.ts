@@ -1,5 +1,7 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
+import { isOption, type Option } from '../contract/parameters.ts'
+import type { Route } from '../contract/route.ts'
 import { rejectUnknownPinOptions } from './known-options.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
@@ -13,6 +15,19 @@ export const queryText = (entries: readonly Entry[]): string => {
   return pairs.length === 0 ? '' : `?${pairs.join('&')}`
 }
 
+function optionText(parameter: Option, value: unknown): string | undefined {
+  if (value === undefined || (!value && (parameter.type === 'boolean' || parameter.type === 'list'))) return undefined
+  return parameter.format?.(value) ?? String(value)
+}
+
+/** Converts the options that the query parameters of a route stand for. Other options are ignored. */
+export const optionEntries = ({ query }: Route, options: object): readonly Entry[] =>
+  // The cast is safe: a property that the options lack is undefined.
+  query.filter(isOption).map((each) => [each.name, optionText(each, (options as Record<string, unknown>)[each.option])])
+
+export const metadataEntries = (metadata: Readonly<Record<string, string>> | undefined): readonly Entry[] =>
+  Object.entries(metadata ?? {}).map(([key, value]) => [`meta-${key}`, value])
+
 const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ['name', options.name],
   ['mode', options.mode],
@@ -23,7 +38,7 @@ const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ['expire-at', options.expireAt === undefined ? undefined : formatTime(options.expireAt)],
   ['pin-update', options.pinUpdate],
   ['origins', options.origins?.join()],
-  ...Object.entries(options.metadata ?? {}).map(([key, value]): Entry => [`meta-${key}`, value]),
+  ...metadataEntries(options.metadata),
 ]
 
 const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [

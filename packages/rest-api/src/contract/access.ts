@@ -1,5 +1,8 @@
 import type { Scope } from '@cluster/interface'
 
+/** Selects the account in which an administrator acts. */
+export const ACCOUNT_HEADER = 'x-cluster-account'
+
 /**
  * Who may call a route: everybody (`open`), anybody with valid credentials (`any`), or a token with the given scopes.
  * Administrators may call every route.

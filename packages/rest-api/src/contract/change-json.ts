@@ -1,7 +1,7 @@
 import type { StateChange } from '@cluster/interface'
-import type { Codec } from './codec.ts'
 import { asNumber, asObject, asString } from './json-values.ts'
 import { storedPin } from './pin-json.ts'
+import * as s from './schema.ts'
 
 const encodeChange = (change: StateChange): string => {
   const head = `{"index":${change.index},"type":"${change.type}"`
@@ -15,9 +15,18 @@ const encodeChange = (change: StateChange): string => {
   }
 }
 
-/** A change of the pinset. */
-export const stateChange: Codec<StateChange> = {
-  name: 'Change',
+const CHANGE = s.shape({
+  index: s.doc(s.count, 'log index of the change'),
+  type: s.doc(
+    s.oneOf(['pin', 'unpin', 'replaced']),
+    '`replaced` means that some changes are no longer available: the client must re-read the pinset',
+  ),
+  cid: s.optional(s.cid),
+  pin: s.optional(storedPin),
+})
+
+/** A change of the pinset. The codec is hand-written, because it runs for every write and every subscriber. */
+export const stateChange = s.handWritten<StateChange>('Change', CHANGE, {
   encode: encodeChange,
   decode: (json) => {
     const o = asObject(json)
@@ -27,4 +36,4 @@ export const stateChange: Codec<StateChange> = {
     // re-read the whole pinset.
     return o.type === 'unpin' ? { type: 'unpin', index, cid: asString(o.cid) } : { type: 'replaced', index }
   },
-}
+})

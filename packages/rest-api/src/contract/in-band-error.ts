@@ -1,6 +1,5 @@
 import type { ErrorCode } from '@cluster/interface'
-import { jsonString } from '@cluster/interface'
-import { asNumber, asObject, asOptionalString, asString } from './json-values.ts'
+import * as s from './schema.ts'
 
 /**
  * The media type of newline-delimited JSON. In a streamed response of this type, an error is sent as the last line, for
@@ -19,17 +18,13 @@ export interface InBandError {
   readonly code: ErrorCode | undefined
 }
 
-/** Writes `{"stream_error":{"code":503,"message":"…","error":"BUSY"}}`. `code` is the HTTP status. */
-export const encodeInBandError = ({ status, message, code }: InBandError): string =>
-  `{"stream_error":{"code":${status},"message":${jsonString(message)},"error":${code === undefined ? 'null' : `"${code}"`}}}`
+const error = s.object<InBandError>({
+  status: s.keyed('code', s.count),
+  message: s.string,
+  code: s.keyed('error', s.nullable(s.nonEmpty<ErrorCode>(s.string))),
+})
+export const inBandError = s.named('StreamError', s.wrapped('stream_error', error))
 
 /** Returns undefined if the line is a regular item. */
-export const decodeInBandError = (json: unknown): InBandError | undefined => {
-  if (typeof json !== 'object' || json === null || !('stream_error' in json)) return undefined
-  const error = asObject(json.stream_error)
-  return {
-    status: asNumber(error.code),
-    message: asString(error.message),
-    code: asOptionalString(error.error) as ErrorCode | undefined, // unchecked: see `InBandError.code`
-  }
-}
+export const decodeInBandError = (json: unknown): InBandError | undefined =>
+  typeof json === 'object' && json !== null && 'stream_error' in json ? inBandError.decode(json) : undefined

@@ -46,10 +46,6 @@ export const asTime = (json: unknown): UnixNanos | undefined => {
   return time === 'zero' ? undefined : time
 }
 
-/** Writes a missing value as `null`, so that an object always has all its keys. */
-export const orNull = <T>(value: T | undefined, encode: (value: T) => string): string =>
-  value === undefined ? 'null' : encode(value)
-
 /** Writes a field with its leading comma, or nothing if the value is missing. */
 export const optionalField = <T>(key: string, value: T | undefined, encode: (value: T) => string): string =>
   value === undefined ? '' : `,"${key}":${encode(value)}`

@@ -1,14 +1,16 @@
 import { PIN_TYPE_NAMES } from '@cluster/interface'
 import * as z from 'zod'
 import { AGE_HEADERS } from './age-headers.ts'
-import { NDJSON } from './in-band-error.ts'
-import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, REQUEST_QUERY, SELECTION, STATUS_FILTER } from './parameters.ts'
+import { ZOD } from './body-schema.ts'
+import { BULK_LINE } from './bulk-json.ts'
+import type { Components, JsonSchema as Json } from './codec.ts'
+import { inBandError, NDJSON } from './in-band-error.ts'
+import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } from './parameters.ts'
 import type { Parameter, Route } from './route.ts'
+import { backupLine } from './routes/history.ts'
 import { PATH_NAMESPACES, ROUTES } from './routes.ts'
-import { SCHEMAS } from './schemas.ts'
+import * as s from './schema.ts'
 import { STATUS_FILTER_NAMES } from './status-json.ts'
-
-type Json = Readonly<Record<string, unknown>>
 
 const reference = (name: string): Json => ({ $ref: `#/components/schemas/${name}` })
 const json = (schema: Json): Json => ({ content: { 'application/json': { schema } } })
@@ -45,7 +47,7 @@ const pathParameters = (template: string): readonly Json[] =>
     name,
     in: 'path',
     required: true,
-    ...PATH_PARAMETERS[name],
+    ...(PATH_PARAMETERS[name] ?? { schema: { type: 'string' } }),
   }))
 
 const LINES =
@@ -91,7 +93,8 @@ const AGE: Json = {
   },
 }
 
-const successOf = ({ answer, query }: Route): Json => {
+const successOf = ({ answer, query }: Route, components: Components): Json => {
+  const value = ('codec' in answer && answer.codec.describe?.(components)) || {}
   const age = query.includes(CONSISTENT) ? AGE : {}
   switch (answer.kind) {
     case 'nothing':
@@ -108,39 +111,35 @@ const successOf = ({ answer, query }: Route): Json => {
       }
     }
     case 'one': {
-      const ok = { description: 'Success.', ...age, ...json(reference(answer.codec.name)) }
+      const ok = { description: 'Success.', ...age, ...json(value) }
       if (answer.status === undefined) return { 200: ok }
-      const notReady = json({ anyOf: [reference(answer.codec.name), reference('Error')] })
+      const notReady = json({ anyOf: [value, reference('Error')] })
       return { 200: ok, 503: { description: 'Not ready.', ...age, ...notReady } }
     }
     case 'stream':
       return {
-        200: { description: LINES, ...age, ...lines(reference(answer.codec.name)) },
+        200: { description: LINES, ...age, ...lines(value) },
         204: { description: 'The list is empty.', ...age },
       }
     case 'text':
-      return { 200: { description: FILE, content: { [NDJSON]: { schema: reference(answer.codec.name) } } } }
+      return { 200: { description: FILE, content: { [NDJSON]: { schema: value } } } }
     case 'events': {
-      const { content } = lines(reference(answer.codec.name))
+      const { content } = lines(value)
       const forms = { 'text/event-stream': { schema: { type: 'string' } }, [NDJSON]: content[NDJSON] }
       return { 200: { description: EVENTS, ...age, content: forms } }
     }
     case 'add': {
-      const line = reference(answer.codec.name)
-      const list = { type: 'array', items: line }
+      const list = { type: 'array', items: value }
       return {
-        200: { description: `${LINES} With \`stream-channels=false\`, a single JSON array.`, ...lines(line, [list]) },
+        200: { description: `${LINES} With \`stream-channels=false\`, a single JSON array.`, ...lines(value, [list]) },
       }
     }
   }
 }
 
-const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
+const BODIES: Readonly<Record<string, Json>> = {
   json: json({ type: 'object', properties: { peer_id: { type: 'string' } }, required: ['peer_id'] }),
-  NewAccount: json(reference('NewAccount')),
-  QuotaChange: json(reference('QuotaChange')),
-  TokenOptions: json(reference('TokenOptions')),
-  lines: { content: { [NDJSON]: { schema: reference('BackupLine') } } },
+  lines: { content: { [NDJSON]: { schema: reference(backupLine.name) } } },
   changes: { content: { [NDJSON]: { schema: reference('BulkLine') } } },
   multipart: {
     content: {
@@ -154,6 +153,14 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
   },
 }
 
+const requestBodyOf = ({ body, bodySchema }: Route, components: Components): Json => {
+  if (body === undefined) return {}
+  if (bodySchema === undefined) return { requestBody: { required: true, ...BODIES[body] } }
+  const { $schema: _dialect, ...schema } = z.toJSONSchema(bodySchema(ZOD))
+  if (body !== 'json') components.set(body, schema)
+  return { requestBody: { required: true, ...json(body === 'json' ? schema : reference(body)) } }
+}
+
 /**
  * The parameter lists of routes that also accept `meta-KEY` parameters. OpenAPI cannot list such parameters, because
  * their names are not fixed. Each list is therefore paired with a sentence that is added to the route's description.
@@ -161,62 +168,65 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
 const WITH_METADATA: readonly (readonly [readonly Parameter[], string])[] = [
   [PIN_OPTIONS, 'Pass pin metadata as `meta-KEY=value` parameters.'],
   [SELECTION, 'Filter by metadata with `meta-KEY=value` parameters.'],
-  [REQUEST_QUERY, 'Filter by metadata with `meta-KEY=value` parameters.'],
+  [ROUTES.requests.query, 'Filter by metadata with `meta-KEY=value` parameters.'],
 ]
 const descriptionOf = ({ query }: Route): Json => {
   const [, description] = WITH_METADATA.find(([[first]]) => first !== undefined && query.includes(first)) ?? []
   return description === undefined ? {} : { description }
 }
 
-const operationOf = (name: string, route: Route): Json => {
+const operationOf = (name: string, route: Route, components: Components): Json => {
   const parameters = [...pathParameters(templateOf(route)), ...route.query.map(queryParameter)]
   return {
     operationId: name,
     summary: route.text,
     ...descriptionOf(route),
     ...(parameters.length === 0 ? {} : { parameters }),
-    ...(route.body === undefined ? {} : { requestBody: { required: true, ...BODIES[route.body] } }),
-    responses: { ...successOf(route), default: ERROR },
+    ...requestBodyOf(route, components),
+    responses: { ...successOf(route, components), default: ERROR },
     'x-scope': route.access,
     security: route.access === 'open' ? [] : [{}, { basic: [] }, { token: [] }],
   }
 }
 
-const pathsOf = (): Json => {
+const pathsOf = (components: Components): Json => {
   const paths: Record<string, Record<string, Json>> = {}
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
     const template = templateOf(route)
-    paths[template] = { ...paths[template], [route.method.toLowerCase()]: operationOf(name, route) }
+    paths[template] = { ...paths[template], [route.method.toLowerCase()]: operationOf(name, route, components) }
   }
   return paths
 }
 
-const schemasOf = (): Json => {
-  const registry = z.registry<{ id: string }>()
-  for (const [id, schema] of Object.entries(SCHEMAS)) registry.add(schema, { id })
-  const { schemas } = z.toJSONSchema(registry, { uri: (id) => `#/components/schemas/${id}` })
-  const named = Object.fromEntries(
-    Object.entries(schemas).map(([id, { $schema: _dialect, $id: _id, ...schema }]) => [id, schema]),
-  )
+/** Adds the schemas that no response refers to by its codec, and sorts all by name. */
+const schemasOf = (components: Components): Json => {
+  inBandError.describe(components)
+  components.set('Error', s.shape({ code: s.count, message: s.string }).describe(components))
+  components.set('BulkLine', BULK_LINE.describe(components))
   // Generated clients name their types after the schemas. A copy, since some generators make no type for an alias.
-  return { ...named, PeerUpkeep: { ...named.PeerAdminState, deprecated: true } }
+  components.set('PeerUpkeep', { ...components.get('PeerAdminState'), deprecated: true })
+  return Object.fromEntries([...components].sort(([a], [b]) => a.localeCompare(b, 'en')))
 }
 
-/** The OpenAPI 3.1 document of the REST API, generated from the route table and the schemas. */
-export const openApiDocument = (version: string): Json => ({
-  openapi: '3.1.0',
-  info: { title: 'IPFS Cluster REST API', version },
-  servers: [
-    // A relative URL stays right below a prefix, behind a proxy and on any port.
-    { url: '.', description: 'The peer that served this document' },
-    { url: 'http://127.0.0.1:9094', description: 'The default address' },
-  ],
-  paths: pathsOf(),
-  components: {
-    schemas: schemasOf(),
-    securitySchemes: {
-      basic: { type: 'http', scheme: 'basic' },
-      token: { type: 'http', scheme: 'bearer', description: 'An access token, or a JWT from `POST /token`.' },
+/** The OpenAPI 3.1 document of the REST API, generated from the route table. */
+export function openApiDocument(version: string): Json {
+  const components: Components = new Map()
+  const paths = pathsOf(components)
+  return {
+    openapi: '3.1.0',
+    info: { title: 'IPFS Cluster REST API', version },
+    servers: [
+      // A relative URL stays right below a prefix, behind a proxy and on any port.
+      { url: '.', description: 'The peer that served this document' },
+      { url: 'http://127.0.0.1:9094', description: 'The default address' },
+    ],
+    paths,
+    components: {
+      schemas: schemasOf(components),
+      securitySchemes: {
+        basic: { type: 'http', scheme: 'basic' },
+        token: { type: 'http', scheme: 'bearer', description: 'An access token, or a JWT from `POST /token`.' },
+      },
     },
-  },
-})
+  }
+}

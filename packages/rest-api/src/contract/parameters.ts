@@ -1,60 +1,73 @@
+import { ClusterError } from '@cluster/interface'
 import type { Parameter } from './route.ts'
+
+/**
+ * A query parameter that stands for the option `Name` of a call. The client writes it from that option, and
+ * `optionsOf` reads it on the server. `Parsed` includes undefined if the option may be absent there.
+ */
+export interface Option<Name extends string = string, T = unknown, Parsed = T | undefined> extends Parameter {
+  readonly option: Name
+  /** The range of an integer. The default is 0 to 2^31 - 1. */
+  readonly min?: number
+  readonly max?: number
+  /** Replaces the usual parsing of the `type`. `text` is empty if the parameter is missing. Throws BAD_REQUEST. */
+  parse?(text: string): Parsed
+  /** Replaces the usual formatting, which joins a list with commas and omits `false`. */
+  format?(value: T): string
+}
+
+export const isOption = (parameter: Parameter): parameter is Option => 'option' in parameter
+
+const optionOf =
+  <T, Parsed = T | undefined>(type: Parameter['type']) =>
+  <Name extends string>(name: string, option: Name, text: string, range?: Pick<Option, 'min' | 'max'>) =>
+    ({ name, type, text, option, ...range }) as Option<Name, T, Parsed>
+
+export const option = {
+  boolean: optionOf<boolean, boolean>('boolean'),
+  integer: optionOf<number>('integer'),
+  string: optionOf<string>('string'),
+  list: optionOf<readonly string[]>('list'),
+  /** An option with its own parser. `parse` returns undefined for invalid text, which is then not `expected`. */
+  custom: <Name extends string, T>(
+    { name, type, text, option }: Parameter & { readonly option: Name },
+    how: { expected: string; parse(text: string): T | undefined; format?(value: T): string },
+  ): Option<Name, T> => ({
+    ...{ name, type, text, option, ...how },
+    parse: (value) => (value === '' ? undefined : (how.parse(value) ?? invalid(name, value, how.expected))),
+  }),
+}
+
+export function invalid(name: string, text: string, expected: string): never {
+  const why = `parameter ${name} invalid: ${JSON.stringify(text)} is not ${expected}`
+  throw new ClusterError('BAD_REQUEST', { why })
+}
 
 const parameter =
   (type: Parameter['type']) =>
   (name: string, text: string): Parameter => ({ name, type, text })
-const string = parameter('string')
-const integer = parameter('integer')
-const boolean = parameter('boolean')
-const list = parameter('list')
-const time = (name: string, text: string): Parameter =>
+
+// These parameters are only documented and checked for misspellings. The handler and the client method do the rest,
+// mostly because they follow Go's rules.
+export const string = parameter('string')
+export const integer = parameter('integer')
+export const boolean = parameter('boolean')
+export const list = parameter('list')
+export const time = (name: string, text: string): Parameter =>
   string(name, `${text}: RFC 3339, or in UTC 2026-12-01 15:04 or 2026-12-01, which is the start of that day`)
 
-export const LOCAL = boolean('local', 'limit the request to the contacted peer')
-export const FORCE = boolean(
-  'force',
-  'proceed even if too few peers would remain for some pins. With this option, a peer is also removed without waiting until other peers hold its pins',
-)
-export const FORCE_GC = boolean('force', 'also delete the blocks of pins that have no confirmed replica')
-export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
-export const WHOLE = boolean('whole', 'deprecated: use full')
-export const FOR = string('for', 'duration, such as 1h30m; the default is 2h')
-export const TTL = string('ttl', 'time until the token expires, such as 2h; the default is 15m, and the maximum 168h')
-export const USES = integer('uses', 'number of peers that can join with the token; the default is 1')
-export const INVITE_ADDRESSES = list(
-  'addresses',
-  'multiaddresses at which the new peer reaches this one; by default, those that this peer announces',
-)
-export const LEVELS = string('set', 'levels to change, in the syntax of `--loglevel`: info,pintracker:debug')
-export const DRY_RUN = boolean('dry-run', 'report what would be done, but change nothing')
-export const RATE = integer(
-  'rate',
-  'maximum pins moved per second; the default is 32, or the rate of a running rebalance',
-)
-export const BYTES_PER_SECOND = integer('bytes-per-second', 'the limit for the whole cluster; required')
-export const REMOVE = boolean('remove', 'unpin pins that are not in the backup; by default they are kept')
-export const PURGE = boolean(
-  'purge',
-  'allow garbage collection of the content of removed pins immediately, skipping the grace period',
-)
-export const MAX_REMOVALS = integer(
-  'max-removals',
-  'fail with 409 and change nothing if more than this number of pins would be removed',
-)
-export const RESTORED_MIN = integer('replication-min', 'overrides the minimum replication factor of every restored pin')
-export const RESTORED_MAX = integer('replication-max', 'overrides the maximum replication factor of every restored pin')
-export const COMMAND = string('command', 'one-word label for the operation in the history')
-export const HISTORY_CID = string('cid', 'only entries for this CID')
-export const OPERATION = string('operation', 'only entries of this operation')
-export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, up to 10000; the default is 100')
+export const LOCAL = option.boolean('local', 'local', 'limit the request to the contacted peer')
+export const DRY_RUN = option.boolean('dry-run', 'isDryRun', 'report what would be done, but change nothing')
 /**
  * A route that accepts `consistent` reads the peer's local copy of the pinset. Its response headers say how stale that
  * copy may be.
  */
-export const CONSISTENT = boolean(
+export const CONSISTENT = option.boolean(
+  'consistent',
   'consistent',
   'wait until this peer has applied every previously acknowledged write; raft only',
 )
+
 export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')
 export const STATUS_FILTER = list(
   'filter',
@@ -139,33 +152,4 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   ),
   boolean('recursive', 'accepted for client compatibility; has no effect'),
   boolean('hidden', 'accepted for client compatibility; has no effect'),
-]
-
-export const DOWNLOAD_OPTIONS: readonly Parameter[] = [
-  { name: 'format', type: 'string', text: '`car` for the DAG, `raw` for its root block, or `tar` for its files.' },
-  { name: 'dag-scope', type: 'string', text: 'The blocks in a CAR: `block`, `entity` or `all` (the default).' },
-  { name: 'entity-bytes', type: 'string', text: 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.' },
-  { name: 'car-dups', type: 'string', text: '`y` repeats a block in a CAR wherever it is linked. Default: `n`.' },
-]
-
-export const REMOVE_REQUESTS = boolean('force', "also remove the account's pin requests")
-export const TOKENS_ACCOUNT = string('account', 'only tokens of this account')
-export const NAMED_CID = string('cid', 'the CID of the new version')
-export const NAMED_PATH = string('path', 'an IPFS path to resolve, in place of `cid`')
-export const KEEP = integer(
-  'keep',
-  'an older version is released once this many newer ones are pinned; the default is that of the previous version, or 1',
-)
-
-/** Filter and pagination parameters for pin requests. Metadata has the form `meta-KEY=value`. */
-export const REQUEST_QUERY: readonly Parameter[] = [
-  list('cid', 'only requests for these CIDs'),
-  string('name', 'only requests with this name'),
-  string('match', 'how `name` is compared: exact (default), iexact, partial or ipartial'),
-  list('status', 'statuses to list: queued, pinning, pinned, failed'),
-  time('before', 'only requests created before this time'),
-  time('after', 'only requests created after this time'),
-  string('cursor', 'the `next` of the previous page'),
-  integer('limit', 'maximum number of requests, up to 1000; the default is 100'),
-  boolean('count', 'also count the matches after the cursor'),
 ]

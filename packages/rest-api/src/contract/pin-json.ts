@@ -1,4 +1,5 @@
 import {
+  PIN_MODES,
   PIN_TYPE_NAMES,
   type Pin,
   type PinMode,
@@ -9,7 +10,6 @@ import {
   submittedPinJson,
   withToJson,
 } from '@cluster/interface'
-import type { Codec } from './codec.ts'
 import {
   asBigInt,
   asEntries,
@@ -20,6 +20,7 @@ import {
   asStrings,
   asTime,
 } from './json-values.ts'
+import * as s from './schema.ts'
 
 /** Formats a filter as comma-separated type names. */
 export const formatTypeFilter = (filter: number): string =>
@@ -74,12 +75,31 @@ export const decodeMetadata = (json: unknown): Readonly<Record<string, string>> 
 const encodeSizedPin = (pin: SizedPin): string =>
   pin.size === undefined ? storedPinJson(pin) : `${storedPinJson(pin).slice(0, -1)},"size":${pin.size}}`
 
+export const contentSize = s.optional(s.int64, 'content size in bytes, if known')
+
+/** Only documents a pin. Its codec is hand-written, because it must list a million pins quickly. */
+const PIN = s.shape({
+  replicationFactorMin: s.count,
+  replicationFactorMax: s.count,
+  name: s.string,
+  mode: s.oneOf(PIN_MODES),
+  shardSize: s.bigint,
+  userAllocations: s.nullable(s.list(s.peerId)),
+  expireAt: s.time,
+  metadata: s.nullable(s.map(s.string)),
+  pinUpdate: s.nullable(s.cid),
+  origins: s.nullable(s.list(s.multiaddr)),
+  cid: s.cid,
+  type: s.oneOf(Object.values(PIN_TYPE_NAMES)),
+  allocations: s.nullable(s.list(s.peerId)),
+  maxDepth: s.count,
+  reference: s.nullable(s.cid),
+  timestamp: s.time,
+  size: contentSize,
+})
+
 /** A pin as stored in the pinset. */
-export const storedPin: Codec<SizedPin> = { name: 'Pin', encode: encodeSizedPin, decode: decodePin }
+export const storedPin = s.handWritten<SizedPin>('Pin', PIN, { encode: encodeSizedPin, decode: decodePin })
 
 /** A new pin, as returned by a pin request. */
-export const submittedPin: Codec<Pin> = {
-  name: 'Pin',
-  encode: submittedPinJson,
-  decode: decodePin,
-}
+export const submittedPin = s.handWritten<Pin>('Pin', PIN, { encode: submittedPinJson, decode: decodePin })

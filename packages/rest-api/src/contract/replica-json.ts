@@ -1,76 +1,33 @@
-import {
-  type BlockedPins,
-  jsonList,
-  jsonString,
-  jsonStrings,
-  type PeerCheck,
-  type PinFault,
-  type ReplicaCount,
-  type ReplicaHealth,
-  type Verdict,
-} from '@cluster/interface'
-import type { Codec } from './codec.ts'
-import { asBoolean, asList, asNumber, asObject, asString, asStrings, optionalField } from './json-values.ts'
+import type { BlockedPins, PinFault, ReplicaCount, ReplicaHealth } from '@cluster/interface'
+import * as s from './schema.ts'
 
-export const replicaCount: Codec<ReplicaCount> = {
-  name: 'ReplicaCount',
-  encode: ({ confirmed, required }) => `{"confirmed":${confirmed},"required":${required}}`,
-  decode: (json) => {
-    const o = asObject(json)
-    return { confirmed: asNumber(o.confirmed), required: asNumber(o.required) }
-  },
-}
+export const replicaCount = s.named(
+  'ReplicaCount',
+  s.object<ReplicaCount>({
+    confirmed: s.doc(s.count, 'reachable members whose IPFS node holds the pin'),
+    required: s.doc(s.count, 'the minimum replication factor, or the number of members if that factor is -1'),
+  }),
+)
 
-export const replicaHealth: Codec<ReplicaHealth> = {
-  name: 'ReplicaHealth',
-  encode: ({ underReplicated, unavailable, degraded, misplaced }) =>
-    JSON.stringify({ under_replicated: underReplicated, unavailable, degraded, misplaced }),
-  decode: (json) => {
-    const o = asObject(json)
-    return {
-      underReplicated: asNumber(o.under_replicated),
-      unavailable: asNumber(o.unavailable),
-      ...(o.degraded !== undefined && { degraded: asNumber(o.degraded) }),
-      ...(o.misplaced !== undefined && { misplaced: asNumber(o.misplaced) }),
-    }
-  },
-}
+export const replicaHealth = s.named(
+  'ReplicaHealth',
+  s.object<ReplicaHealth>({
+    underReplicated: s.doc(
+      s.count,
+      'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
+    ),
+    unavailable: s.doc(s.count, 'pins without any confirmed replica'),
+    degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
+    misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
+  }),
+)
 
-const encodeExample = ({ cid, name, why }: PinFault): string =>
-  `{"cid":"${cid}","name":${jsonString(name)},"why":${jsonString(why)}}`
-const decodeExample = (json: unknown): PinFault => {
-  const { cid, name, why } = asObject(json)
-  return { cid: asString(cid), name: asString(name), why: asString(why) }
-}
+export const pinFaults = s.list(s.object<PinFault>({ cid: s.cid, name: s.string, why: s.string }))
 
-export const blockedPins: Codec<BlockedPins> = {
-  name: 'BlockedPins',
-  encode: ({ count, examples }) => `{"count":${count},"examples":${jsonList(examples, encodeExample)}}`,
-  decode: (json) => {
-    const o = asObject(json)
-    return { count: asNumber(o.count), examples: asList(o.examples).map(decodeExample) }
-  },
-}
-
-const encodeVerdict = ({ isSafe, reasons, pins }: Verdict): string =>
-  `{"safe":${isSafe},"reasons":${jsonStrings(reasons)},"pins":${blockedPins.encode(pins)}}`
-const decodeVerdict = (json: unknown): Verdict => {
-  const o = asObject(json)
-  return { isSafe: asBoolean(o.safe), reasons: asStrings(o.reasons), pins: blockedPins.decode(o.pins ?? {}) }
-}
-
-/** Whether a peer can be stopped, and whether its disk can be wiped. */
-export const peerCheck: Codec<PeerCheck> = {
-  name: 'PeerCheck',
-  encode: ({ peer, stop, wipe, reading }) =>
-    `{"peer":"${peer}","stop":${encodeVerdict(stop)},"wipe":${encodeVerdict(wipe)}${optionalField('reading', reading, String)}}`,
-  decode: (json) => {
-    const o = asObject(json)
-    return {
-      peer: asString(o.peer),
-      stop: decodeVerdict(o.stop),
-      wipe: decodeVerdict(o.wipe),
-      ...(o.reading !== undefined && { reading: asNumber(o.reading) }),
-    }
-  },
-}
+export const blockedPins = s.named(
+  'BlockedPins',
+  s.object<BlockedPins>({
+    count: s.count,
+    examples: s.doc(pinFaults, 'a few of the affected pins, each with the reason why it is affected'),
+  }),
+)

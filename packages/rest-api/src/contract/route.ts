@@ -1,6 +1,9 @@
 import type { AddedOutput, WithOptional } from '@cluster/interface'
+import type * as z from 'zod'
 import type { Access } from './access.ts'
+import type { BodySchema } from './body-schema.ts'
 import type { Codec } from './codec.ts'
+import type { Named } from './schema.ts'
 
 export type Method = 'GET' | 'POST' | 'DELETE'
 
@@ -32,15 +35,27 @@ export interface Parameter {
   readonly text: string
 }
 
-export interface Route<T = unknown> {
+/** What only some routes have. */
+interface RouteDetails {
+  /** The kind of the request body. Three JSON bodies have the name of their schema instead. */
+  readonly body?: 'json' | 'multipart' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
+  /** Validates and documents a JSON body. */
+  readonly bodySchema?: BodySchema
+  /** Accepts pin options in the request body, although it has no `body`. */
+  readonly hasOptionsInBody?: true
+  /** Other websites must not read the response, although the default CORS settings let them read the pinset. */
+  readonly isPrivate?: true
+  readonly managesAccounts?: true
+  readonly removesPeer?: true
+}
+
+export interface Route<T = unknown> extends RouteDetails {
   readonly method: Method
   /** `:name` matches one path segment, and `*` the rest of the path. */
   readonly path: string
   readonly access: Access
   readonly text: string
   readonly query: readonly Parameter[]
-  /** The kind of the request body, or the name of its JSON schema. */
-  readonly body?: 'json' | 'multipart' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
   readonly answer: Answer<T>
   /** Whether `access` is `open`. */
   readonly open?: true
@@ -48,3 +63,32 @@ export interface Route<T = unknown> {
 
 /** A route as a program may write it. Those in `ROUTES` all have `access`. */
 export type PublicRoute<T = unknown> = WithOptional<Route<T>, 'access'>
+
+/** A route with the exact types from which those of its handler and its client method derive. */
+export interface TypedRoute<Path extends string, A, P extends Parameter, Body extends z.ZodType>
+  extends Omit<Route, 'answer'> {
+  readonly path: Path
+  readonly answer: A
+  readonly query: readonly P[]
+  readonly bodySchema?: BodySchema<Body>
+}
+
+export const one = <T>(codec: Named<T>) => ({ kind: 'one', codec: codec as Codec<T> }) as const
+export const stream = <T>(codec: Named<T>) => ({ kind: 'stream', codec: codec as Codec<T> }) as const
+export const nothing = { kind: 'nothing' } as const
+
+export function route<
+  Path extends `/${string}`,
+  A extends Answer<unknown>,
+  const Query extends readonly Parameter[] = readonly [],
+  Body extends z.ZodType = never,
+>(
+  line: `${Method} ${Path}`,
+  access: Access,
+  text: string,
+  answer: A,
+  more: Omit<RouteDetails, 'bodySchema'> & { readonly query?: Query; readonly bodySchema?: BodySchema<Body> } = {},
+): TypedRoute<NoInfer<Path>, NoInfer<A>, NoInfer<Query>[number], NoInfer<Body>> {
+  const [method, path] = line.split(' ') as [Method, Path] // guaranteed by the type of `line`
+  return { method, path, access, text, answer, query: [], ...(access === 'open' && { open: true as const }), ...more }
+}

@@ -11,7 +11,6 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import type { Codec } from './codec.ts'
 import {
   asBoolean,
   asEntries,
@@ -23,15 +22,22 @@ import {
   asTime,
   optionalField,
 } from './json-values.ts'
-import { decodeMetadata } from './pin-json.ts'
+import { contentSize, decodeMetadata } from './pin-json.ts'
 import { replicaCount } from './replica-json.ts'
+import * as s from './schema.ts'
 
 const statusByName: ReadonlyMap<string, TrackerStatus> = new Map(
   Object.values(TrackerStatus).map((status) => [STATUS_NAMES[status], status]),
 )
 
 /** Parses a status name. An unknown name yields `TrackerStatus.undefined`. */
-export const statusOfName = (name: string): TrackerStatus => statusByName.get(name) ?? TrackerStatus.undefined
+const statusOfName = (name: string): TrackerStatus => statusByName.get(name) ?? TrackerStatus.undefined
+
+export const trackerStatus = s.convert(
+  s.doc(s.string, { enum: Object.values(STATUS_NAMES) }),
+  (status: TrackerStatus) => STATUS_NAMES[status],
+  statusOfName,
+)
 
 /**
  * Returns the status bitmask for a filter name. Returns undefined for an unknown name, and for the literal name
@@ -97,9 +103,9 @@ const prefixOf = (status: PeerPinStatus): string => {
   return prefix.text
 }
 
-const encodePeerStatus = (s: PeerPinStatus): string =>
-  `${prefixOf(s)},"status":"${STATUS_NAMES[s.status]}","timestamp":"${formatTime(s.timestamp)}","error":${jsonString(s.error)}` +
-  `,"attempt_count":${s.attemptCount},"priority_pin":${s.priorityPin}}`
+const encodePeerStatus = (p: PeerPinStatus): string =>
+  `${prefixOf(p)},"status":"${STATUS_NAMES[p.status]}","timestamp":"${formatTime(p.timestamp)}","error":${jsonString(p.error)}` +
+  `,"attempt_count":${p.attemptCount},"priority_pin":${p.priorityPin}}`
 
 const decodePeerStatus = (json: unknown): PeerPinStatus => {
   const o = asObject(json)
@@ -133,9 +139,36 @@ const encodeStatus = (info: GlobalPinInfo): string => {
   )
 }
 
+const PEER_STATUS = s.shape({
+  peername: s.string,
+  ipfsPeerId: s.optional(s.peerId),
+  ipfsPeerAddresses: s.optional(s.list(s.multiaddr)),
+  status: trackerStatus,
+  timestamp: s.time,
+  error: s.string,
+  attemptCount: s.count,
+  priorityPin: s.boolean,
+})
+const peerStatus = s.handWritten('PinInfoShort', PEER_STATUS, { encode: encodePeerStatus, decode: decodePeerStatus })
+
+/** Only documents a status. Its codec is hand-written, because it must list a million statuses quickly. */
+const STATUS = s.shape({
+  cid: s.cid,
+  name: s.string,
+  allocations: s.nullable(s.list(s.peerId)),
+  origins: s.nullable(s.list(s.multiaddr)),
+  created: s.time,
+  metadata: s.nullable(s.map(s.string)),
+  peerMap: s.nullable(s.map(peerStatus)),
+  replicas: s.optional(
+    replicaCount,
+    'replica count of the pin. Absent if the request sets `local`. In lists, only under-replicated pins have this field',
+  ),
+  size: contentSize,
+})
+
 /** The status of one pin on each peer, or only on the contacted peer. */
-export const globalPinInfo: Codec<GlobalPinInfo> = {
-  name: 'GlobalPinInfo',
+export const globalPinInfo = s.handWritten<GlobalPinInfo>('GlobalPinInfo', STATUS, {
   encode: encodeStatus,
   decode: (json) => {
     const o = asObject(json)
@@ -152,4 +185,4 @@ export const globalPinInfo: Codec<GlobalPinInfo> = {
     if (o.size !== undefined) info.size = asNumber(o.size)
     return info
   },
-}
+})

@@ -12,8 +12,7 @@ import {
   type Logger,
   SCOPES,
 } from '@cluster/interface'
-import { type Access, missingScope } from '../contract/access.ts'
-import { ACCOUNT_HEADER } from '../contract/account-json.ts'
+import { ACCOUNT_HEADER, type Access, missingScope } from '../contract/access.ts'
 import {
   type Authentication,
   type Credentials,

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { ACCOUNT_HEADER } from '../contract/account-json.ts'
+import { ACCOUNT_HEADER } from '../contract/access.ts'
 import type { RestApiConfig } from './config.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorText, isClusterError } from '@cluster/interface'
-import { encodeInBandError, NDJSON } from '../contract/in-band-error.ts'
+import { inBandError, NDJSON } from '../contract/in-band-error.ts'
 import { errorStatus } from './error-status.ts'
 import { JSON_TYPE, STREAM_TRAILER } from './raw-response.ts'
 
@@ -69,7 +69,7 @@ export const trailerFormat = (headers: readonly string[], emptyFirst: boolean): 
 
 export const inBandLine = (err: unknown): string => {
   const code = isClusterError(err) ? err.code : undefined
-  return `${encodeInBandError({ status: errorStatus(err), message: errorText(err), code })}\n`
+  return `${inBandError.encode({ status: errorStatus(err), message: errorText(err), code })}\n`
 }
 
 /**

@@ -8,7 +8,6 @@ import {
   type ClusterApi,
   ClusterError,
   contentPath,
-  errorText,
   isClusterError,
   isPathNamespace,
   type RequestApi,
@@ -16,57 +15,22 @@ import {
   TOKEN_PREFIX,
   type TokenOptions,
 } from '@cluster/interface'
-import type * as z from 'zod'
-import type { BODY_SCHEMAS } from '../contract/account-schemas.ts'
-import { KEEP, NAMED_CID, NAMED_PATH, REMOVE_REQUESTS, TOKENS_ACCOUNT } from '../contract/parameters.ts'
+import { ROUTES } from '../contract/routes.ts'
 import type { Credentials } from '../http/authentication.ts'
 import { accountsOf, isAdministrator } from '../http/authorization.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
+import { metadataOf } from '../http/pin-options.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import { parseBoolean } from './boolean-parameter.ts'
 import type { Handlers } from './handler-types.ts'
-import { integerOf } from './integer-parameter.ts'
-import { parseRequestQuery } from './request-query.ts'
+import { bodyOf } from './json-body.ts'
+import { optionsOf } from './options.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
 
-const BODY_LIMIT = 64 * 1024
-
-const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const unsupported = (): never => {
   throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'this peer does not support accounts' })
 }
-
-type Bodies = typeof BODY_SCHEMAS
-
-/** Reads a JSON body. Unknown keys and query parameters are rejected: an ignored expiry or limit would grant too much. */
-async function bodyOf<Name extends keyof Bodies>(request: RestRequest, name: Name): Promise<z.output<Bodies[Name]>> {
-  const [parameter] = request.query.keys()
-  if (parameter !== undefined) throw badRequest(`unknown parameter ${parameter}: this route takes a JSON body`)
-  const text = new TextDecoder().decode(await request.body(BODY_LIMIT))
-  let json: unknown
-  try {
-    json = JSON.parse(text)
-  } catch (err) {
-    throw badRequest(`error decoding request body: ${errorText(err)}`, err)
-  }
-  // Imported on demand, so that the schemas are not loaded at startup.
-  const { data, error } = (await import('../contract/account-schemas.ts')).BODY_SCHEMAS[name].safeParse(json)
-  // The cast is safe: `data` is the output of the schema `name`.
-  if (error === undefined) return data as z.output<Bodies[Name]>
-  const problems = error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': '))
-  throw badRequest(`invalid request body: ${problems.join('; ')}`)
-}
-
-type ManagementRoute =
-  | 'accounts'
-  | 'account'
-  | 'createAccount'
-  | 'setQuota'
-  | 'removeAccount'
-  | 'tokens'
-  | 'createToken'
-  | 'revokeToken'
 
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 
@@ -85,26 +49,26 @@ function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOp
 }
 
 /** Handlers with which administrators manage accounts and tokens. */
-export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute> {
+export function accountHandlers(api: ClusterApi) {
   const accounts = (): AccountsApi => accountsOf(api) ?? unsupported()
   return {
     accounts: ({ signal }) => accounts().list({ signal }),
     account: (request) => accounts().get(nameOf(request), { signal: request.signal }),
     createAccount: async (request) => {
-      const { name, quota = {} } = await bodyOf(request, 'NewAccount')
+      const { name, quota = {} } = await bodyOf(ROUTES.createAccount, request)
       const limits = Object.entries(quota).filter(([, limit]) => limit !== null)
       return accounts().create(name, Object.fromEntries(limits), request.write)
     },
     setQuota: async (request) =>
-      accounts().setQuota(nameOf(request), (await bodyOf(request, 'QuotaChange')).quota, request.write),
+      accounts().setQuota(nameOf(request), (await bodyOf(ROUTES.setQuota, request)).quota, request.write),
     removeAccount: (request) =>
       accounts().remove(nameOf(request), {
-        isForced: parseBoolean(request.query, REMOVE_REQUESTS),
+        ...optionsOf(ROUTES.removeAccount, request.query),
         ...writeOf(request, request.token?.account === nameOf(request)),
       }),
-    tokens: ({ query, signal }) => accounts().tokens(query.get(TOKENS_ACCOUNT.name) || undefined, { signal }),
+    tokens: ({ query, signal }) => accounts().tokens(optionsOf(ROUTES.tokens, query).account, { signal }),
     createToken: async (request) => {
-      const { expires_at: expiry, ...others } = await bodyOf(request, 'TokenOptions')
+      const { expires_at: expiry, ...others } = await bodyOf(ROUTES.createToken, request)
       const token = { ...others, expiresAt: expiry ? Date.parse(expiry) : undefined }
       if (request.token !== undefined) requireWeaker(token, request.token)
       request.setHeader('cache-control', 'no-store')
@@ -115,17 +79,16 @@ export function accountHandlers(api: ClusterApi): Pick<Handlers, ManagementRoute
       if (id.startsWith(TOKEN_PREFIX)) throw badRequest('a token is revoked by its ID, not by the token itself')
       return accounts().revokeToken(id, writeOf(request, request.token?.id === id))
     },
-  }
+  } satisfies Partial<Handlers>
 }
 
 /** The CID that the `cid` or `path` parameter of a named pin selects. */
-async function targetOf(api: ClusterApi, { query, signal }: RestRequest): Promise<string> {
-  const [cid, path] = [query.get(NAMED_CID.name), query.get(NAMED_PATH.name)]
+async function targetOf(api: ClusterApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
   if (cid && !path) return parseCidText(cid)
-  if (cid || !path) throw badRequest(`a named pin needs either the parameter ${NAMED_CID.name} or ${NAMED_PATH.name}`)
+  if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
   const [, namespace = '', ...rest] = (contentPath(path) ?? '').split('/')
   if (!isPathNamespace(namespace))
-    throw badRequest(`parameter ${NAMED_PATH.name} invalid: ${JSON.stringify(path)} is not a path such as /ipfs/CID/a`)
+    throw badRequest(`parameter path invalid: ${JSON.stringify(path)} is not a path such as /ipfs/CID/a`)
   return api.resolve(parseIpfsPath(namespace, rest.join('/')), { signal })
 }
 
@@ -135,7 +98,7 @@ export function requestHandlers(
   view: AccountView | undefined,
   clock: Clock,
   credentials: Credentials,
-): Pick<Handlers, 'whoAmI' | 'requests' | 'request' | 'removeRequest' | 'setNamedPin'> {
+) {
   const requestsOf = (account: string): RequestApi => api.viewOf?.(account, SCOPES).requests ?? unsupported()
   /** Runs `act` in the account that owns the request with the id in the path. */
   const withOwner = async <T>(request: RestRequest, act: (requests: RequestApi, id: string) => Promise<T>) => {
@@ -161,7 +124,8 @@ export function requestHandlers(
       account: await view?.requests.account({ signal }),
     }),
     requests: ({ query, signal }) => {
-      const wanted = parseRequestQuery(query)
+      const { cids, ...others } = optionsOf(ROUTES.requests, query)
+      const wanted = { ...others, cids: cids?.map(parseCidText), metadata: metadataOf(query) }
       return view?.requests.list(wanted, { signal }) ?? (accountsOf(api) ?? unsupported()).requests(wanted, { signal })
     },
     request: (request) => withOwner(request, (requests, id) => requests.get(id, { signal: request.signal })),
@@ -171,9 +135,9 @@ export function requestHandlers(
       const options = await requestedPinOptions(request, clock)
       if (options.name !== '' && options.name !== name)
         throw badRequest(`parameter name differs from the name in the path: ${JSON.stringify(options.name)}`)
-      const keep = integerOf(request.query, KEEP, 1)
-      const cid = await targetOf(api, request)
+      const { keep, ...target } = optionsOf(ROUTES.setNamedPin, request.query)
+      const cid = await targetOf(api, target, request.signal)
       return (view?.requests ?? requestsOf(ADMIN_ACCOUNT)).set({ ...options, name, cid }, { keep, ...request.write })
     },
-  }
+  } satisfies Partial<Handlers>
 }

@@ -8,7 +8,7 @@ import {
   isPathNamespace,
   pinOf,
 } from '@cluster/interface'
-import { encodeBulkEnd } from '../contract/history-json.ts'
+import { encodeBulkEnd } from '../contract/bulk-json.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'

@@ -19,7 +19,8 @@ import {
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
-import { FORCE, FORCE_GC, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
+import { NEWEST, SINCE } from '../contract/parameters.ts'
+import { ROUTES } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Credentials } from '../http/authentication.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
@@ -28,12 +29,12 @@ import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { accountHandlers, requestHandlers } from './accounts.ts'
 import { adminHandlers } from './admin.ts'
-import { parseBoolean } from './boolean-parameter.ts'
 import { downloadOf } from './content-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { invitationHandlers } from './invitations.ts'
 import { newestFirst } from './newest.ts'
+import { optionsOf } from './options.ts'
 import { protectedPeerHandlers } from './protected-peers.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
@@ -157,7 +158,7 @@ export const createHandlers = (
   view?: AccountView,
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
   const { tokenFor, login, logout } = credentials
-  const optionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
+  const pinOptionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')
   /**
    * Returns the CID in the request path. Also validates the pin options in the query, although the route does not use
@@ -165,7 +166,7 @@ export const createHandlers = (
    */
   const checkedCid = (request: RestRequest) => {
     const cid = cidOf(request)
-    if (request.query.size > 0) optionsOf(request)
+    if (request.query.size > 0) pinOptionsOf(request)
     return cid
   }
   const peerOf = ({ params }: RestRequest) => params.peer ?? ''
@@ -229,13 +230,13 @@ export const createHandlers = (
     },
     unpin: (request) => api.unpin(checkedCid(request), request.write),
     unpinPath: (request) => {
-      optionsOf(request)
+      pinOptionsOf(request)
       return api.unpinPath(pathOf(request), request.write)
     },
     repoGc: (request) =>
       api.repoGc({
         ...isLocal(request),
-        ...(parseBoolean(request.query, FORCE_GC) && { isForced: true }),
+        ...(optionsOf(ROUTES.repoGc, request.query).isForced && { isForced: true }),
         signal: request.signal,
       }),
     graph: ({ signal }) => api.connectGraph({ signal }),
@@ -275,15 +276,14 @@ export const createHandlers = (
       const cid = cidOf(request)
       return reads.one(request, () => api.explain(cid, { signal: request.signal }))
     },
-    verify: (request) =>
-      verified(
-        { ...isLocal(request), isWhole: [FULL, WHOLE].some(({ name }) => request.query.get(name) === 'true') },
-        request,
-      ),
+    verify: (request) => {
+      const { local, isFull, isWhole } = optionsOf(ROUTES.verify, request.query)
+      return verified({ local, isWhole: isFull || isWhole }, request)
+    },
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request
-      return removalOf(api, peerOf(request), { isForced: parseBoolean(query, FORCE), signal, by: request })
+      return removalOf(api, peerOf(request), { ...optionsOf(ROUTES.removal, query), signal, by: request })
     },
     ...adminHandlers(api, peerOf),
     backup: ({ signal }) => {
@@ -307,7 +307,7 @@ export const createHandlers = (
       const since = sinceOf(request)
       return reads.one(request, async () => api.changes({ signal, ...(since === undefined ? {} : { since }) }))
     },
-    // Import the OpenAPI module on demand, so that its schemas are not loaded at startup.
+    // Import the OpenAPI module on demand, so that it is not loaded at startup.
     openapi: async () => (await import('../contract/openapi.ts')).openApiDocument(api.version()),
   }
 }

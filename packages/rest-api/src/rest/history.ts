@@ -1,25 +1,11 @@
-import { type BulkOptions, type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
-import {
-  COMMAND,
-  DRY_RUN,
-  HISTORY_CID,
-  MAX_REMOVALS,
-  OPERATION,
-  OPERATIONS_LIMIT,
-  PURGE,
-  REMOVE,
-  RESTORED_MAX,
-  RESTORED_MIN,
-} from '../contract/parameters.ts'
+import { type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
+import { ROUTES } from '../contract/routes.ts'
 import { parseCidText } from '../http/ids.ts'
-import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import { parseBoolean } from './boolean-parameter.ts'
 import { bulkLinesOf } from './bulk-body.ts'
 import type { Handlers } from './handler-types.ts'
-import { integerOf } from './integer-parameter.ts'
+import { optionsOf } from './options.ts'
 
-const OPERATIONS_MAX = 10_000
 /** Limits for draining the upload after an error. Browsers only read the response once they have sent everything. */
 const DRAIN_BYTES = 256 * 1024 * 1024
 const DRAIN_MS = 5_000
@@ -31,27 +17,12 @@ const supported = <T>(method: T | undefined): T => {
   return method
 }
 
-function commandOf(query: Query): { command?: string } {
-  const command = query.get(COMMAND.name)
-  if (!command) return {}
-  if (/^[\w-]{1,32}$/.test(command)) return { command }
-  throw badRequest(`parameter ${COMMAND.name} invalid: ${JSON.stringify(command)} is not a word of up to 32 characters`)
-}
-
-const bulkOptionsOf = (query: Query): BulkOptions => ({
-  isDryRun: parseBoolean(query, DRY_RUN),
-  purges: parseBoolean(query, PURGE),
-  maxRemovals: integerOf(query, MAX_REMOVALS, 0),
-})
-
 /** Hides the names of users, who belong to other peers or to an earlier configuration, from an anonymous request. */
 const withVisibleUsers = <T extends OperationInfo>({ user }: RestRequest, items: readonly T[]): readonly T[] =>
   user === undefined ? items.map((item) => ({ ...item, user: '' })) : items
 
-type HistoryHandlers = Pick<Handlers, 'restore' | 'bulk' | 'history' | 'operations' | 'undo' | 'purge' | 'purgeAll'>
-
 /** Handlers for bulk changes, and for the history that can undo them. */
-export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers {
+export function historyHandlers(api: ClusterApi, clock: Clock) {
   async function* upload<T>(request: RestRequest, run: () => AsyncIterable<T>): AsyncGenerator<T> {
     try {
       yield* run()
@@ -76,12 +47,9 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
         if (api.restore === undefined) throw badRequest('this peer does not support restoring backups')
         const { query, signal, stream } = request
         return api.restore(stream, {
-          ...bulkOptionsOf(query),
-          removesOthers: parseBoolean(query, REMOVE),
+          ...optionsOf(ROUTES.restore, query),
           // A forged backup would otherwise let an access token create one that outlives it.
           refusesNewTokens: request.token !== undefined,
-          replicationMin: integerOf(query, RESTORED_MIN, -1),
-          replicationMax: integerOf(query, RESTORED_MAX, -1),
           signal,
           by: request,
         })
@@ -92,7 +60,7 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
         // Status 501 makes the typed client fall back to single requests.
         if (api.bulk === undefined)
           throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'apply a bulk change', capability: 'bulk writes' })
-        const options = { ...commandOf(query), ...bulkOptionsOf(query), signal, by: request }
+        const options = { ...optionsOf(ROUTES.bulk, query), signal, by: request }
         const lines = bulkLinesOf(stream, { clock, knownPeers, resolve: (path) => api.resolve(path, { signal }) })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
         for await (const results of api.bulk(lines, options)) {
@@ -104,23 +72,23 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
       }),
     async *history(request) {
       const { query, signal } = request
-      const cid = query.get(HISTORY_CID.name)
-      const filter = { cid: cid ? parseCidText(cid) : undefined, operation: query.get(OPERATION.name) || undefined }
+      const { cid, operation } = optionsOf(ROUTES.history, query)
+      const filter = { cid: cid && parseCidText(cid), operation }
       for await (const entries of supported(api.history?.bind(api))({ ...filter, signal }))
         yield withVisibleUsers(request, entries)
     },
     async *operations(request) {
       const { query, signal } = request
-      const limit = integerOf(query, OPERATIONS_LIMIT, 1, OPERATIONS_MAX)
-      const operations = await supported(api.operations?.bind(api))({ ...(limit !== undefined && { limit }), signal })
+      const options = { ...optionsOf(ROUTES.operations, query), signal }
+      const operations = await supported(api.operations?.bind(api))(options)
       yield withVisibleUsers(request, operations)
     },
     undo: (request) => {
       const { params, query, signal } = request
-      const options = { isDryRun: parseBoolean(query, DRY_RUN), signal, by: request }
+      const options = { ...optionsOf(ROUTES.undo, query), signal, by: request }
       return supported(api.undo?.bind(api))(params.operation ?? '', options)
     },
     purge: (request) => purge(request, request.params.operation ?? ''),
     purgeAll: (request) => purge(request, undefined),
-  }
+  } satisfies Partial<Handlers>
 }

@@ -1,6 +1,7 @@
 import { ClusterError, errorText, type LogLevels } from '@cluster/interface'
-import { LEVELS } from '../contract/parameters.ts'
+import { ROUTES } from '../contract/routes.ts'
 import type { Handlers } from './handler-types.ts'
+import { optionsOf } from './options.ts'
 
 /** Handlers for this peer's log levels. */
 export const logLevelHandlers = (levels: LogLevels | undefined): Pick<Handlers, 'logLevels' | 'setLogLevels'> => {
@@ -14,13 +15,9 @@ export const logLevelHandlers = (levels: LogLevels | undefined): Pick<Handlers, 
     logLevels: () => known().text,
     setLogLevels: ({ query }) => {
       try {
-        known().change(query.get(LEVELS.name) ?? '')
+        known().change(optionsOf(ROUTES.setLogLevels, query).levels ?? '')
       } catch (err) {
-        throw new ClusterError(
-          'BAD_REQUEST',
-          { why: `parameter ${LEVELS.name} invalid: ${errorText(err)}` },
-          { cause: err },
-        )
+        throw new ClusterError('BAD_REQUEST', { why: `parameter set invalid: ${errorText(err)}` }, { cause: err })
       }
       return known().text
     },

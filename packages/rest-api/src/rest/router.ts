@@ -98,45 +98,13 @@ const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): R
   }
 }
 
-/** The routes that accept pin options in the request body, although the route table declares no body for them. */
-const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath, ROUTES.setNamedPin])
 const BODY_LIMIT = 64 * 1024
-
-const MANAGE_ACCOUNTS: ReadonlySet<Route> = new Set([
-  ROUTES.accounts,
-  ROUTES.account,
-  ROUTES.createAccount,
-  ROUTES.setQuota,
-  ROUTES.removeAccount,
-  ROUTES.tokens,
-  ROUTES.createToken,
-  ROUTES.revokeToken,
-])
-
-/** The routes that other websites must not read, although the default CORS settings let them read the pinset. */
-const PRIVATE: ReadonlySet<Route> = new Set([
-  ROUTES.file,
-  ROUTES.folder,
-  ROUTES.backup,
-  ROUTES.history,
-  ROUTES.operations,
-  ROUTES.peerLog,
-  ROUTES.peerConfig,
-  ROUTES.logLevels,
-  ROUTES.reloadConfig,
-  ROUTES.invite,
-  ROUTES.invitations,
-  ROUTES.whoAmI,
-  ...MANAGE_ACCOUNTS,
-  ROUTES.requests,
-  ROUTES.request,
-])
 
 /** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
 const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): Responder => {
   if (route.method === 'GET') return respond
   const parameters = new WriteParameters(route.query)
-  const ignoresBody = route.body === undefined && !READ_OPTIONS.has(route)
+  const ignoresBody = route.body === undefined && !route.hasOptionsInBody
   return async (request, reply) => {
     request.checkQuery(parameters)
     if (api.isDistrusted === true) request.setHeader('X-Cluster-Untrusted', 'true')
@@ -146,12 +114,10 @@ const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): R
   }
 }
 
-const REMOVE_PEER: ReadonlySet<Route> = new Set([ROUTES.peerRemove, ROUTES.removal])
-
 /** Creates the requests of a route. Their `:peer` and `holder` are full IDs, however the client wrote them. */
 const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => {
   const hasHolder = route.query.some(({ name }) => name === 'holder')
-  const isRemoval = REMOVE_PEER.has(route)
+  const isRemoval = route.removesPeer === true
   return (request: FastifyRequest, reply: FastifyReply): RestRequest => {
     const caller = request.clusterCaller
     // An account's view has no peers, so that no error can reveal one.
@@ -174,7 +140,6 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
     const handler: AnyHandler = (request, signal) =>
       (deps.handlersOf(request.view)[name as keyof Handlers] as AnyHandler)(request, signal)
     const respond = withValidation(route, responderOf(route, handler, deps), deps)
-    const managesAccounts = MANAGE_ACCOUNTS.has(route)
     for (const [url, fixed] of patternsOf(route)) {
       const requestOf = requestsOf(route, deps, fixed)
       app.route({
@@ -183,8 +148,8 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         exposeHeadRoute: route.answer.kind === 'file',
         config: {
           access: route.access,
-          managesAccounts,
-          ...(PRIVATE.has(route) && { isPrivate: true }),
+          managesAccounts: route.managesAccounts === true,
+          ...(route.isPrivate && { isPrivate: true }),
         },
         handler: (request, reply) => respond(requestOf(request, reply), reply),
       })

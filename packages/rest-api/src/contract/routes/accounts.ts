@@ -1,0 +1,303 @@
+/** Credentials, accounts, access tokens and pin requests. */
+
+import {
+  type AccessToken,
+  type Account,
+  type AccountRemoval,
+  millisOf,
+  NAME_MATCHES,
+  type NewAccessToken,
+  PIN_MODES,
+  type PinRequest,
+  parseTypedTime,
+  type Quota,
+  REQUEST_STATUSES,
+  type RequestPage,
+  SCOPES,
+  type Scope,
+  type Usage,
+} from '@cluster/interface'
+import type { ZOD } from '../body-schema.ts'
+import { asEntries, asList } from '../json-values.ts'
+import { invalid, option, PIN_OPTIONS, time as timeParameter } from '../parameters.ts'
+import { decodeMetadata } from '../pin-json.ts'
+import { nothing, one, route } from '../route.ts'
+import * as s from '../schema.ts'
+
+/** Who the credentials of a request belong to, and what they may do. */
+export interface WhoAmI {
+  /** The name that logs and the history record. Empty if the API requires no credentials. */
+  readonly user: string
+  readonly isAdministrator: boolean
+  readonly areAccountsEnabled: boolean
+  readonly scopes: readonly Scope[]
+  /** The account in which the request acts. An administrator has none, unless the request selects one. */
+  readonly account?: Account | undefined
+  /** The access token of the request, or the one that started its session. */
+  readonly token?: AccessToken | undefined
+}
+
+const string = s.plainString
+const time = { ...s.timeMs, describe: () => ({ type: 'string', format: 'date-time' }) }
+
+/** Scopes that this release does not know are dropped. */
+const scopes: s.Schema<readonly Scope[]> = {
+  ...s.list(s.withDefault(s.oneOf(SCOPES), 'read')),
+  decode: (json) => SCOPES.filter((scope) => asList(json).includes(scope)),
+}
+
+/** The fields of a quota, in a request or a response. */
+const limits = <T>(limit: (description: string) => T) => ({
+  pins: limit('number of pin requests; null for no limit'),
+  bytes: limit('total size of the pin requests; null for no limit'),
+  replication: limit('replication factor; null for no limit'),
+  rate: limit('API requests per second on each peer; null for no limit'),
+})
+const limit = s.doc(s.count, { minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
+const quota = s.named<Quota>('Quota', {
+  ...s.object<Quota>(limits((description) => s.nullable(limit, description))),
+  decode: (json) => Object.fromEntries(asEntries(json).filter(([, value]) => typeof value === 'number')),
+})
+
+const usage = s.object<Usage>({
+  pins: s.count,
+  bytes: s.int64,
+  queued: s.count,
+  pinning: s.count,
+  pinned: s.count,
+  failed: s.count,
+})
+
+const account = s.named(
+  'Account',
+  s.object<Account>({
+    name: string,
+    createdAt: s.withDefault(time, 0),
+    quota,
+    usage: s.doc(usage, 'what counts towards the quota, and the number of pin requests in each status'),
+  }),
+)
+const accountList = s.named('AccountList', s.list(account))
+
+const accountRemoval = s.named(
+  'AccountRemoval',
+  s.object<AccountRemoval>({
+    operation: s.doc(string, 'operation id, as used by undo'),
+    requests: s.doc(s.count, 'number of removed pin requests'),
+    tokens: s.doc(s.count, 'number of revoked tokens'),
+  }),
+)
+
+const tokenFields: s.Fields<AccessToken> = {
+  id: string,
+  account: string,
+  label: string,
+  scopes,
+  createdAt: s.withDefault(time, 0),
+  expiresAt: s.nullable(time),
+  revokedAt: s.nullable(time),
+}
+const accessToken = s.named('AccessToken', s.object<AccessToken>(tokenFields))
+const accessTokenList = s.named('AccessTokenList', s.list(accessToken))
+const newAccessToken = s.named(
+  'NewAccessToken',
+  s.object<NewAccessToken>({ ...tokenFields, token: s.doc(string, 'the bearer token; it cannot be shown again') }),
+)
+
+/** A JSON Web Token that replaces the username and password. */
+const token = s.named('Token', s.wrapped('token', s.string))
+
+const requestError = s.convert(
+  string,
+  (error: string | undefined) => error ?? '',
+  (text) => text || undefined,
+)
+
+const pinRequest = s.named(
+  'PinRequest',
+  s.object<PinRequest>({
+    id: string,
+    account: string,
+    cid: s.cid,
+    name: string,
+    metadata: { ...s.map(string), encode: (metadata) => JSON.stringify(metadata), decode: decodeMetadata },
+    origins: s.strings(s.doc(string, 'multiaddress')),
+    mode: s.withDefault(s.oneOf(PIN_MODES), 'recursive'),
+    replicationFactorMin: s.count,
+    replicationFactorMax: s.count,
+    createdAt: s.doc(s.withDefault(time, 0), 'unique within the account'),
+    expiresAt: s.nullable(time),
+    status: s.withDefault(s.oneOf(REQUEST_STATUSES), 'queued'),
+    error: s.doc(requestError, 'why the request has failed; otherwise empty'),
+    size: s.nullable(s.int64, 'the bytes that count towards the quota, once they are known'),
+    keep: s.nullable(s.count, 'for a version of a named pin, the number of versions to keep'),
+  }),
+)
+
+const requestPage = s.named(
+  'RequestPage',
+  s.object<RequestPage>({
+    requests: s.doc(s.list(pinRequest), 'ordered by account, and newest first within an account'),
+    next: s.nullable(s.nonEmpty(string), 'the `cursor` of the next page, if there is one'),
+    count: { ...s.optional(s.count, 'number of matches after the cursor; only with `count=true`'), isOptional: false },
+  }),
+)
+
+const whoAmI = s.named(
+  'WhoAmI',
+  s.object<WhoAmI>({
+    user: s.doc(string, 'the name in logs and the history; empty if authentication is off'),
+    isAdministrator: s.boolean,
+    areAccountsEnabled: s.keyed('accounts_enabled', s.boolean),
+    scopes,
+    account: s.nullable(account, 'the account in which the request acts'),
+    token: s.nullable(accessToken, 'the access token of the request or its session'),
+  }),
+)
+
+type Zod = typeof ZOD
+const someLimits = (z: Zod) => z.strictObject(limits((text) => z.int().min(0).nullable().describe(text))).partial()
+const newAccount = (z: Zod) => z.strictObject({ name: z.string(), quota: someLimits(z).optional() })
+const quotaChange = (z: Zod) =>
+  z.strictObject({ quota: someLimits(z).describe('limits that are not listed stay as they are') })
+const tokenOptions = (z: Zod) =>
+  z.strictObject({
+    account: z.string(),
+    scopes: z.array(z.enum(SCOPES)).min(1),
+    label: z.string().optional(),
+    expires_at: z.datetime({ offset: true }).nullable().optional().describe('by default, the token does not expire'),
+  })
+
+const REMOVE_REQUESTS = option.boolean('force', 'isForced', "also remove the account's pin requests")
+const TOKENS_ACCOUNT = option.string('account', 'account', 'only tokens of this account')
+const NAMED_CID = option.string('cid', 'cid', 'the CID of the new version')
+const NAMED_PATH = option.string('path', 'path', 'an IPFS path to resolve, in place of `cid`')
+const KEEP = option.integer(
+  'keep',
+  'keep',
+  'an older version is released once this many newer ones are pinned; the default is that of the previous version, or 1',
+  { min: 1 },
+)
+
+const timeOption = <Name extends string>(name: Name, text: string) =>
+  option.custom(
+    { ...timeParameter(name, text), option: name },
+    {
+      expected: 'a time such as 2030-12-31T23:59:59Z, 2030-12-31 23:59 or 2030-12-31',
+      parse: (value) => {
+        const nanos = parseTypedTime(value, 'utc')
+        return nanos === undefined ? undefined : millisOf(nanos === 'zero' ? 0n : nanos)
+      },
+      format: (ms) => new Date(ms).toISOString(),
+    },
+  )
+
+const STATUSES = `one of ${REQUEST_STATUSES.join(', ')}`
+const statusOf = (text: string) => REQUEST_STATUSES.find((each) => each === text) ?? invalid('status', text, STATUSES)
+
+/** Filter and pagination parameters for pin requests. Metadata has the form `meta-KEY=value`. */
+const REQUEST_QUERY = [
+  option.list('cid', 'cids', 'only requests for these CIDs'),
+  option.string('name', 'name', 'only requests with this name'),
+  option.custom(
+    option.string('match', 'match', 'how `name` is compared: exact (default), iexact, partial or ipartial'),
+    {
+      expected: `one of ${NAME_MATCHES.join(', ')}`,
+      parse: (text) => NAME_MATCHES.find((each) => each === text),
+    },
+  ),
+  option.custom(option.list('status', 'statuses', 'statuses to list: queued, pinning, pinned, failed'), {
+    expected: STATUSES,
+    parse: (text): readonly PinRequest['status'][] => text.split(',').map(statusOf),
+  }),
+  timeOption('before', 'only requests created before this time'),
+  timeOption('after', 'only requests created after this time'),
+  option.string('cursor', 'cursor', 'the `next` of the previous page'),
+  option.integer('limit', 'limit', 'maximum number of requests, up to 1000; the default is 100', { max: 1_000 }),
+  option.boolean('count', 'withCount', 'also count the matches after the cursor'),
+] as const
+
+const MANAGEMENT = { managesAccounts: true, isPrivate: true } as const
+
+export const ACCOUNT_ROUTES = {
+  token: route(
+    'POST /token',
+    'admin',
+    'Create a bearer token to use instead of username and password. A session cookie or an access token cannot create one.',
+    one(token),
+  ),
+  login: route(
+    'POST /login',
+    'any',
+    'Set a session cookie that replaces the password or access token on this peer, for 12 hours or until it restarts.',
+    nothing,
+  ),
+  logout: route('POST /logout', 'any', 'End the session, close its streams and clear the cookie.', nothing),
+  whoAmI: route(
+    'GET /account',
+    'any',
+    'Describe the credentials of the request, with the quota and usage of their account.',
+    one(whoAmI),
+    { isPrivate: true },
+  ),
+  accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { ...MANAGEMENT }),
+  account: route('GET /accounts/:account', 'admin', 'Get the quota and usage of an account.', one(account), {
+    ...MANAGEMENT,
+  }),
+  createAccount: route(
+    'POST /accounts',
+    'admin',
+    'Create an account. The first one ends anonymous access to all APIs of the cluster.',
+    one(account),
+    { body: 'NewAccount', bodySchema: newAccount, ...MANAGEMENT },
+  ),
+  setQuota: route('POST /accounts/:account', 'admin', 'Change the quota of an account.', one(account), {
+    body: 'QuotaChange',
+    bodySchema: quotaChange,
+    ...MANAGEMENT,
+  }),
+  removeAccount: route(
+    'DELETE /accounts/:account',
+    'admin',
+    'Remove an account and revoke its tokens.',
+    one(accountRemoval),
+    { query: [REMOVE_REQUESTS], ...MANAGEMENT },
+  ),
+  tokens: route(
+    'GET /tokens',
+    'admin',
+    'List access tokens, including expired and revoked ones.',
+    one(accessTokenList),
+    { query: [TOKENS_ACCOUNT], ...MANAGEMENT },
+  ),
+  createToken: route(
+    'POST /tokens',
+    'admin',
+    'Create an access token. Only this response shows it.',
+    one(newAccessToken),
+    { body: 'TokenOptions', bodySchema: tokenOptions, ...MANAGEMENT },
+  ),
+  revokeToken: route(
+    'DELETE /tokens/:id',
+    'admin',
+    'Revoke an access token, and close its sessions and streams.',
+    one(accessToken),
+    { ...MANAGEMENT },
+  ),
+  requests: route(
+    'GET /requests',
+    'read',
+    'Search the pin requests of the account or, for an administrator, of all accounts.',
+    one(requestPage),
+    { query: REQUEST_QUERY, isPrivate: true },
+  ),
+  request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest), { isPrivate: true }),
+  removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest)),
+  setNamedPin: route(
+    'POST /names/:name',
+    'pin and unpin',
+    'Make a CID the current version of a named pin. Older versions are released once newer ones are pinned.',
+    one(pinRequest),
+    { query: [NAMED_CID, NAMED_PATH, KEEP, ...PIN_OPTIONS], hasOptionsInBody: true },
+  ),
+} as const

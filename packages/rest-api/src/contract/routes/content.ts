@@ -1,0 +1,60 @@
+/** Uploads and downloads. */
+
+import type { AddedOutput, ContentEntry } from '@cluster/interface'
+import { ADD_OPTIONS, PIN_OPTIONS, string } from '../parameters.ts'
+import { route, stream } from '../route.ts'
+import * as s from '../schema.ts'
+
+/** One line of the response to `POST /add`. Progress lines have no CID. */
+export const addedOutput = s.named(
+  'AddedOutput',
+  s.object<AddedOutput>({
+    name: s.string,
+    cid: s.nullable(s.nonEmpty(s.cid)),
+    bytes: s.omitEmpty(s.orUndefined(s.bigint)),
+    size: s.omitEmpty(s.orUndefined(s.bigint)),
+    allocations: s.omitEmpty(s.orUndefined(s.strings(s.peerId))),
+    existed: s.optional(s.onlyTrue),
+  }),
+)
+
+const contentEntry = s.named(
+  'ContentEntry',
+  s.object<ContentEntry>({
+    name: s.string,
+    cid: s.cid,
+    size: s.doc(s.bigint, 'size in bytes; for a directory, the size of all its content plus IPFS overhead'),
+    isFolder: s.boolean,
+  }),
+)
+
+const DOWNLOAD_OPTIONS = [
+  string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
+  string('dag-scope', 'The blocks in a CAR: `block`, `entity` or `all` (the default).'),
+  string('entity-bytes', 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.'),
+  string('car-dups', '`y` repeats a block in a CAR wherever it is linked. Default: `n`.'),
+]
+
+export const CONTENT_ROUTES = {
+  add: route(
+    'POST /add',
+    'add',
+    'Add files or a CAR file to IPFS, and pin the root.',
+    { kind: 'add', codec: addedOutput } as const,
+    { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'multipart' },
+  ),
+  file: route(
+    'GET /content/:namespace/*',
+    'read',
+    'Download the file at an IPFS path, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
+    { kind: 'file' } as const,
+    { query: DOWNLOAD_OPTIONS, isPrivate: true },
+  ),
+  folder: route(
+    'GET /folder/:namespace/*',
+    'read',
+    'List the directory at an IPFS path. For a file, lists just that file.',
+    stream(contentEntry),
+    { isPrivate: true },
+  ),
+} as const

@@ -1,0 +1,198 @@
+/** Backups, bulk changes, and the history that can undo them. */
+
+import type { ErrorCode, HistoryEntry, OperationInfo, OperationSummary, Purged, RestoredPin } from '@cluster/interface'
+import { anyJson } from '../codec.ts'
+import { asObject } from '../json-values.ts'
+import { DRY_RUN, option } from '../parameters.ts'
+import { storedPin } from '../pin-json.ts'
+import { route, stream } from '../route.ts'
+import * as s from '../schema.ts'
+
+const backupEnd = s.object({
+  format: s.count,
+  cluster: s.nullable(s.string, 'cluster id'),
+  index: s.doc(s.count, 'index of the last log entry in the backup'),
+  pins: s.count,
+  time: s.doc(s.string, { format: 'date-time' }),
+  sha256: s.doc(s.string, 'checksum of all lines before this final one'),
+})
+/** The API passes the lines of a backup through. */
+export const backupLine = s.handWritten('BackupLine', s.anyOf(storedPin, s.wrapped('backup', backupEnd)), anyJson(''))
+
+const change = s.convert(
+  s.orUndefined(s.oneOf(['add', 'change', 'remove', 'keep'])),
+  (value: RestoredPin['change']) => value,
+  (value) => {
+    if (value === undefined) throw new TypeError('invalid restore step: "change" must be add, change, remove or keep')
+    return value
+  },
+)
+
+const restoredPin = s.named(
+  'RestoredPin',
+  s.object<RestoredPin>({
+    cid: s.doc(s.string, 'the CID; for an invalid line, its `cid` or `path` as written'),
+    name: s.string,
+    change: s.doc(
+      change,
+      'what happens to the pin. `keep` means that nothing is done, because the pin is not in the backup or has expired, the CID to unpin is not pinned, or the line is invalid',
+    ),
+    what: s.doc(
+      s.string,
+      'for a changed pin, the names of the options that differ; for an expired pin, `expired`; for the unpin of a CID that is not pinned, `not pinned`; for the unpin of a CID that stays pinned for requests, `requested by accounts`; for one that stays pinned in the account, `version of a named pin`',
+    ),
+    error: s.doc(s.string, 'why the step failed; empty on success'),
+    code: s.optional(s.nonEmpty<ErrorCode>(s.string), 'the error code, such as NOT_ENOUGH_PEERS'),
+    operation: s.optional(s.nonEmpty(s.string), 'operation id, as used by undo; absent in a dry run'),
+    isUnderReplicated: s.optional(
+      s.onlyTrue,
+      'the pin is allocated to fewer peers than its minimum replication factor',
+    ),
+  }),
+)
+
+const bulkEnd = s.object({ type: s.literal('end'), changes: s.count, failed: s.count })
+export type BulkEnd = ReturnType<typeof bulkEnd.decode>
+
+const bulkResult = s.named<RestoredPin | BulkEnd>('BulkResult', {
+  ...s.anyOf(
+    restoredPin,
+    s.doc(bulkEnd, 'the last line of the response. If this line is missing, the response is incomplete'),
+  ),
+  encode: (line) => ('type' in line ? bulkEnd.encode(line) : restoredPin.encode(line)),
+  decode: (json) => (asObject(json).type === 'end' ? bulkEnd : restoredPin).decode(json),
+})
+
+const operationFields: s.Fields<OperationInfo> = {
+  operation: s.doc(s.string, 'operation id, as used by undo'),
+  command: s.doc(
+    s.string,
+    'command that made the change, such as unpin, restore or mirror; empty if a Go peer received the request',
+  ),
+  user: s.doc(s.string, 'authenticated user; empty if authentication is off'),
+  time: s.withDefault(s.timeMs, 0),
+  heldUntil: s.nullable(s.timeMs, 'time until which this peer protects the unpinned content from garbage collection'),
+}
+const historyEntry = s.named(
+  'HistoryEntry',
+  s.object<HistoryEntry>({
+    ...operationFields,
+    change: s.withDefault(s.oneOf(['unpin', 'overwrite']), 'overwrite'),
+    pin: storedPin,
+  }),
+)
+const operationSummary = s.named(
+  'OperationSummary',
+  s.object<OperationSummary>({ ...operationFields, unpinned: s.count, overwritten: s.count }),
+)
+
+const purged = s.named(
+  'Purged',
+  s.object<Purged>({
+    peer: s.peerId,
+    pins: s.doc(s.count, 'number of pins whose grace period was ended on this peer'),
+    error: s.doc(
+      s.string,
+      'why the purge failed on this peer, which may still protect the content from garbage collection; empty on success',
+    ),
+  }),
+)
+
+const REMOVE = option.boolean(
+  'remove',
+  'removesOthers',
+  'unpin pins that are not in the backup; by default they are kept',
+)
+const PURGE = option.boolean(
+  'purge',
+  'purges',
+  'allow garbage collection of the content of removed pins immediately, skipping the grace period',
+)
+const MAX_REMOVALS = option.integer(
+  'max-removals',
+  'maxRemovals',
+  'fail with 409 and change nothing if more than this number of pins would be removed',
+)
+const RESTORED_MIN = option.integer(
+  'replication-min',
+  'replicationMin',
+  'overrides the minimum replication factor of every restored pin',
+  { min: -1 },
+)
+const RESTORED_MAX = option.integer(
+  'replication-max',
+  'replicationMax',
+  'overrides the maximum replication factor of every restored pin',
+  { min: -1 },
+)
+const COMMAND = option.custom(option.string('command', 'command', 'one-word label for the operation in the history'), {
+  expected: 'a word of up to 32 characters',
+  parse: (text) => (/^[\w-]{1,32}$/.test(text) ? text : undefined),
+})
+const HISTORY_CID = option.string('cid', 'cid', 'only entries for this CID')
+const OPERATION = option.string('operation', 'operation', 'only entries of this operation')
+const OPERATIONS_LIMIT = option.integer(
+  'limit',
+  'limit',
+  'maximum number of operations, up to 10000; the default is 100',
+  { min: 1, max: 10_000 },
+)
+
+export const HISTORY_ROUTES = {
+  backup: route(
+    'GET /backup',
+    'admin',
+    'Download a consistent backup of the pinset. The last line holds the log index of the backup and a checksum.',
+    { kind: 'text', codec: backupLine } as const,
+    { isPrivate: true },
+  ),
+  restore: route(
+    'POST /restore',
+    'admin',
+    'Restore the pinset from a backup. Streams one result for each pin that differs between the backup and the pinset.',
+    stream(restoredPin),
+    { query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
+  ),
+  bulk: route(
+    'POST /bulk',
+    'pin or unpin',
+    'Apply a stream of pins and unpins in order, as one operation that can be undone. Each line is answered once it is committed. Nothing is unpinned unless the whole body is valid.',
+    { ...stream(bulkResult), isAlwaysNdjson: true },
+    { query: [DRY_RUN, PURGE, MAX_REMOVALS, COMMAND], body: 'changes' },
+  ),
+  history: route(
+    'GET /history',
+    'read',
+    'List the previous versions of unpinned and overwritten pins, newest first.',
+    stream(historyEntry),
+    { query: [HISTORY_CID, OPERATION], isPrivate: true },
+  ),
+  operations: route(
+    'GET /history/operations',
+    'read',
+    'List the operations that unpinned or overwrote pins, newest first.',
+    stream(operationSummary),
+    { query: [OPERATIONS_LIMIT], isPrivate: true },
+  ),
+  undo: route(
+    'POST /history/:operation/undo',
+    'pin and unpin',
+    'Restore the pins that an operation unpinned or overwrote. Never removes a pin.',
+    stream(restoredPin),
+    { query: [DRY_RUN] },
+  ),
+  purge: route(
+    'POST /history/:operation/purge',
+    'admin',
+    'Allow garbage collection of the content that an operation unpinned, by ending its grace period on every peer.',
+    stream(purged),
+  ),
+  // The path is not `/history/purge`. A request to purge one operation with an empty id (`/history//purge`) would be
+  // redirected to that path, and would then purge all operations.
+  purgeAll: route(
+    'POST /history/purge-all',
+    'admin',
+    'Allow garbage collection of all unpinned content, by ending all grace periods on every peer.',
+    stream(purged),
+  ),
+} as const

@@ -1,0 +1,213 @@
+/** Health checks, metrics and the overview of the cluster. */
+
+import {
+  type Alert,
+  type Bandwidth,
+  type ClusterOverview,
+  type ConnectGraph,
+  type Metric,
+  type MetricHistory,
+  PEER_ROLES,
+  PEER_STATES,
+  type PeerOverview,
+  type PeerStatus,
+  type PeerWork,
+  type PinsetDifference,
+  type PinsetDivergence,
+  type QuorumStatus,
+  type ScrubStatus,
+  SYNC_STATES,
+  type SyncStatus,
+} from '@cluster/interface'
+import { replicaHealth } from '../replica-json.ts'
+import { nothing, one, route } from '../route.ts'
+import * as s from '../schema.ts'
+
+const latestCounts = s.optional(
+  replicaHealth,
+  'the latest replica counts; absent until the peer has counted replicas for the first time',
+)
+
+const quorum = s.object<QuorumStatus>({
+  voters: s.list(s.peerId),
+  down: s.list(s.peerId),
+  failureTolerance: s.count,
+  maxVoters: s.optional(s.count),
+})
+
+const sync = s.object<SyncStatus>({
+  state: s.withDefault(s.oneOf(SYNC_STATES), 'syncing'),
+  heads: s.count,
+  height: s.count,
+  missingNodes: s.count,
+  isFirstSync: s.optional(s.boolean, 'the peer has never been synced'),
+  absentPeers: s.optional(s.list(s.peerId), 'the trusted peers that are offline and not retired'),
+  isInMinority: s.optional(s.boolean, 'most trusted peers are absent, so repairs and expiry wait'),
+  isDistrusted: s.optional(
+    s.boolean,
+    'the other peers ignore the writes of this one; its responses to writes then have the header `X-Cluster-Untrusted: true`',
+  ),
+})
+
+const peerStatus = s.named(
+  'PeerStatus',
+  s.object<PeerStatus>({
+    ready: s.boolean,
+    role: s.withDefault(s.oneOf(PEER_ROLES), 'outsider'),
+    leader: s.nullable(s.nonEmpty(s.peerId)),
+    appliedIndex: s.count,
+    commitIndex: s.count,
+    leaderContactMs: s.nullable(s.float),
+    cluster: s.nullable(s.nonEmpty(s.string)),
+    differsFrom: s.optional(
+      s.list(s.object<PinsetDifference>({ peer: s.peerId, index: s.count })),
+      'peers with a different pinset at the same log index, which indicates a split brain',
+    ),
+    quorum: s.optional(
+      quorum,
+      'the voters, those of them that are unreachable, and how many more may fail before writes stop',
+    ),
+    sync: s.optional(
+      sync,
+      'crdt only: whether the peer has merged all writes that it has heard of. `waiting`: it has heard from no trusted peer yet',
+    ),
+    diverged: s.optional(
+      s.object<PinsetDivergence>({ index: s.count, majority: s.list(s.peerId), file: s.optional(s.string) }),
+      'this peer is out of service: its pinset has diverged from the majority. Its pins are saved in `file`',
+    ),
+    replicas: latestCounts,
+    scarcePins: s.optional(s.count, { deprecated: true, description: 'use replicas.under_replicated; absent if 0' }),
+  }),
+)
+
+/** The status is 503 until the peer is ready, so that load balancers need not read the body. */
+const READY = { ...one(peerStatus), status: ({ ready }: PeerStatus) => (ready ? 200 : 503) } as const
+
+const work = s.object<PeerWork>({
+  queued: s.count,
+  pinning: s.count,
+  failed: s.count,
+  unpinning: s.count,
+  oldest: s.nullable(s.time, 'creation time of the longest-waiting pin'),
+})
+
+const scrub = s.object<ScrubStatus>({
+  intervalMs: s.doc(s.float, '`scrub_interval`; 0 if the peer scrubs only after losing a block'),
+  completedAt: s.nullable(s.time, 'end of the last complete scrub'),
+  unverifiablePins: s.doc(s.count, 'pins with an unsupported codec or hash function'),
+  progress: s.nullable(s.float, 'fraction of the pinset that the current scrub has covered'),
+  corruptBlocks: s.doc(s.count, 'blocks that were found missing or corrupt'),
+  repairedBlocks: s.count,
+})
+
+const peerAlert = s.object({ name: s.string, peer: s.string, value: s.string })
+
+const peerOverview = s.named(
+  'PeerOverview',
+  s.object<PeerOverview>({
+    peer: s.peerId,
+    peername: s.string,
+    version: s.string,
+    error: s.doc(s.string, 'why the peer is unreachable'),
+    status: s.nullable(
+      peerStatus,
+      'status of the peer. This field, `work` and the byte counts are null if the peer is unreachable or is a Go peer',
+    ),
+    ipfsError: s.doc(s.string, 'why the IPFS node of the peer is unreachable'),
+    work: s.nullable(work, 'pending pin and unpin operations of the peer'),
+    usedBytes: s.nullable(s.bigint, 'space used by the IPFS node, as last measured'),
+    freeBytes: s.nullable(s.bigint),
+    dashboards: s.doc(s.strings(), 'dashboard URLs of the peer; some may only work on its own machine'),
+    state: s.optional(s.oneOf(PEER_STATES)),
+    scrub: s.optional(scrub),
+    alerts: s.optional(s.list(peerAlert), 'current alerts of the peer, except those about expired metrics'),
+  }),
+)
+
+const clusterOverview = s.named(
+  'Overview',
+  s.object<ClusterOverview>({
+    pins: s.doc(s.count, 'number of pins in the pinset'),
+    replicas: latestCounts,
+    scarcePins: s.doc(s.count, { deprecated: true, description: 'use replicas.under_replicated' }),
+    usableBytes: s.optional(
+      s.bigint,
+      'new content that fits at the default replication factors; absent if the free space is unknown',
+    ),
+    peers: s.list(peerOverview),
+  }),
+)
+
+const metricFields: s.Fields<Metric> = {
+  name: s.string,
+  peer: s.peerId,
+  value: s.string,
+  expire: s.bigint,
+  valid: s.boolean,
+  weight: s.bigint,
+  partitionable: s.boolean,
+  receivedAt: s.bigint,
+}
+const metrics = s.named('Metrics', s.list(s.named('Metric', s.object<Metric>(metricFields))))
+const metricNames = s.named('MetricNames', s.strings())
+const alert = s.named('Alert', s.object<Alert>({ ...metricFields, triggeredAt: s.withDefault(s.time, 0n) }))
+const alerts = s.named('Alerts', s.list(alert))
+
+type Point = MetricHistory['points'][number]
+const point = s.convert(
+  s.list(s.float),
+  (pair: Point) => pair,
+  ([time = 0, value = 0]): Point => [time, value],
+)
+const metricHistory = s.object<MetricHistory>({
+  peer: s.peerId,
+  points: s.doc(s.list(point), '[Unix time in milliseconds, value] pairs, oldest first'),
+})
+const metricHistories = s.named('MetricHistories', s.list(metricHistory))
+
+const links = s.map(s.mayBeNull(s.strings(s.peerId)))
+const connectGraph = s.named(
+  'ConnectGraph',
+  s.object<ConnectGraph>({
+    clusterId: s.peerId,
+    idToPeername: s.map(s.string),
+    ipfsLinks: links,
+    clusterLinks: links,
+    clusterTrustLinks: s.map(s.boolean),
+    clusterToIpfs: s.map(s.peerId),
+  }),
+)
+
+const bandwidth = s.named(
+  'Bandwidth',
+  s.object<Bandwidth>({ totalIn: s.bigint, totalOut: s.bigint, rateIn: s.float, rateOut: s.float }),
+)
+const bandwidthByProtocol = s.named('BandwidthByProtocol', s.mayBeNull(s.map(bandwidth)))
+
+export const MONITORING_ROUTES = {
+  health: route('GET /health', 'open', 'Liveness check: succeeds while the server is running.', nothing),
+  live: route('GET /health/live', 'open', 'Liveness check, the same as `GET /health`.', nothing),
+  ready: route('GET /health/ready', 'open', 'Readiness check: whether this peer is a member and up to date.', READY),
+  overview: route('GET /overview', 'admin', 'Get the health of each peer and the pin counts.', one(clusterOverview)),
+  graph: route('GET /health/graph', 'admin', 'Get the graph of connections between peers.', one(connectGraph)),
+  alerts: route(
+    'GET /health/alerts',
+    'admin',
+    'List alerts, which are raised when a peer metric expires.',
+    one(alerts),
+  ),
+  bandwidth: route(
+    'GET /health/bandwidth',
+    'admin',
+    'Get bandwidth usage by libp2p protocol.',
+    one(bandwidthByProtocol),
+  ),
+  metrics: route('GET /monitor/metrics/:name', 'admin', 'Get the latest value of a metric on each peer.', one(metrics)),
+  metricNames: route('GET /monitor/metrics', 'admin', 'List metric names.', one(metricNames)),
+  metricHistory: route(
+    'GET /monitor/history/:name',
+    'admin',
+    'Get the time series of a numeric metric for each peer, recorded since the contacted peer started. The name `pins_completed` gives the number of pins that each peer has completed since its own start.',
+    one(metricHistories),
+  ),
+} as const

@@ -1,0 +1,29 @@
+import { ClusterError, errorText } from '@cluster/interface'
+import type * as z from 'zod'
+import { type BodySchema, ZOD } from '../contract/body-schema.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+
+const BODY_LIMIT = 64 * 1024
+
+const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
+
+/** Reads a JSON body. Unknown keys and query parameters are rejected: an ignored expiry or limit would grant too much. */
+export async function bodyOf<Body extends z.ZodType>(
+  { bodySchema }: { readonly bodySchema?: BodySchema<Body> },
+  request: RestRequest,
+): Promise<z.output<Body>> {
+  if (bodySchema === undefined) throw new TypeError('the route has no schema for its body')
+  const [parameter] = request.query.keys()
+  if (parameter !== undefined) throw badRequest(`unknown parameter ${parameter}: this route takes a JSON body`)
+  const text = new TextDecoder().decode(await request.body(BODY_LIMIT))
+  let json: unknown
+  try {
+    json = JSON.parse(text)
+  } catch (err) {
+    throw badRequest(`error decoding request body: ${errorText(err)}`, err)
+  }
+  const result = bodySchema(ZOD).safeParse(json)
+  if (result.success) return result.data
+  const problems = result.error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': '))
+  throw badRequest(`invalid request body: ${problems.join('; ')}`)
+}
