@@ -23,7 +23,7 @@ const error = s.object<InBandError>({
   message: s.string,
   code: s.keyed('error', s.nullable(s.nonEmpty<ErrorCode>(s.string))),
 })
-export const inBandError = s.named('StreamError', s.wrapped('stream_error', error))
+export const inBandError = s.named('StreamError', () => s.wrapped('stream_error', error))
 
 /** Returns undefined if the line is a regular item. */
 export const decodeInBandError = (json: unknown): InBandError | undefined =>

@@ -1,16 +1,14 @@
 import type { BlockedPins, PinFault, ReplicaCount, ReplicaHealth } from '@cluster/interface'
 import * as s from './schema.ts'
 
-export const replicaCount = s.named(
-  'ReplicaCount',
+export const replicaCount = s.named('ReplicaCount', () =>
   s.object<ReplicaCount>({
     confirmed: s.doc(s.count, 'reachable members whose IPFS node holds the pin'),
     required: s.doc(s.count, 'the minimum replication factor, or the number of members if that factor is -1'),
   }),
 )
 
-export const replicaHealth = s.named(
-  'ReplicaHealth',
+export const replicaHealth = s.named('ReplicaHealth', () =>
   s.object<ReplicaHealth>({
     underReplicated: s.doc(
       s.count,
@@ -24,8 +22,7 @@ export const replicaHealth = s.named(
 
 export const pinFaults = s.list(s.object<PinFault>({ cid: s.cid, name: s.string, why: s.string }))
 
-export const blockedPins = s.named(
-  'BlockedPins',
+export const blockedPins = s.named('BlockedPins', () =>
   s.object<BlockedPins>({
     count: s.count,
     examples: s.doc(pinFaults, 'a few of the affected pins, each with the reason why it is affected'),

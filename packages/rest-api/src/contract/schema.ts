@@ -40,18 +40,30 @@ export interface Named<T> extends Schema<T> {
   readonly name: string
 }
 
-export const named = <T>(name: string, schema: Schema<T>): Named<T> => ({
-  ...schema,
-  name,
-  describe: (components) => {
-    if (!components.has(name)) components.set(name, schema.describe(components))
-    return { $ref: `#/components/schemas/${name}` }
-  },
-})
+const component = (name: string, describe: Described['describe']) => (components: Components) => {
+  if (!components.has(name)) components.set(name, describe(components))
+  return { $ref: `#/components/schemas/${name}` }
+}
+
+/** The schema is built on first use, because a run of `ipfs-cluster-ctl` loads all routes, but calls few. */
+export function named<T>(name: string, build: () => Schema<T>): Named<T> {
+  let built: Schema<T> | undefined
+  const schema = () => (built ??= build())
+  return {
+    name,
+    encode: (value) => schema().encode(value),
+    decode: (json) => schema().decode(json),
+    describe: component(name, (components) => schema().describe(components)),
+  }
+}
 
 /** Documents a hand-written codec with `shape`, which is never used to encode or decode. */
-export const handWritten = <T>(name: string, shape: Described, codec: Omit<Schema<T>, 'describe'>): Named<T> =>
-  named(name, { encode: codec.encode, decode: codec.decode, describe: shape.describe })
+export const handWritten = <T>(name: string, shape: Described, codec: Omit<Schema<T>, 'describe'>): Named<T> => ({
+  name,
+  encode: codec.encode,
+  decode: codec.decode,
+  describe: component(name, shape.describe),
+})
 
 /** Adds a description, or other keywords, to the JSON schema. */
 export function doc<S extends Described>(schema: S, text?: string | JsonSchema): S {
@@ -222,7 +234,7 @@ const entriesOf = <T>(fields: Fields<T>) =>
  * match its properties. Otherwise, the type is inferred from the fields.
  */
 export function object<T>(fields: Fields<T>): Schema<T> {
-  // Prepared on first use, because a run of `ipfs-cluster-ctl` loads all schemas, but uses few.
+  // Prepared on first use, like a named schema.
   let prepared: ReturnType<typeof entriesOf<T>> | undefined
   const entries = () => (prepared ??= entriesOf(fields))
   return {

@@ -54,10 +54,10 @@ const limits = <T>(limit: (description: string) => T) => ({
   rate: limit('API requests per second on each peer; null for no limit'),
 })
 const limit = s.doc(s.count, { minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
-const quota = s.named<Quota>('Quota', {
+const quota = s.named<Quota>('Quota', () => ({
   ...s.object<Quota>(limits((description) => s.nullable(limit, description))),
   decode: (json) => Object.fromEntries(asEntries(json).filter(([, value]) => typeof value === 'number')),
-})
+}))
 
 const usage = s.object<Usage>({
   pins: s.count,
@@ -68,8 +68,7 @@ const usage = s.object<Usage>({
   failed: s.count,
 })
 
-const account = s.named(
-  'Account',
+const account = s.named('Account', () =>
   s.object<Account>({
     name: string,
     createdAt: s.withDefault(time, 0),
@@ -77,10 +76,9 @@ const account = s.named(
     usage: s.doc(usage, 'what counts towards the quota, and the number of pin requests in each status'),
   }),
 )
-const accountList = s.named('AccountList', s.list(account))
+const accountList = s.named('AccountList', () => s.list(account))
 
-const accountRemoval = s.named(
-  'AccountRemoval',
+const accountRemoval = s.named('AccountRemoval', () =>
   s.object<AccountRemoval>({
     operation: s.doc(string, 'operation id, as used by undo'),
     requests: s.doc(s.count, 'number of removed pin requests'),
@@ -97,15 +95,14 @@ const tokenFields: s.Fields<AccessToken> = {
   expiresAt: s.nullable(time),
   revokedAt: s.nullable(time),
 }
-const accessToken = s.named('AccessToken', s.object<AccessToken>(tokenFields))
-const accessTokenList = s.named('AccessTokenList', s.list(accessToken))
-const newAccessToken = s.named(
-  'NewAccessToken',
+const accessToken = s.named('AccessToken', () => s.object<AccessToken>(tokenFields))
+const accessTokenList = s.named('AccessTokenList', () => s.list(accessToken))
+const newAccessToken = s.named('NewAccessToken', () =>
   s.object<NewAccessToken>({ ...tokenFields, token: s.doc(string, 'the bearer token; it cannot be shown again') }),
 )
 
 /** A JSON Web Token that replaces the username and password. */
-const token = s.named('Token', s.wrapped('token', s.string))
+const token = s.named('Token', () => s.wrapped('token', s.string))
 
 const requestError = s.convert(
   string,
@@ -113,8 +110,7 @@ const requestError = s.convert(
   (text) => text || undefined,
 )
 
-const pinRequest = s.named(
-  'PinRequest',
+const pinRequest = s.named('PinRequest', () =>
   s.object<PinRequest>({
     id: string,
     account: string,
@@ -134,8 +130,7 @@ const pinRequest = s.named(
   }),
 )
 
-const requestPage = s.named(
-  'RequestPage',
+const requestPage = s.named('RequestPage', () =>
   s.object<RequestPage>({
     requests: s.doc(s.list(pinRequest), 'ordered by account, and newest first within an account'),
     next: s.nullable(s.nonEmpty(string), 'the `cursor` of the next page, if there is one'),
@@ -143,8 +138,7 @@ const requestPage = s.named(
   }),
 )
 
-const whoAmI = s.named(
-  'WhoAmI',
+const whoAmI = s.named('WhoAmI', () =>
   s.object<WhoAmI>({
     user: s.doc(string, 'the name in logs and the history; empty if authentication is off'),
     isAdministrator: s.boolean,

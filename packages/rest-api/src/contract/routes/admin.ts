@@ -38,8 +38,7 @@ const keptForUndo = s.optional(
 )
 const reading = s.optional(s.count, 'pins whose replicas on other peers have yet to be read')
 
-const peerRemoval = s.named(
-  'PeerRemoval',
+const peerRemoval = s.named('PeerRemoval', () =>
   s.object<PeerRemoval>({
     isRemoved: s.boolean,
     moved: s.doc(s.count, 'pins reallocated to other peers'),
@@ -59,8 +58,7 @@ const peerRemoval = s.named(
   }),
 )
 
-const peerDrain = s.named(
-  'PeerDrain',
+const peerDrain = s.named('PeerDrain', () =>
   s.object<PeerDrain>({
     moved: s.doc(s.count, 'pins reallocated to other peers'),
     pending: s.doc(
@@ -77,8 +75,7 @@ const peerDrain = s.named(
   }),
 )
 
-const peerAdminState = s.named(
-  'PeerAdminState',
+const peerAdminState = s.named('PeerAdminState', () =>
   s.object<PeerAdminState>({
     peer: s.peerId,
     isDrained: s.doc(s.boolean, 'the peer gets no new pins'),
@@ -87,8 +84,7 @@ const peerAdminState = s.named(
   }),
 )
 
-const verdict = s.named(
-  'Verdict',
+const verdict = s.named('Verdict', () =>
   s.object<Verdict>({
     isSafe: s.boolean,
     reasons: s.doc(s.strings(), 'why the action is unsafe, with one sentence per reason'),
@@ -96,8 +92,7 @@ const verdict = s.named(
   }),
 )
 
-const peerCheck = s.named(
-  'PeerCheck',
+const peerCheck = s.named('PeerCheck', () =>
   s.object<PeerCheck>({
     peer: s.peerId,
     stop: s.doc(
@@ -120,8 +115,7 @@ const peerShare = s.object<PeerShare>({
   plannedBytes: s.optional(s.count, 'the size of `planned`'),
 })
 
-const rebalanceProgress = s.named(
-  'Rebalance',
+const rebalanceProgress = s.named('Rebalance', () =>
   s.object<Rebalance>({
     moved: s.doc(s.count, 'pins moved so far'),
     left: s.doc(s.count, 'pins still to be moved'),
@@ -133,8 +127,7 @@ const rebalanceProgress = s.named(
 )
 
 const moveCount = s.orEmpty(s.object<MoveCount>({ pins: s.count, bytes: s.count }))
-const moves = s.named(
-  'Moves',
+const moves = s.named('Moves', () =>
   s.object<Moves>({
     copying: s.doc(moveCount, 'pins that one peer has and another is fetching, including new pins'),
     waiting: s.doc(moveCount, 'pins that are to get another peer, but are not reallocated yet'),
@@ -147,8 +140,7 @@ const moves = s.named(
   }),
 )
 
-const repoGc = s.named(
-  'RepoGC',
+const repoGc = s.named('RepoGC', () =>
   s.object<RepoGc>({
     peer: s.peerId,
     peername: s.string,
@@ -158,8 +150,7 @@ const repoGc = s.named(
     error: s.omitEmpty(s.string),
   }),
 )
-const globalRepoGc = s.named(
-  'GlobalRepoGC',
+const globalRepoGc = s.named('GlobalRepoGC', () =>
   s.convert(
     s.wrapped('peer_map', s.map(repoGc)),
     (peers: readonly RepoGc[]) => new Map(peers.map((gc) => [gc.peer, gc])),
@@ -167,8 +158,7 @@ const globalRepoGc = s.named(
   ),
 )
 
-const gcProgress = s.named(
-  'GCProgress',
+const gcProgress = s.named('GCProgress', () =>
   s.object<GcProgress>({
     peer: s.peerId,
     peername: s.string,

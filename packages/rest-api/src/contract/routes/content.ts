@@ -6,8 +6,7 @@ import { route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 
 /** One line of the response to `POST /add`. Progress lines have no CID. */
-export const addedOutput = s.named(
-  'AddedOutput',
+export const addedOutput = s.named('AddedOutput', () =>
   s.object<AddedOutput>({
     name: s.string,
     cid: s.nullable(s.nonEmpty(s.cid)),
@@ -18,8 +17,7 @@ export const addedOutput = s.named(
   }),
 )
 
-const contentEntry = s.named(
-  'ContentEntry',
+const contentEntry = s.named('ContentEntry', () =>
   s.object<ContentEntry>({
     name: s.string,
     cid: s.cid,

@@ -28,8 +28,7 @@ const change = s.convert(
   },
 )
 
-const restoredPin = s.named(
-  'RestoredPin',
+const restoredPin = s.named('RestoredPin', () =>
   s.object<RestoredPin>({
     cid: s.doc(s.string, 'the CID; for an invalid line, its `cid` or `path` as written'),
     name: s.string,
@@ -54,14 +53,14 @@ const restoredPin = s.named(
 const bulkEnd = s.object({ type: s.literal('end'), changes: s.count, failed: s.count })
 export type BulkEnd = ReturnType<typeof bulkEnd.decode>
 
-const bulkResult = s.named<RestoredPin | BulkEnd>('BulkResult', {
+const bulkResult = s.named<RestoredPin | BulkEnd>('BulkResult', () => ({
   ...s.anyOf(
     restoredPin,
     s.doc(bulkEnd, 'the last line of the response. If this line is missing, the response is incomplete'),
   ),
   encode: (line) => ('type' in line ? bulkEnd.encode(line) : restoredPin.encode(line)),
   decode: (json) => (asObject(json).type === 'end' ? bulkEnd : restoredPin).decode(json),
-})
+}))
 
 const operationFields: s.Fields<OperationInfo> = {
   operation: s.doc(s.string, 'operation id, as used by undo'),
@@ -73,21 +72,18 @@ const operationFields: s.Fields<OperationInfo> = {
   time: s.withDefault(s.timeMs, 0),
   heldUntil: s.nullable(s.timeMs, 'time until which this peer protects the unpinned content from garbage collection'),
 }
-const historyEntry = s.named(
-  'HistoryEntry',
+const historyEntry = s.named('HistoryEntry', () =>
   s.object<HistoryEntry>({
     ...operationFields,
     change: s.withDefault(s.oneOf(['unpin', 'overwrite']), 'overwrite'),
     pin: storedPin,
   }),
 )
-const operationSummary = s.named(
-  'OperationSummary',
+const operationSummary = s.named('OperationSummary', () =>
   s.object<OperationSummary>({ ...operationFields, unpinned: s.count, overwritten: s.count }),
 )
 
-const purged = s.named(
-  'Purged',
+const purged = s.named('Purged', () =>
   s.object<Purged>({
     peer: s.peerId,
     pins: s.doc(s.count, 'number of pins whose grace period was ended on this peer'),

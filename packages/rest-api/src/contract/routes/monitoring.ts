@@ -49,8 +49,7 @@ const sync = s.object<SyncStatus>({
   ),
 })
 
-const peerStatus = s.named(
-  'PeerStatus',
+const peerStatus = s.named('PeerStatus', () =>
   s.object<PeerStatus>({
     ready: s.boolean,
     role: s.withDefault(s.oneOf(PEER_ROLES), 'outsider'),
@@ -102,8 +101,7 @@ const scrub = s.object<ScrubStatus>({
 
 const peerAlert = s.object({ name: s.string, peer: s.string, value: s.string })
 
-const peerOverview = s.named(
-  'PeerOverview',
+const peerOverview = s.named('PeerOverview', () =>
   s.object<PeerOverview>({
     peer: s.peerId,
     peername: s.string,
@@ -124,8 +122,7 @@ const peerOverview = s.named(
   }),
 )
 
-const clusterOverview = s.named(
-  'Overview',
+const clusterOverview = s.named('Overview', () =>
   s.object<ClusterOverview>({
     pins: s.doc(s.count, 'number of pins in the pinset'),
     replicas: latestCounts,
@@ -148,10 +145,10 @@ const metricFields: s.Fields<Metric> = {
   partitionable: s.boolean,
   receivedAt: s.bigint,
 }
-const metrics = s.named('Metrics', s.list(s.named('Metric', s.object<Metric>(metricFields))))
-const metricNames = s.named('MetricNames', s.strings())
-const alert = s.named('Alert', s.object<Alert>({ ...metricFields, triggeredAt: s.withDefault(s.time, 0n) }))
-const alerts = s.named('Alerts', s.list(alert))
+const metrics = s.named('Metrics', () => s.list(s.named('Metric', () => s.object<Metric>(metricFields))))
+const metricNames = s.named('MetricNames', () => s.strings())
+const alert = s.named('Alert', () => s.object<Alert>({ ...metricFields, triggeredAt: s.withDefault(s.time, 0n) }))
+const alerts = s.named('Alerts', () => s.list(alert))
 
 type Point = MetricHistory['points'][number]
 const point = s.convert(
@@ -163,11 +160,10 @@ const metricHistory = s.object<MetricHistory>({
   peer: s.peerId,
   points: s.doc(s.list(point), '[Unix time in milliseconds, value] pairs, oldest first'),
 })
-const metricHistories = s.named('MetricHistories', s.list(metricHistory))
+const metricHistories = s.named('MetricHistories', () => s.list(metricHistory))
 
 const links = s.map(s.mayBeNull(s.strings(s.peerId)))
-const connectGraph = s.named(
-  'ConnectGraph',
+const connectGraph = s.named('ConnectGraph', () =>
   s.object<ConnectGraph>({
     clusterId: s.peerId,
     idToPeername: s.map(s.string),
@@ -178,11 +174,10 @@ const connectGraph = s.named(
   }),
 )
 
-const bandwidth = s.named(
-  'Bandwidth',
+const bandwidth = s.named('Bandwidth', () =>
   s.object<Bandwidth>({ totalIn: s.bigint, totalOut: s.bigint, rateIn: s.float, rateOut: s.float }),
 )
-const bandwidthByProtocol = s.named('BandwidthByProtocol', s.mayBeNull(s.map(bandwidth)))
+const bandwidthByProtocol = s.named('BandwidthByProtocol', () => s.mayBeNull(s.map(bandwidth)))
 
 export const MONITORING_ROUTES = {
   health: route('GET /health', 'open', 'Liveness check: succeeds while the server is running.', nothing),

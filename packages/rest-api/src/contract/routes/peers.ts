@@ -36,8 +36,7 @@ const ipfsId = s.object<IpfsId>({
   error: s.string,
 })
 
-const peerInfo = s.named(
-  'ID',
+const peerInfo = s.named('ID', () =>
   s.object<PeerInfo>({
     id: s.peerId,
     addresses: goList(s.multiaddr, hasError),
@@ -57,11 +56,11 @@ const namedPeer = s.object<NamedPeer>({
   peername: s.nullable(s.plainString, 'null if the contacted peer has never received a ping from this one'),
   isRemoved: s.doc(s.boolean, 'removed from the cluster within the last 24 hours'),
 })
-const peerNames = s.named('PeerNames', s.list(namedPeer))
+const peerNames = s.named('PeerNames', () => s.list(namedPeer))
 
-const version = s.named('Version', s.wrapped('version', s.string))
-const logLines = s.named('LogLines', s.strings())
-const logLevels = s.named('LogLevels', s.wrapped('levels', s.string))
+const version = s.named('Version', () => s.wrapped('version', s.string))
+const logLines = s.named('LogLines', () => s.strings())
+const logLevels = s.named('LogLevels', () => s.wrapped('levels', s.string))
 const openApi = s.handWritten(
   'OpenApi',
   s.doc(s.object({ openapi: s.string }), { additionalProperties: {} }),
@@ -73,9 +72,11 @@ const configValue = s.object<ConfigValue>({
   value: s.doc(s.string, 'the value, JSON-encoded because it may have any type'),
   origin: s.doc(s.string, 'source of the value: a file, an environment variable, a flag or `default`'),
 })
-const configValues = s.named('ConfigValues', s.list(configValue))
+const configValues = s.named('ConfigValues', () => s.list(configValue))
 const configChanges = s.list(s.object<ConfigChange>({ key: s.string, what: s.string }))
-const configReload = s.named('ConfigReload', s.object<ConfigReload>({ changed: configChanges, restart: configChanges }))
+const configReload = s.named('ConfigReload', () =>
+  s.object<ConfigReload>({ changed: configChanges, restart: configChanges }),
+)
 
 const invitationFields: s.Fields<Invitation> = {
   id: s.string,
@@ -85,17 +86,15 @@ const invitationFields: s.Fields<Invitation> = {
   uses: s.doc(s.count, 'number of peers that can use the token'),
   usedBy: s.strings(s.peerId),
 }
-const invitation = s.named('Invitation', s.object<Invitation>(invitationFields))
-const newInvitation = s.named(
-  'NewInvitation',
+const invitation = s.named('Invitation', () => s.object<Invitation>(invitationFields))
+const newInvitation = s.named('NewInvitation', () =>
   s.object<NewInvitation>({
     ...invitationFields,
     addresses: s.strings(s.doc(s.plainString, 'multiaddress')),
     token: s.doc(s.plainString, 'the argument of `ipfs-cluster-service init --join`'),
   }),
 )
-const invitationList = s.named(
-  'InvitationList',
+const invitationList = s.named('InvitationList', () =>
   s.object<InvitationList>({
     invitations: s.list(invitation),
     unreachable: s.doc(s.strings(s.peerId), 'members whose invitations are missing'),

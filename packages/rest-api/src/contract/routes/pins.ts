@@ -38,8 +38,7 @@ import { globalPinInfo, trackerStatus } from '../status-json.ts'
 /** Unix milliseconds, written as Go writes a time. */
 const time = s.convert(s.withDefault(s.time, 0n), (ms: number) => BigInt(Math.trunc(ms)) * 1_000_000n, millisOf)
 
-const operationExplanation = s.named(
-  'OperationExplanation',
+const operationExplanation = s.named('OperationExplanation', () =>
   s.object<Omit<OperationExplanation, 'slot'>>({
     kind: s.withDefault(s.oneOf(['pin', 'unpin', 'remote']), 'pin'),
     status: trackerStatus,
@@ -62,8 +61,7 @@ const operationExplanation = s.named(
 const outage = s.object({ error: s.string, sinceMs: s.keyed('since', time) })
 
 /** An outage is written under two keys, and read from the deprecated one, which earlier releases send too. */
-const trackerExplanation = s.named(
-  'TrackerExplanation',
+const trackerExplanation = s.named('TrackerExplanation', () =>
   s.convert(
     s.object<TrackerExplanation & { ipfsUnreachable: TrackerExplanation['ipfsAway'] }>({
       cid: s.cid,
@@ -78,8 +76,7 @@ const trackerExplanation = s.named(
   ),
 )
 
-const peerExplanation = s.named(
-  'PeerExplanation',
+const peerExplanation = s.named('PeerExplanation', () =>
   s.object<PeerExplanation>({
     peer: s.peerId,
     peername: s.string,
@@ -101,8 +98,7 @@ const peerExplanation = s.named(
   }),
 )
 
-const pinExplanation = s.named(
-  'PinExplanation',
+const pinExplanation = s.named('PinExplanation', () =>
   s.object<PinExplanation>({
     cid: s.cid,
     pin: s.nullable(storedPin, 'null if the CID is not in the pinset'),
@@ -110,8 +106,7 @@ const pinExplanation = s.named(
   }),
 )
 
-const pinsetCheck = s.named(
-  'PinsetCheck',
+const pinsetCheck = s.named('PinsetCheck', () =>
   s.object<PinsetCheck>({
     peer: s.peerId,
     peername: s.string,
