@@ -60,7 +60,8 @@ describe('restore', () => {
     const { run, file, restores } = await peer(REMOVALS)
     const result = await run('restore', '--remove', '--purge', '--rmin', '1', '--rmax', '2', file)
     expect(result).toEqual({ code: 0, stderr: '', stdout: expect.stringContaining(HINT) })
-    expect(restores).toMatchObject([{ purges: true, replicationMin: 1, replicationMax: 2, maxRemovals: undefined }])
+    expect(restores).toMatchObject([{ purges: true, replicationMin: 1, replicationMax: 2 }])
+    expect(restores[0]).not.toHaveProperty('maxRemovals')
   })
 
   it('on a terminal removes at most what was confirmed', async () => {
