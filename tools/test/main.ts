@@ -14,7 +14,7 @@ if (command === undefined || extra.length > 0) {
   process.exit(2)
 }
 
-const summary = new Summary()
+const summary = new Summary({ isCi: Boolean(process.env.CI) })
 
 async function stage(title: string, work: () => Promise<boolean>): Promise<void> {
   console.log(`\n=== ${title}`)

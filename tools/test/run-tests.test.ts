@@ -1,27 +1,34 @@
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
 const literal = (file: string): string => JSON.stringify(join(import.meta.dirname, file))
 
+interface Setup {
+  readonly skipReason?: string
+  readonly isCi?: boolean
+  readonly file?: string
+}
+
 /** Runs `source` as the only test file of a stage, in a process of its own. Returns the summary. */
-async function summaryOf(source: string, skipReason?: string): Promise<{ isOk: boolean; text: string }> {
+async function summaryOf(source: string, { skipReason, isCi = false, file = 'a.test.js' }: Setup = {}) {
   const root = await mkdtemp(join(tmpdir(), 'stage-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const imports = `import { needs } from ${literal('../../packages/testkit/src/needs.ts')}`
-  await writeFile(join(root, 'a.test.js'), `${imports}\n${source}`)
+  await mkdir(dirname(join(root, file)), { recursive: true })
+  await writeFile(join(root, file), `${imports}\n${source}`)
   const program = `
     import { runTests } from ${literal('run-tests.ts')}
     import { Summary } from ${literal('summary.ts')}
-    const summary = new Summary()
+    const summary = new Summary({ isCi: ${isCi} })
     const options = { globals: true, reporters: [{}] }
-    summary.addStage('a', 0, await runTests(['a.test.js'], options, summary, ${JSON.stringify(skipReason)}))
+    summary.addStage('a', 0, await runTests(['${file}'], options, summary, ${JSON.stringify(skipReason)}))
     console.log(summary.toString())
     process.exitCode = summary.isOk ? 0 : 1`
   await writeFile(join(root, 'main.mjs'), program)
-  return new Promise((resolve) => {
+  return new Promise<{ isOk: boolean; text: string }>((resolve) => {
     execFile(process.execPath, ['main.mjs'], { cwd: root }, (err, text) => resolve({ isOk: err === null, text }))
   })
 }
@@ -36,11 +43,23 @@ it('counts skipped tests by their reason', async () => {
   expect(isOk).toBe(true)
 })
 
+it('in CI, a skip is a failure unless it is expected for that reason and in that file', async () => {
+  const { isOk, text } = await summaryOf(
+    `it('runs', () => {})
+    it('is expected', needs("Go's ipfs-cluster-service in GO_CLUSTER_SERVICE", false), () => {})
+    it('is expected elsewhere', ({ skip }) => skip('this implementation cannot corrupt a block'))
+    it('is not expected', needs('zsh', false), () => {})`,
+    { isCi: true, file: 'tests/interop/a.test.js' },
+  )
+  expect(text).toMatch(/a\.test\.js\nskipped in CI, .*: needs zsh\n\n1 passed, 2 failed, 1 skipped\n$/)
+  expect(isOk).toBe(false)
+})
+
 it('counts the tests of a skipped project, and runs none of its hooks', async () => {
   const { text } = await summaryOf(
     `beforeAll(() => expect.fail())
     it.each([1, 2])('%i', () => expect.fail())`,
-    'needs Go',
+    { skipReason: 'needs Go' },
   )
   expect(text).toMatch(/ 2 {2}needs Go\n\n0 passed, 0 failed, 2 skipped\n$/)
 })

@@ -1,4 +1,5 @@
 import type { TestCase, TestModule } from 'vitest/node'
+import { isExpectedSkip } from './expected-skips.ts'
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -24,9 +25,15 @@ export class Summary {
   #failed = 0
   /** The number of skipped tests for each reason. */
   readonly #skipped = new Map<string, number>()
-  readonly #errors: string[] = []
+  readonly #errors = new Set<string>()
   readonly #files: Timing[] = []
   readonly #stages: (Timing & { isOk: boolean })[] = []
+  readonly #isCi: boolean
+
+  /** In CI, an unexpected skip counts as a failure: a missing program must not pass for a passed test. */
+  constructor({ isCi }: { isCi: boolean }) {
+    this.#isCi = isCi
+  }
 
   get isOk(): boolean {
     return this.#passed > 0 && this.#failed === 0 && this.#stages.every(({ isOk }) => isOk)
@@ -47,19 +54,23 @@ export class Summary {
   }
 
   addError(where: string, { message, stack }: { message?: string; stack?: string }): void {
-    this.#errors.push(`${where}\n${(stack || message || '').split('\n').slice(0, ERROR_LINES).join('\n')}\n`)
+    this.#errors.add(`${where}\n${(stack || message || '').split('\n').slice(0, ERROR_LINES).join('\n')}\n`)
   }
 
   #addTest(test: TestCase, skipReason: string | undefined): void {
     const result = test.result()
+    const file = test.module.relativeModuleId
     if (result.state === 'passed') this.#passed++
     else if (result.state === 'failed') {
       this.#failed++
-      for (const error of result.errors) this.addError(`${test.module.relativeModuleId}: ${test.fullName}`, error)
+      for (const error of result.errors) this.addError(`${file}: ${test.fullName}`, error)
     } else {
       const note = result.state === 'skipped' ? result.note : undefined
-      const reason = skipReason ?? note ?? test.meta().skipReason ?? `not run in ${test.module.relativeModuleId}`
-      this.#skipped.set(reason, (this.#skipped.get(reason) ?? 0) + 1)
+      const reason = skipReason ?? note ?? test.meta().skipReason ?? `not run in ${file}`
+      if (this.#isCi && !isExpectedSkip(file, reason)) {
+        this.#failed++
+        this.addError(file, { message: `skipped in CI, but not listed in tools/test/expected-skips.ts: ${reason}` })
+      } else this.#skipped.set(reason, (this.#skipped.get(reason) ?? 0) + 1)
     }
   }
 
