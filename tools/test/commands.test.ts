@@ -2,7 +2,16 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { CI_COMMANDS, COMMANDS, type Command, LONG_FILES, listStages, QUICK_FILES, ROOT } from './commands.ts'
+import {
+  CI_COMMANDS,
+  COMMANDS,
+  type Command,
+  LONG_FILES,
+  listStages,
+  QUICK_FILES,
+  ROOT,
+  seededStages,
+} from './commands.ts'
 
 const stages = await listStages()
 const filesOf = (command: Command): string[] => stages[command].flatMap(({ files }) => files)
@@ -19,6 +28,17 @@ it('every test file belongs to exactly one command', () => {
 it('QUICK_FILES and LONG_FILES list only files that exist', () => {
   expect(QUICK_FILES.filter((file) => !filesOf('test').includes(file))).toEqual([])
   expect(filesOf('test:long').sort()).toEqual(LONG_FILES.toSorted())
+})
+
+it('`pnpm test:long` gives a fresh seed to every file that uses fast-check', () => {
+  const users = sources.filter(
+    (file) => /from ['"]fast-check['"]$/m.test(read(file)) && file !== 'tools/test/seeded.ts',
+  )
+  expect(
+    seededStages(stages)
+      .flatMap(({ files }) => files)
+      .sort(),
+  ).toEqual(users.sort())
 })
 
 it('CI runs each of its commands once', () => {

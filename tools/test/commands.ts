@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -87,6 +88,15 @@ export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
       }))
       .filter(({ files }) => files.length > 0)
   return { test: stagesOf('test'), 'test:full': stagesOf('test:full'), 'test:long': stagesOf('test:long') }
+}
+
+/** Returns the files of all commands that take their inputs from `TEST_SEED`, which they get through fast-check. */
+export function seededStages(stages: Record<Command, readonly Stage[]>): Stage[] {
+  const isSeeded = (file: string) => /^import .* from 'fast-check'$/m.test(readFileSync(join(ROOT, file), 'utf8'))
+  return Object.values(stages)
+    .flat()
+    .map((stage) => ({ ...stage, files: stage.files.filter(isSeeded) }))
+    .filter(({ files }) => files.length > 0)
 }
 
 function commandOf(project: string, file: string): Command {

@@ -1,11 +1,15 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { COMMANDS, listStages, ROOT } from './commands.ts'
+import { COMMANDS, listStages, ROOT, seededStages } from './commands.ts'
 import { runTests } from './run-tests.ts'
+import { seedOf } from './seed.ts'
 import { Summary } from './summary.ts'
 
 /** The test commands: docs/testing.md#the-three-commands. A stage runs even if an earlier one failed. */
+
+/** How many new seeds `pnpm test:long` gives each simulation. Twenty cover each kind of cluster run twice. */
+const FRESH_SEEDS = { sim: 1_500, 'sim:cluster': 20 }
 
 const [, , name, ...extra] = process.argv
 const command = COMMANDS.find((known) => known === name)
@@ -47,6 +51,20 @@ const stages = await listStages()
 for (const { project, title, files } of stages[command]) {
   const skipReason = project === 'interop' && !hasGo ? 'needs Go' : undefined
   await stage(title, () => runTests(files, { root: ROOT, project }, summary, skipReason))
+}
+
+if (command === 'test:long') {
+  const seed = seedOf({ TEST_SEED: 'random', ...process.env })
+  process.env.TEST_SEED = String(seed)
+  // Each title is the command that replays the stage, so that the summary repeats it.
+  for (const { project, files } of seededStages(stages)) {
+    const title = `TEST_SEED=${seed} pnpm exec vitest run --project ${project} FILE`
+    await stage(title, () => runTests(files, { root: ROOT, project }, summary))
+  }
+  for (const [script, count] of Object.entries(FRESH_SEEDS)) {
+    const args = [script, '--from', String(seed), '--seeds', String(count)]
+    await stage(`pnpm ${args.join(' ')}`, () => run('pnpm', ...args))
+  }
 }
 
 console.log()
