@@ -9,7 +9,6 @@ import type { ServiceConfig } from '../src/config/schema.ts'
 import type { Json } from '../src/config/walk.ts'
 import { generateIdentity, type Identity } from '../src/identity.ts'
 import { type RunningPeer, runPeer } from '../src/peer/run-peer.ts'
-import { recoverPeerset } from '../src/state/raft/recover.ts'
 import { changed } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -91,42 +90,13 @@ export class TestPeer {
     return peers.sort()
   }
 
-  /** Adds a peer by id through the REST API. */
-  async add(other: TestPeer): Promise<void> {
-    await this.#rest('/peers', 'POST', JSON.stringify({ peer_id: other.id }))
-  }
-
-  /** Pins a new CID and returns it once the write is acknowledged. */
-  async pin(): Promise<string> {
-    const cid = randomCid()
-    await this.#rest(`/pins/${cid}`, 'POST')
-    return cid
-  }
-
-  /** Adds a file and returns its CID. */
-  async upload(content: string): Promise<string> {
-    const form = new FormData()
-    form.append('file', new Blob([content]))
-    return JSON.parse(await this.#rest('/add', 'POST', form)).cid
-  }
-
-  async hasPinned(cid: string): Promise<boolean> {
-    return JSON.parse(await this.#rest(`/pins/${cid}?local=true`, 'GET')).peer_map[this.id].status === 'pinned'
-  }
-
-  /** The pinset, sorted. */
-  async pins(): Promise<readonly string[]> {
-    const lines = (await this.#rest('/allocations', 'GET')).split('\n').filter((line) => line !== '')
-    return lines.map((line) => JSON.parse(line).cid).sort()
-  }
-
   /** Returns the cluster id. */
   async cluster(): Promise<string> {
     return JSON.parse(await this.#rest('/health/ready', 'GET')).cluster
   }
 
-  async #rest(path: string, method: string, body?: string | FormData): Promise<string> {
-    const answer = await fetch(`${this.restUrl}${path}`, { method, ...(body !== undefined && { body }) })
+  async #rest(path: string, method: string): Promise<string> {
+    const answer = await fetch(`${this.restUrl}${path}`, { method })
     const text = await answer.text()
     if (!answer.ok) throw new Error(text)
     return text
@@ -152,12 +122,6 @@ export class TestPeer {
   /** Simulates the loss of the peer's volume. */
   wipe(): void {
     for (const name of readdirSync(this.folder)) rmSync(join(this.folder, name), { recursive: true })
-  }
-
-  /** Runs `state recover` on this stopped peer, treating it as the only surviving member of the cluster. */
-  async recover(readmitted: readonly TestPeer[]): Promise<void> {
-    const peer = { config: this.#config(), identity: this.#identity }
-    await recoverPeerset(peer, { survivors: [], readmitted: readmitted.map(({ id }) => id) }, this.logger)
   }
 
   writePeerstore(...peers: readonly TestPeer[]): void {

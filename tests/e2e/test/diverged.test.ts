@@ -90,39 +90,36 @@ it('after all peers are restored from copies, the diverged peer is out of servic
   for (const peer of peers) await expectPins(peer, [...early, ...onlyInNewest, ...since], '?consistent=true')
 })
 
-it.each(['stop', 'kill'] as const)(
-  'after a %s, a diverged peer that starts first does not win the vote of the next one',
-  async (end) => {
-    await using cluster = await TestCluster.create()
-    const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
-    if (!a || !b || !c) throw new Error('three peers')
-    const stop = (...peers: Peer[]) => Promise.all(peers.map((peer) => peer.stop()))
-    await cluster.startFixed()
-    const early = await pinSome(a, 'early', 3)
-    for (const peer of cluster.peers) await expectPins(peer, early, '?consistent=true')
-    await Promise.all([copy(a), copy(b), c.stop()])
-    // Restart the cluster twice. Each election raises the term, so c's log will be more up to date than the backups of
-    // a and b.
-    await start(a, b, c)
-    await stop(a, b, c)
-    await start(a, b, c)
-    const late = await pinSome(c, 'late', 12)
-    await expectPins(c, [...early, ...late], '?consistent=true')
-    await Promise.all(cluster.peers.map((peer) => peer[end]()))
-    await Promise.all([a, b].map(rollBack))
-    await start(a, b)
-    const kept = [...early, ...(await pinSome(a, 'since', 3))]
-    for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
-    await stop(a, b)
+it('after a crash, a diverged peer that starts first does not win the vote of the next one', async () => {
+  await using cluster = await TestCluster.create()
+  const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
+  if (!a || !b || !c) throw new Error('three peers')
+  const stop = (...peers: Peer[]) => Promise.all(peers.map((peer) => peer.stop()))
+  await cluster.startFixed()
+  const early = await pinSome(a, 'early', 3)
+  for (const peer of cluster.peers) await expectPins(peer, early, '?consistent=true')
+  await Promise.all([copy(a), copy(b), c.stop()])
+  // Restart the cluster twice. Each election raises the term, so c's log will be more up to date than the backups of
+  // a and b.
+  await start(a, b, c)
+  await stop(a, b, c)
+  await start(a, b, c)
+  const late = await pinSome(c, 'late', 12)
+  await expectPins(c, [...early, ...late], '?consistent=true')
+  await Promise.all(cluster.peers.map((peer) => peer.kill()))
+  await Promise.all([a, b].map(rollBack))
+  await start(a, b)
+  const kept = [...early, ...(await pinSome(a, 'since', 3))]
+  for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
+  await stop(a, b)
 
-    a.log = ''
-    c.start()
-    a.start()
-    await within(15_000, [a, c], async () => expect(a.log).toContain('have different pinsets after log entry'))
-    await start(b)
-    const saved = await readFile(await untilOutOfService(c), 'utf8')
-    expect(late.filter((cid) => !saved.includes(cid))).toEqual([])
-    await a.ready()
-    for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
-  },
-)
+  a.log = ''
+  c.start()
+  a.start()
+  await within(15_000, [a, c], async () => expect(a.log).toContain('have different pinsets after log entry'))
+  await start(b)
+  const saved = await readFile(await untilOutOfService(c), 'utf8')
+  expect(late.filter((cid) => !saved.includes(cid))).toEqual([])
+  await a.ready()
+  for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
+})

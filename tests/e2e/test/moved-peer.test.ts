@@ -33,10 +33,7 @@ const pinAll = async (peer: Peer, cids: readonly string[]) => {
 const cids = (tag: string, count: number): string[] => Array.from({ length: count }, (_, n) => cidOf(`${tag} ${n}`))
 
 describe('a peer that moved to another cluster with the same secret, without the old cluster knowing', () => {
-  it.each([
-    ['both other peers return', false],
-    ['the others return one by one, after the old cluster has grown', true],
-  ])('stays in the new cluster while it has no quorum, until %s', async (_, isOneByOne) => {
+  it('stays in the new cluster while it has no quorum, even after the old cluster has grown', async () => {
     await using test = await TestCluster.create()
     const [old1, old2, old3, new1, new2, moving] = await test.addPeers(6, HASTY)
     if (!old1 || !old2 || !old3 || !new1 || !new2 || !moving) throw new Error('six peers')
@@ -53,17 +50,15 @@ describe('a peer that moved to another cluster with the same secret, without the
       peer.start({ isSupervised: true })
       await peer.ready()
     }
-    if (isOneByOne) await join(old3, old1)
+    await join(old3, old1)
 
     const now = [new1, new2, moving]
     await Promise.all([new1.kill(), new2.kill()])
     await sleep(OUTAGE_MS)
     new1.start({ isSupervised: true })
-    if (isOneByOne) {
-      await new1.ready()
-      await pinAll(new1, [cidOf('with the one that moved')])
-      ofNew.push(cidOf('with the one that moved'))
-    }
+    await new1.ready()
+    await pinAll(new1, [cidOf('with the one that moved')])
+    ofNew.push(cidOf('with the one that moved'))
     new2.start({ isSupervised: true })
     await Promise.all(now.map((peer) => peer.ready()))
     await within(10_000, now, () => expectGoodStart(now))

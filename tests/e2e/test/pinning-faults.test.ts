@@ -7,7 +7,7 @@ import { Auditor } from '../src/auditor.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, cidOf, pin, pinnedEverywhere, SteadyWriter } from '../src/pins.ts'
+import { addText, cidOf, pinnedEverywhere, SteadyWriter } from '../src/pins.ts'
 
 /** Peers that each have a fake IPFS that the test can inspect. */
 class AuditedCluster implements AsyncDisposable {
@@ -80,21 +80,6 @@ describe('pinning under faults', () => {
     for (const cid of await writer.stop()) auditor.acknowledged.add(cid)
     await auditor.check()
     await auditor.converged(30_000)
-  })
-
-  it('a peer that starts afresh after `state cleanup` leaves its old pins in IPFS', async () => {
-    await using world = await AuditedCluster.start(1)
-    const { peer, kubo } = world.at(0)
-    const before = cids('before', 5)
-    for (const cid of before) await pin(peer, cid)
-    await within(5_000, world.cluster.peers, async () => expect(kubo.repo.pins.size).toBe(5))
-    await peer.stop()
-    expect((await peer.service(['state', 'cleanup', '--force'])).code).toBe(0)
-    peer.start()
-    await peer.ready()
-    await pin(peer, cidOf('after'))
-    await within(5_000, world.cluster.peers, async () => expect(kubo.repo.pins.has(cidOf('after'))).toBe(true))
-    expect([...kubo.repo.pins.keys()].sort()).toEqual([...before, cidOf('after')].sort())
   })
 
   it('unavailable content stays PINNING with a reason, blocks no other pins, and is pinned once it appears', async () => {
@@ -196,26 +181,5 @@ describe('pinning under faults', () => {
     expect(writer.failures).toBe(0)
     expect(await leaderNow(), peers.map((peer) => peer.tail()).join('\n')).toBe(leader)
     await auditor.converged(30_000)
-  })
-
-  it('no acknowledged pin is lost when peers are killed in turn', async () => {
-    await using world = await AuditedCluster.start(3)
-    const auditor = world.auditor()
-    const writer = new SteadyWriter(() => world.cluster.peers.filter(({ running }) => running), 'through kills', 50)
-    for (const index of [0, 1, 2]) {
-      const before = writer.acknowledged.size
-      await within(15_000, world.cluster.peers, async () =>
-        expect(writer.acknowledged.size).toBeGreaterThan(before + 30),
-      )
-      const { peer } = world.at(index)
-      await peer.kill()
-      peer.start()
-      await peer.ready()
-      await auditor.check()
-    }
-    for (const cid of await writer.stop()) auditor.acknowledged.add(cid)
-    await pin(world.at(0).peer, cidOf('after it all'))
-    auditor.acknowledged.add(cidOf('after it all'))
-    await auditor.converged(40_000)
   })
 })

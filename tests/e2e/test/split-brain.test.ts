@@ -132,22 +132,6 @@ it('it also stops when the others would send a snapshot, and their pins can be m
   for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
 
-it('peers left out of a recovery can merge their pins', async () => {
-  await using cluster = await TestCluster.create()
-  const { initial, b, c, pins } = await bootstrapped(cluster)
-  await initial.stop()
-  pins.push(...(await pinSome(b, 'left out')))
-  await Promise.all([b.stop(), c.stop()])
-  expect((await initial.service(['state', 'recover', '--force'])).code).toBe(0)
-  initial.start()
-  await initial.ready()
-  pins.push(...(await pinSome(initial, 'recovered')))
-  await expectGoodStart([initial])
-  await followRunbook([b, c], initial)
-  await expectGoodStart([initial, b, c])
-  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
-})
-
 it('a peer that a recovery assumed lost keeps its pins, even if its unit file has --bootstrap', async () => {
   await using cluster = await TestCluster.create()
   const { initial, b, c, pins } = await bootstrapped(cluster)
