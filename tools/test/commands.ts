@@ -35,7 +35,7 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
-/** The files of `pnpm test:long`. They repeat what other tests check, over many rounds, injected bugs, peers or networks. */
+/** The files of `pnpm test:long`. They check at scale: over many rounds, injected bugs, pins, peers or networks. */
 export const LONG_FILES: readonly string[] = [
   'packages/consensus-raft/test/session/chaos.sim.test.ts',
   'packages/consensus-raft/test/start/every-start.sim.test.ts',
@@ -47,8 +47,10 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/downgrade-doc.test.ts',
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
+  'tests/e2e/test/large-join.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',
   'tests/e2e/test/networks.test.ts',
+  'tests/e2e/test/own-work.timed.test.ts',
   'tests/e2e/test/rounds.test.ts',
   'tests/e2e/test/soak.test.ts',
   'tests/interop/test/networks.test.ts',

@@ -36,6 +36,7 @@ describe('a cluster with a fixed peerset', () => {
     alone.settings['consensus.raft.init_peerset'] = []
     await startAll([alone, ...others])
     expect(await alone.members()).toHaveLength(3)
+    expect(alone.logged).toContain('init_peerset is empty: reusing the peerset of an earlier first start')
   }, 60_000)
 
   it('is not bootstrapped by peers with different lists', async () => {

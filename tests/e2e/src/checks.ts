@@ -14,6 +14,11 @@ export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   }
 }
 
+/** Returns the ID of the cluster that a running peer belongs to. */
+export async function clusterOf(peer: Peer): Promise<string> {
+  return JSON.parse(await (await fetch(`${peer.restUrl}/health/ready`)).text()).cluster
+}
+
 /**
  * Prefixes an error's message with the location in the test where the error was thrown. The stack trace is not enough,
  * because a test report may keep only the first lines of an error.

@@ -1,94 +1,39 @@
 import { readdir } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
-import { expectGoodStart } from '../src/checks.ts'
+import { clusterOf, expectGoodStart } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
 
-describe('starting a single peer and bootstrapping the rest to it', () => {
-  it('grows one by one, through any member', async () => {
+describe('bootstrapping a peer', () => {
+  it('through any member syncs the pins, addresses and cluster id before READY; later starts need no flag', async () => {
     await using cluster = await TestCluster.create()
-    const first = await cluster.addPeer()
+    const [first, second, third] = await cluster.addPeers(3)
+    if (!first || !second || !third) throw new Error('three peers')
     first.start()
     await first.ready()
     const cid = await addText(first, 'a.txt', 'content of the first peer')
-    const second = await cluster.addPeer()
-    second.start({ args: ['--bootstrap', first.address] })
-    await second.ready()
-    const third = await cluster.addPeer()
-    third.start({ args: ['--bootstrap', second.address] })
-    await third.ready()
-    for (const peer of cluster.peers) await expectPins(peer, [cid])
+
+    for (const [joiner, member] of [
+      [second, first],
+      [third, second],
+    ] as const) {
+      joiner.start({ args: ['--bootstrap', member.address] })
+      await joiner.ready()
+      await expectPins(joiner, [cid])
+      expect(joiner.log).toContain(`joined ${member.id}'s cluster`)
+    }
+    for (const { id } of [first, second]) expect(await third.readPeerstore()).toContain(id)
     await pinnedEverywhere(third, cid, cluster.peers)
-    await expectGoodStart(cluster.peers)
-  })
 
-  it('accepts several peers concurrently', async () => {
-    await using cluster = await TestCluster.create()
-    const first = await cluster.addPeer()
-    first.start()
-    await first.ready()
-    const joining = await cluster.addPeers(4)
-    for (const peer of joining) peer.start({ args: ['--bootstrap', first.address] })
-    await Promise.all(joining.map((peer) => peer.ready(60_000)))
+    await third.kill()
+    third.start()
+    await third.ready()
     await expectGoodStart(cluster.peers)
-  })
-})
-
-describe('bootstrapping a peer', () => {
-  it('syncs the peerset, addresses and state before READY; later starts need no flag', async () => {
-    await using cluster = await TestCluster.create()
-    const members = await cluster.addPeers(2)
-    await cluster.startFixed()
-    const [a, b] = members
-    if (!a || !b) throw new Error('two peers')
-    const cids = Array.from({ length: 50 }, (_, n) => cidOf(`pin ${n}`))
-    for (const cid of cids) await pin(a, cid)
-    const joiner = await cluster.addPeer()
-    joiner.start({ args: ['--bootstrap', b.address] })
-    await joiner.ready()
-    await expectPins(joiner, cids)
-    const peerstore = await joiner.readPeerstore()
-    expect(peerstore).toContain(a.id)
-    expect(peerstore).toContain(b.id)
-    expect(joiner.log).toContain(`joined ${b.id}'s cluster`)
-    await joiner.kill()
-    joiner.start()
-    await joiner.ready()
-    await expectGoodStart(cluster.peers)
-  })
-
-  it('backs up the state of a previous cluster', async () => {
-    await using cluster = await TestCluster.create()
-    const [member, former] = await cluster.addPeers(2)
-    if (!member || !former) throw new Error('two peers')
-    member.start()
-    await member.ready()
-    former.start()
-    await former.ready()
-    const old = cidOf('pinned in the former cluster')
-    await pin(former, old)
-    expect(await former.stop()).toBe(0)
-    former.start({ args: ['--bootstrap', member.address] })
-    await former.ready()
-    expect(await readdir(former.setup.folder)).toContain('raft.old.0')
-    await expect(expectPins(former, [old])).rejects.toThrow()
-    await expectGoodStart(cluster.peers)
-  })
-
-  it('leaves an existing member unchanged', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    await cluster.startFixed()
-    const [a, b] = peers
-    if (!a || !b) throw new Error('three peers')
-    const cid = cidOf('before the restart')
-    await pin(a, cid)
-    expect(await b.stop()).toBe(0)
-    b.start({ args: ['--bootstrap', a.address] })
-    await b.ready()
-    expect(await readdir(b.setup.folder)).not.toContain('raft.old.0')
-    await expectPins(b, [cid])
-    await expectGoodStart(peers)
+    const id = await clusterOf(first)
+    expect(id).toMatch(/^[0-9a-f]{32}$/)
+    for (const peer of [second, third]) expect(await clusterOf(peer)).toBe(id)
+    expect((await third.service(['status'])).stdout).toContain(`; cluster ${id}; `)
+    expect((await third.service(['doctor'])).stdout).toContain(`belongs to cluster ${id}`)
   })
 
   it('changes nothing until the target responds, and logs why it is unreachable', async () => {

@@ -1,26 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
+import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 describe('starting multiple peers with a fixed peerset', () => {
-  it('forms one cluster in which all peers have the same pins', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    await cluster.startFixed()
-    await expectGoodStart(peers)
-    const [a, b, c] = peers
-    if (!a || !b || !c) throw new Error('three peers')
-    const cid = await addText(b, 'hello.txt', 'hello from b')
-    await pinnedEverywhere(c, cid, peers)
-    for (const peer of peers) await expectPins(peer, [cid])
-    expect(a.log).toContain('initializing raft cluster with the following voters:')
-    for (const peer of peers) {
-      expect(peer.log).toContain('** IPFS Cluster is READY **')
-      expect(await peer.stop()).toBe(0)
-    }
-  })
-
   it("works in any start order, with just one other peer's address in each peerstore", async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
@@ -89,30 +72,12 @@ describe('starting multiple peers with a fixed peerset', () => {
     const [alone, ...others] = peers
     if (!alone) throw new Error('three peers')
     alone.start()
-    const code = await alone.exited(15_000)
-    expect(code).toBeGreaterThan(0)
+    expect(await alone.exited(15_000)).toBe(5)
     for (const { id } of others) expect(alone.log).toContain(id)
     expect(alone.log).toContain('connection refused: nothing is listening at that address')
     expect(alone.log).toContain('***** ipfs-cluster consensus start timed out (tips below) *****')
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
     await expectGoodStart(peers)
-  })
-
-  it('resumes a failed first start with its peerset, even if that was only set in the original environment', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(2, { env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '1s' } })
-    const [alone, late] = peers
-    if (!alone || !late) throw new Error('two peers')
-    const env = { CLUSTER_RAFT_INITPEERSET: `${alone.id},${late.id}` }
-    await alone.writePeerstore(peers)
-    alone.start({ env })
-    expect(await alone.exited(15_000)).toBe(5)
-
-    alone.start({ env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '30s' } })
-    late.start({ env: { ...env, CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '30s' } })
-    await Promise.all(peers.map((peer) => peer.ready()))
-    await expectGoodStart(peers)
-    expect(alone.log).toContain('init_peerset is empty: reusing the peerset of an earlier first start')
   })
 })

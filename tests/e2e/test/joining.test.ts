@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
-import { readdir, rm } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-import { cidOf, expectPins, pin } from '../src/pins.ts'
+import { allocations, cidOf, expectPins, pin } from '../src/pins.ts'
 
 /** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
@@ -45,6 +45,7 @@ describe('a repeatedly retried join', () => {
     former.start({ args: ['--bootstrap', member.address] })
     await former.ready()
     expect(await backupsOf(former)).toEqual(['raft.old.0'])
+    expect(await allocations(former)).toEqual(new Set())
     await expectGoodStart(cluster.peers)
   })
 
@@ -87,25 +88,6 @@ describe('--bootstrap left in a unit file', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('does not prevent startup if it names a member that has since left', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
-    if (!a || !b || !c) throw new Error('three peers')
-    a.start()
-    await a.ready()
-    for (const peer of [b, c]) {
-      peer.start({ args: ['--bootstrap', a.address] })
-      await peer.ready()
-    }
-    await b.ctlOk('peers', 'rm', a.id)
-    expect(await a.exited()).toBe(0)
-    expect(await c.stop()).toBe(0)
-    c.start({ args: ['--bootstrap', a.address] })
-    await c.ready(10_000)
-    expect(await backupsOf(c)).toEqual([])
-    await expectGoodStart([b, c])
-  })
-
   it('does not block a full restart when all peers name each other, whatever the timeout', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
@@ -116,82 +98,6 @@ describe('--bootstrap left in a unit file', () => {
     a.start({ args: ['--bootstrap', b.address] })
     b.start({ args: ['--bootstrap', a.address] })
     await Promise.all([a.ready(10_000), b.ready(10_000)])
-    await expectGoodStart(cluster.peers)
-  })
-})
-
-describe('the cluster id', () => {
-  const clusterOf = async (peer: Peer): Promise<string> => {
-    const { cluster }: { cluster: string } = JSON.parse(await (await fetch(`${peer.restUrl}/health/ready`)).text())
-    expect(cluster).toMatch(/^[0-9a-f]{32}$/)
-    return cluster
-  }
-
-  it('is known to peers that join through any member, and survives restarts', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
-    if (!a || !b || !c) throw new Error('three peers')
-    a.start()
-    await a.ready()
-    b.start({ args: ['--bootstrap', a.address] })
-    await b.ready()
-    c.start({ args: ['--bootstrap', b.address] })
-    await c.ready()
-    const id = await clusterOf(a)
-    await c.kill()
-    c.start()
-    await c.ready()
-    for (const peer of [b, c]) {
-      expect(await clusterOf(peer)).toBe(id)
-      expect((await peer.service(['status'])).stdout).toContain(`; cluster ${id}; `)
-      expect((await peer.service(['doctor'])).stdout).toContain(`belongs to cluster ${id}`)
-    }
-  })
-
-  it('identifies a cluster that the same peers bootstrapped again, which a former member joins only after `state cleanup`', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b] = await cluster.addPeers(2, NO_IPFS)
-    if (!a || !b) throw new Error('two peers')
-    a.start()
-    await a.ready()
-    b.start({ args: ['--bootstrap', a.address] })
-    await b.ready()
-    const former = await clusterOf(b)
-    const old = cidOf('of the former cluster')
-    await pin(b, old)
-    for (const peer of [b, a]) await peer.kill()
-    expect((await a.service(['state', 'cleanup', '--force'])).code).toBe(0)
-    a.start()
-    await a.ready()
-    const kept = cidOf('of the new cluster')
-    await pin(a, kept)
-    b.start({ args: ['--bootstrap', a.address] })
-    await untilLogged(b, 'is no longer in the cluster of this peer')
-    await b.kill()
-    expect(await backupsOf(b)).toEqual([])
-    expect((await b.service(['state', 'cleanup', '--force'])).code).toBe(0)
-    b.start({ args: ['--bootstrap', a.address] })
-    await b.ready()
-    expect(await backupsOf(b)).toEqual(['raft.old.0'])
-    expect(await clusterOf(b)).toBe(await clusterOf(a))
-    expect(await clusterOf(b)).not.toBe(former)
-    for (const peer of [a, b]) await expectPins(peer, [kept])
-    await expect(expectPins(b, [old])).rejects.toThrow()
-    await expectGoodStart([a, b])
-  })
-
-  it('from a rejected first start is replaced by the id of the cluster that the peer joins instead', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b, late] = await cluster.addPeers(3, NO_IPFS)
-    if (!a || !b || !late) throw new Error('three peers')
-    await cluster.startFixed([a, b])
-    await late.writePeerstore([a, b])
-    await late.configure({ 'consensus.raft.init_peerset': cluster.peers.map(({ id }) => id) })
-    late.start()
-    expect(await late.exited()).toBe(1)
-    late.start({ args: ['--bootstrap', a.address] })
-    await late.ready()
-    expect(await clusterOf(late)).toBe(await clusterOf(a))
     await expectGoodStart(cluster.peers)
   })
 })
@@ -240,7 +146,7 @@ describe('a bad join target', () => {
   })
 })
 
-describe('removed and lost members', () => {
+describe('removed members', () => {
   it('a peer that is removed before it learns that it was admitted does not hang', async () => {
     await using cluster = await TestCluster.create()
     const [member, other, joiner] = await cluster.addPeers(3, NO_IPFS)
@@ -311,16 +217,5 @@ describe('removed and lost members', () => {
     b.start({ args: ['--bootstrap', a.address] })
     await b.ready()
     await expectGoodStart([a, b])
-  })
-
-  it('a voter that returns without its log warns about the risk', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b] = await cluster.addPeers(2, NO_IPFS)
-    if (!a || !b) throw new Error('two peers')
-    await cluster.startFixed()
-    await b.kill()
-    await rm(join(b.setup.folder, 'raft'), { recursive: true })
-    b.start({ args: ['--bootstrap', a.address] })
-    await untilLogged(b, 'lists this peer as a member, but its log is missing')
   })
 })

@@ -117,5 +117,6 @@ it('a founder that starts anew after a cleanup is reported as a second cluster b
   await within(20_000, [a, b, c], async () => {
     for (const peer of [a, b, c]) expect(await peer.ctlOk('health', 'alerts')).toContain('two_histories')
   })
+  expect(b.log).toContain('is no longer in the cluster of this peer')
   await expectPins(b, [BEFORE])
 })

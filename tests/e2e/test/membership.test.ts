@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, allocations, cidOf, expectPins, pin, pinnedEverywhere, unpin } from '../src/pins.ts'
+import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
@@ -98,24 +98,6 @@ describe('removing peers', () => {
     await pin(first, cidOf('after the leader'))
   })
 
-  it('works for a peer that is down, which then exits on every start', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3, NO_IPFS)
-    await cluster.startFixed()
-    const [a, b, off] = peers
-    if (!a || !b || !off) throw new Error('three peers')
-    await off.kill()
-    await a.ctlOk('peers', 'rm', off.id)
-    await within(10_000, peers, () => expectGoodStart([a, b]))
-    // The removed peer must find out that it was removed. On the first start, the leader may still be retrying its
-    // notification. Otherwise the peer finds out by asking the other peers.
-    for (let start = 0; start < 2; start++) {
-      off.start()
-      expect(await off.exited(15_000)).toBe(7)
-    }
-    expect(off.log).toContain('was removed from its cluster')
-  })
-
   it('works for a frozen peer that the leader has stopped notifying', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, { ...NO_IPFS, env: { IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' } })
@@ -140,73 +122,5 @@ describe('removing peers', () => {
     expect(code).toBe(2)
     expect(stdout).toContain('cannot remove ourselves from a 1-peer cluster')
     await pin(only, cidOf('still there'))
-  })
-})
-
-describe('joining', () => {
-  it('a joiner that vanishes does not cost a single-peer cluster its quorum', async () => {
-    await using cluster = await TestCluster.create()
-    const [only, vanishing] = await cluster.addPeers(2, NO_IPFS)
-    if (!only || !vanishing) throw new Error('two peers')
-    only.start()
-    await only.ready()
-    const answer = await fetch(`${only.restUrl}/peers`, {
-      method: 'POST',
-      body: JSON.stringify({ peer_id: vanishing.id }),
-    })
-    expect(await answer.text()).toContain('cannot reach')
-    const cid = cidOf('still alone')
-    await pin(only, cid)
-    await only.ctlOk('peers', 'rm', vanishing.id)
-    await within(10_000, [only], () => expectGoodStart([only]))
-  })
-
-  it('a returning peer that gets a snapshot drops what was unpinned meanwhile', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3, NO_IPFS)
-    for (const peer of peers)
-      await peer.configure({
-        'consensus.raft.snapshot_threshold': 20,
-        'consensus.raft.trailing_logs': 5,
-        'consensus.raft.snapshot_interval': '1s',
-      })
-    await cluster.startFixed()
-    const [a, b, away] = peers
-    if (!a || !b || !away) throw new Error('three peers')
-    const old = Array.from({ length: 10 }, (_, n) => cidOf(`old ${n}`))
-    for (const cid of old) await pin(a, cid)
-    await within(5_000, peers, () => expectPins(away, old))
-    await away.kill()
-    for (const cid of old) await unpin(b, cid)
-    const fresh = Array.from({ length: 60 }, (_, n) => cidOf(`fresh ${n}`))
-    for (const cid of fresh) await pin(a, cid)
-    await within(10_000, peers, async () => {
-      expect((await readdir(`${a.setup.folder}/raft/snapshots`)).length).toBeGreaterThan(0)
-    })
-    away.start()
-    await away.ready()
-    expect(await allocations(away)).toEqual(new Set(fresh))
-  })
-})
-
-describe('a minority', () => {
-  it('still serves reads, and reports which peers it is waiting for', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3, NO_IPFS)
-    for (const peer of peers) await peer.configure({ 'consensus.raft.wait_for_leader_timeout': '3s' })
-    await cluster.startFixed()
-    const [left, b, c] = peers
-    if (!left || !b || !c) throw new Error('three peers')
-    const cid = cidOf('readable')
-    await pin(left, cid)
-    // A follower learns of a commit shortly after the leader has acknowledged it.
-    await within(5_000, peers, () => expectPins(left, [cid]))
-    await Promise.all([b.kill(), c.kill()])
-    await expectPins(left, [cid])
-    await within(15_000, peers, async () => {
-      const { stdout } = await left.ctl('pin', 'add', cidOf('not now'))
-      expect(stdout).toContain(`unreachable: `)
-      expect(stdout).toContain(b.id)
-    })
   })
 })

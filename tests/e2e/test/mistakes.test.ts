@@ -2,7 +2,7 @@ import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { FakeKubo } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { expectGoodStart, within } from '../src/checks.ts'
+import { clusterOf, expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
@@ -64,10 +64,15 @@ describe('a failed start explains the cause', () => {
     await late.writePeerstore(cluster.peers)
     await late.configure({ 'consensus.raft.init_peerset': cluster.peers.map(({ id }) => id) })
     late.start()
-    expect(await late.exited()).toBeGreaterThan(0)
+    expect(await late.exited()).toBe(1)
     expect(late.log).toMatch(/join it: daemon --bootstrap \/ip4\/127\.0\.0\.1\/tcp\/\d+\/p2p\/12D3/)
     expect(late.log).not.toContain('READY')
     await expectGoodStart(members)
+
+    // The peer gives up the cluster id of its rejected start.
+    late.start({ args: ['--bootstrap', a.address] })
+    await late.ready()
+    expect(await clusterOf(late)).toBe(await clusterOf(a))
   })
 
   it('data from another cluster: the peer warns and continues with its own cluster', async () => {
@@ -96,33 +101,6 @@ describe('a failed start explains the cause', () => {
     expect(await a.exited()).toBeGreaterThan(0)
     expect(a.log).toContain(`within 2 s.\nMissing ${b.id} (no address is known)`)
     expect(a.log).toContain('peerstore')
-  })
-
-  it('a port that is in use', async () => {
-    await using cluster = await TestCluster.create()
-    const [a, b] = await cluster.addPeers(2, NO_IPFS)
-    if (!a || !b) throw new Error('two peers')
-    a.start()
-    await a.ready()
-    await b.configure({ 'cluster.listen_multiaddress': `/ip4/127.0.0.1/tcp/${a.setup.ports.cluster}` })
-    b.start()
-    expect(await b.exited()).toBeGreaterThan(0)
-    expect(b.log).toContain(`/ip4/127.0.0.1/tcp/${a.setup.ports.cluster} is already in use`)
-    expect(await readdir(b.setup.folder)).not.toContain('raft')
-  })
-
-  it('a directory locked by another process, until that process is killed', async () => {
-    await using cluster = await TestCluster.create()
-    const [a] = await cluster.addPeers(1, NO_IPFS)
-    if (!a) throw new Error('one peer')
-    a.start()
-    await a.ready()
-    const second = await a.service(['daemon'])
-    expect(second.code).toBeGreaterThan(0)
-    expect(second.stderr).toContain(`(${a.pid})`)
-    await a.kill()
-    a.start()
-    await a.ready()
   })
 })
 

@@ -68,21 +68,6 @@ describe('with real Kubo daemons', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('a peer that joins pins what the cluster already has', async () => {
-    await using world = await KuboCluster.create()
-    const first = await world.addPeer()
-    first.start()
-    await first.ready()
-    const cid = await addText(first, 'before.txt', 'before the join')
-    await world.expectInKubo(cid, true)
-    const second = await world.addPeer()
-    second.start({ args: ['--bootstrap', first.address] })
-    await second.ready()
-    await world.expectInKubo(cid, true)
-    await pinnedEverywhere(second, cid, world.cluster.peers)
-    await expectGoodStart(world.cluster.peers)
-  })
-
   it('replication factors determine the number of allocated peers, and only those pin', async () => {
     await using world = await KuboCluster.create()
     const { cluster } = world

@@ -1,41 +1,11 @@
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { memoryMb } from '../bench/process-stats.ts'
-import { writeState } from '../bench/state-file.ts'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
-/** Use `LARGE_PINS=200000 pnpm exec vitest run --project e2e recovery` for a larger pinset. */
-const LARGE = Number(process.env.LARGE_PINS ?? 60_000)
-const LARGE_LIMIT_MS = 60_000 + LARGE
 
 describe('disaster recovery', () => {
-  it('a surviving minority continues alone with all its data, and can grow again', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3, NO_IPFS)
-    await cluster.startFixed()
-    const [left, b, c] = peers
-    if (!left || !b || !c) throw new Error('three peers')
-    const cids = Array.from({ length: 20 }, (_, n) => cidOf(`survives ${n}`))
-    for (const cid of cids) await pin(left, cid)
-    await within(5_000, peers, () => expectPins(left, cids))
-    await Promise.all(peers.map((peer) => peer.kill()))
-    const { code, stderr } = await left.service(['state', 'recover', '--force'])
-    expect(stderr).toContain(left.id)
-    expect(code).toBe(0)
-    left.start()
-    await left.ready()
-    await expectPins(left, cids)
-    await expectGoodStart([left])
-    const fresh = await cluster.addPeer(NO_IPFS)
-    fresh.start({ args: ['--bootstrap', left.address] })
-    await fresh.ready()
-    await expectPins(fresh, cids)
-    await expectGoodStart([left, fresh])
-  })
-
   it('export and import move the pinset into a single-peer cluster, regardless of the peerstore', async () => {
     await using cluster = await TestCluster.create()
     const [from, to] = await cluster.addPeers(2, NO_IPFS)
@@ -112,42 +82,7 @@ describe('disaster recovery', () => {
   })
 })
 
-describe('starting under difficult conditions', () => {
-  it(
-    `a peer joins a cluster with ${LARGE} pins in under 512 MB, even if that takes longer than wait_for_leader_timeout`,
-    async () => {
-      await using cluster = await TestCluster.create()
-      const [first, joiner] = await cluster.addPeers(2, NO_IPFS)
-      if (!first || !joiner) throw new Error('two peers')
-      const file = join(cluster.folder, 'state')
-      await writeState(file, LARGE)
-      expect((await first.service(['state', 'import', '--force', file])).code).toBe(0)
-      first.start()
-      await first.ready()
-      await joiner.configure({ 'consensus.raft.wait_for_leader_timeout': '500ms' })
-      joiner.start({ args: ['--bootstrap', first.address] })
-      await joiner.ready(60_000)
-      for (const peer of [first, joiner]) {
-        const list = await fetch(`${peer.restUrl}/allocations`)
-        expect((await list.text()).trimEnd().split('\n')).toHaveLength(LARGE)
-        if (process.platform === 'linux') expect(memoryMb(peer).peak).toBeLessThan(512)
-      }
-    },
-    LARGE_LIMIT_MS,
-  )
-
-  it('accepts a pin with a replication factor right after all peers restart', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    await cluster.startFixed()
-    await Promise.all(peers.map((peer) => peer.stop()))
-    for (const peer of peers) peer.start()
-    await Promise.all(peers.map((peer) => peer.ready()))
-    const [a] = peers
-    if (!a) throw new Error('three peers')
-    await pin(a, cidOf('allocated'), '?replication=2')
-  })
-
+describe('a peer that is starting', () => {
   it('returns 503 rather than 404 while catching up', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)

@@ -2,7 +2,6 @@ import { Kubo } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import type { Peer } from '../src/peer.ts'
 import { addText } from '../src/pins.ts'
 
 const FILES = 200
@@ -14,10 +13,7 @@ const holds = async (kubo: Kubo, cid: string): Promise<boolean> => {
 }
 
 /** Uses the default settings from `init`, with two replicas of each file. */
-it.each([
-  ['that run', async (_: Peer) => {}],
-  ['that have failed', (peer: Peer) => peer.kill()],
-])('removing two of four peers %s keeps two replicas of each file, and its options', async (_, before) => {
+it('removing a running and then a failed peer of four keeps two replicas of each file, and its options', async () => {
   const cluster = await TestCluster.create()
   onTestFinished(() => cluster[Symbol.asyncDispose]())
   const kubos = await Promise.all(Array.from({ length: 4 }, () => Kubo.start()))
@@ -40,7 +36,7 @@ it.each([
   for (const peer of leaving) {
     const target = files.size + FILES / 4
     await within(60_000, cluster.peers, async () => expect(files.size).toBeGreaterThanOrEqual(target))
-    await before(peer)
+    if (peer === leaving.at(-1)) await peer.kill()
     await first.ctlOk('peers', 'rm', peer.id)
   }
   await adding

@@ -5,45 +5,35 @@ import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.t
 import { freePorts } from '../src/ports.ts'
 
 describe('restarting', () => {
-  it('one peer, then all peers, keeps all pins', async () => {
+  it('one peer on a different port, then all peers, keeps all pins', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
-    const [a, b] = peers
-    if (!a || !b) throw new Error('three peers')
+    expect(peers.map(({ log }) => log).join()).toContain('initializing raft cluster with the following voters:')
+    const [a, b, c] = peers
+    if (!a || !b || !c) throw new Error('three peers')
     const cid = await addText(a, 'a.txt', 'to be kept')
     await pinnedEverywhere(b, cid, peers)
     expect(await b.stop()).toBe(0)
+    const [port = 0] = await freePorts(1)
+    b.setup.ports.cluster = port
+    await b.configure({ 'cluster.listen_multiaddress': `/ip4/127.0.0.1/tcp/${port}` })
     b.start()
     await b.ready()
     expect(b.log).toContain('existing Raft state found! raft.InitPeerset will be ignored')
+    await within(10_000, peers, async () => {
+      for (const peer of [a, c]) expect(await peer.readPeerstore()).toContain(`/tcp/${port}/p2p/${b.id}`)
+    })
     for (const peer of peers) expect(await peer.stop()).toBe(0)
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
+    // An allocation needs the metrics of the other peers, which must be there as soon as a peer is ready.
+    await pin(a, cidOf('allocated'), '?replication=2')
     await expectGoodStart(peers)
     await pinnedEverywhere(b, cid, peers)
   })
 
-  it('with a different port lets the others learn the new address', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    await cluster.startFixed()
-    const [a, b, moved] = peers
-    if (!a || !b || !moved) throw new Error('three peers')
-    expect(await moved.stop()).toBe(0)
-    const [port = 0] = await freePorts(1)
-    moved.setup.ports.cluster = port
-    await moved.configure({ 'cluster.listen_multiaddress': `/ip4/127.0.0.1/tcp/${port}` })
-    moved.start()
-    await moved.ready()
-    await within(10_000, peers, async () => {
-      expect(await a.readPeerstore()).toContain(`/tcp/${port}/p2p/${moved.id}`)
-      expect(await b.readPeerstore()).toContain(`/tcp/${port}/p2p/${moved.id}`)
-    })
-    await expectGoodStart(peers)
-  })
-
-  it('recovers from lost quorum without an operator', async () => {
+  it('recovers from lost quorum without an operator, and a minority serves reads meanwhile', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     for (const peer of peers) await peer.configure({ 'consensus.raft.wait_for_leader_timeout': '4s' })
@@ -52,7 +42,10 @@ describe('restarting', () => {
     if (!left || !b || !c) throw new Error('three peers')
     const before = cidOf('before')
     await pin(left, before)
+    // A follower learns of a commit shortly after the leader has acknowledged it.
+    await within(5_000, peers, () => expectPins(left, [before]))
     await Promise.all([b.kill(), c.kill()])
+    await expectPins(left, [before])
     const held = cidOf('while the majority was away')
     const write = () => fetch(`${left.restUrl}/pins/${held}`, { method: 'POST', signal: AbortSignal.timeout(25_000) })
     // Accept any 5xx status: a leader that has not yet noticed the loss of its quorum can only report that the write's
@@ -60,7 +53,7 @@ describe('restarting', () => {
     expect((await write()).status).toBeGreaterThanOrEqual(500)
     const refused = await write()
     expect(refused.status).toBeGreaterThanOrEqual(500)
-    expect(await refused.text()).toContain(b.id)
+    expect(await refused.text()).toMatch(new RegExp(`unreachable: .*${b.id}`))
     b.start()
     await b.ready()
     await within(10_000, peers, () => pin(left, held))
