@@ -1,9 +1,9 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { chmod, chown, copyFile, mkdir, mkdtemp, readFile, rm, stat } from 'node:fs/promises'
+import { chmod, chown, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { needs } from '../../packages/testkit/src/index.ts'
@@ -11,6 +11,14 @@ import { layOut } from './archive.ts'
 import { installNodes } from './platforms.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
+const OTHER_FILES = [
+  'bin/ipfs-cluster-other',
+  'etc/ipfs-cluster/identity.json',
+  'share/man/man1/ipfs-cluster-other.1',
+  'src/ipfs-cluster-2.0.0-linux-x64/README.md',
+  'var/ipfs-cluster/raft/wal/1',
+  'var/ipfs-cluster.backup',
+]
 const LIBC = [
   '/lib64/ld-linux-x86-64.so.2',
   ...['libc.so.6', 'libm.so.6', 'libdl.so.2', 'libpthread.so.0'].map((name) => `/lib/x86_64-linux-gnu/${name}`),
@@ -24,9 +32,46 @@ const missing = [
 ]
 const REQUIREMENTS = needs(missing.join(', '), missing.length === 0)
 
-describe('the archive, in a root file system with only libc and a shell', REQUIREMENTS, async () => {
-  const root = await mkdtemp(join(tmpdir(), 'bare-'))
-  afterAll(() => rm(root, { recursive: true, force: true }))
+const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
+const folder = await mkdtemp(join(tmpdir(), 'archive-'))
+const unpacked = join(folder, `ipfs-cluster-${version}-linux-x64`)
+
+beforeAll(async () => {
+  installNodes(['linux-x64'])
+  await layOut(ROOT, unpacked, 'linux-x64')
+})
+afterAll(() => rm(folder, { recursive: true, force: true }))
+
+it('the documented commands remove everything that the archive installed, and nothing else', async () => {
+  const prefix = join(folder, 'prefix')
+  for (const file of OTHER_FILES) {
+    await mkdir(dirname(join(prefix, file)), { recursive: true })
+    await writeFile(join(prefix, file), '')
+  }
+  const page = await readFile(join(ROOT, 'docs/operations/installing.md'), 'utf8')
+  const runCommandsAfter = (words: string) => {
+    const [, script = ''] = /```sh\n(.*?)```/s.exec(page.slice(page.indexOf(words))) ?? []
+    const local = script.replaceAll('sudo ', '').replaceAll('/usr/local', '"$PREFIX"')
+    expect(local, 'only the temporary prefix is touched').not.toMatch(/\s[/~]|\.\./)
+    execFileSync('sh', ['-ec', local.replace(/-\d+\.\d+\.\d+-/, `-${version}-`)], {
+      cwd: folder,
+      env: { PATH: process.env.PATH, PREFIX: prefix },
+    })
+  }
+  const files = async () =>
+    (await readdir(prefix, { recursive: true, withFileTypes: true }))
+      .filter((entry) => !entry.isDirectory())
+      .map(({ parentPath, name }) => relative(prefix, join(parentPath, name)))
+      .sort()
+
+  runCommandsAfter('completions for everybody')
+  expect(await files()).toContain('bin/ipfs-cluster-service')
+  runCommandsAfter('**Remove** them')
+  expect(await files()).toEqual(OTHER_FILES.toSorted())
+})
+
+describe('the archive, in a root file system with only libc and a shell', REQUIREMENTS, () => {
+  const root = join(folder, 'root')
   const add = async (file: string, from = file) => {
     await mkdir(dirname(join(root, file)), { recursive: true })
     await copyFile(from, join(root, file))
@@ -46,15 +91,13 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
   }
 
   beforeAll(async () => {
-    installNodes(['linux-x64'])
-    await layOut(ROOT, join(root, 'usr/local'), 'linux-x64')
+    await cp(unpacked, join(root, 'usr/local'), { recursive: true, verbatimSymlinks: true })
     for (const file of [...LIBC, '/bin/sh']) await add(file)
     await mkdir(join(root, 'proc'))
     await chmod(root, 0o755)
   })
 
   it('contains all programs, which print the release version', async () => {
-    const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
     for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow'])
       expect(await run(`/usr/local/bin/${name}`, '--version')).toBe(`${name} version ${version}\n`)
   })
