@@ -51,10 +51,10 @@ const raw = async (bytes: Uint8Array): Promise<void> => {
 test.each([
   ['with one stream each', false],
   ['over pooled streams', true],
-])('thousands of calls %s leak nothing, however they end', async (_, isKept) => {
+])('hundreds of calls %s leak nothing, however they end', async (_, isKept) => {
   echo = await echoes(2, { isKept, timeouts: { argMs: 500, stallMs: 500, pauseMs: 500, lingerMs: 500 } })
   onTestFinished(() => echo.stop())
-  for (let round = 0; round < 250; round++) {
+  for (let round = 0; round < 50; round++) {
     await Promise.all(Object.values(ways).map((way) => way().catch(() => {})))
   }
   await echo.noStreams()

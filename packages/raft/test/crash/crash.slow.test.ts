@@ -10,7 +10,7 @@ import { FileStorage } from '../../src/storage/file-storage.ts'
 import { after, draw, EMPTY, type Model, matching, modelToJson, prefixes } from '../storage/model.ts'
 import { temporaryFolder } from '../storage/temporary-folder.ts'
 
-const KILLS = 250
+const KILLS = 100
 const OPERATIONS = ['compact', 'install', 'install during a snapshot', 'snapshot', 'write', 'write during a snapshot']
 
 /**

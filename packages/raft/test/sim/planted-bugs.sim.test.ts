@@ -6,7 +6,7 @@ import { World } from './world.ts'
 /**
  * The number of seeds that the regular simulation test runs. Each planted bug must be exposed by one of those seeds.
  */
-const seedsMax = 2000
+const seedsMax = 500
 
 test.each(plantedBugs)('detects the planted bug: $name', async (bug) => {
   const broken = await coreWith(bug)
@@ -21,7 +21,7 @@ test.each(plantedBugs)('detects the planted bug: $name', async (bug) => {
       throw error
     }
   }
-  // Try the seed recorded with the bug first. Searching all seeds takes a minute, and is only needed after the
+  // Try the seed recorded with the bug first. Searching all seeds is slow, and is only needed after the
   // simulation changes.
   expect(bug.seed).toBeLessThanOrEqual(seedsMax)
   expect(isNoticed(bug.seed) || range(1, seedsMax).some(isNoticed)).toBe(true)

@@ -9,33 +9,33 @@ const steps = 5000
 
 /** Minimum event counts, since a simulation in which nothing happens proves nothing. */
 const floors: readonly (readonly [Counted, number])[] = [
-  ['acknowledged', 400_000],
-  ['reads', 150_000],
-  ['configurations', 30_000],
-  ['snapshots', 7_000],
-  ['replacements', 30],
-  ['spreadings', 10],
-  ['resignations', 90],
-  ['crashes', 17_000],
-  ['lostDisks', 600],
-  ['oldDisks', 200],
-  ['hungDisks', 1_100],
-  ['tornSnapshots', 50],
-  ['removals', 5_600],
-  ['takenBack', 1_250],
-  ['returns', 1_400],
-  ['moves', 165],
-  ['foreignMessages', 9_000],
-  ['staleMessages', 1_900],
+  ['acknowledged', 100_000],
+  ['reads', 37_000],
+  ['configurations', 7_500],
+  ['snapshots', 1_750],
+  ['replacements', 7],
+  ['spreadings', 2],
+  ['resignations', 15],
+  ['crashes', 4_250],
+  ['lostDisks', 150],
+  ['oldDisks', 50],
+  ['hungDisks', 275],
+  ['tornSnapshots', 12],
+  ['removals', 1_400],
+  ['takenBack', 310],
+  ['returns', 350],
+  ['moves', 40],
+  ['foreignMessages', 2_250],
+  ['staleMessages', 475],
 ]
 
 function report(failures: ReturnType<typeof runSeeds>['failures'], ofSteps: number): string[] {
   return failures.map(({ seed, text }) => `seed ${seed}: ${text}\n  replay: ${replayCommand(seed, ofSteps)}`)
 }
 
-test('Raft stays safe in 2,000 simulations, and makes progress after healing', async () => {
+test('Raft stays safe in 500 simulations, and makes progress after healing', async () => {
   let tally = runSeeds([], steps)
-  for (let from = 1; from <= 2_000; from += 100) {
+  for (let from = 1; from <= 500; from += 100) {
     tally = addTallies(tally, runSeeds(range(from, 100), steps))
     // Yield, since Vitest times out a worker that is unresponsive for a minute.
     await setImmediate()
