@@ -59,7 +59,8 @@ export default defineConfig({
       project('interop', ['tests/interop/test/**/*.test.ts', 'tests/e2e/test/**/*.kubo.test.ts'], {
         testTimeout: 240_000,
         hookTimeout: 600_000,
-        maxWorkers: 2,
+        // These tests wait for Kubo, for Go's timeouts and for pings.
+        maxWorkers: 3,
       }),
     ],
   },
