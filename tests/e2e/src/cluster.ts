@@ -6,6 +6,9 @@ import { SlowLink } from '@cluster/testkit'
 import { Peer, type PeerSetup } from './peer.ts'
 import { freePorts } from './ports.ts'
 
+/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
+export const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
+
 /**
  * Peers that share a secret and a temporary directory, cleaned up at the end of the scope: `await using cluster = await
  * TestCluster.create()`.

@@ -5,12 +5,9 @@ import { promisify } from 'node:util'
 import { NEEDS_ROOT } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const walOf = (folder: string) => join(folder, 'raft/wal/000000000001.wal')
 

@@ -4,7 +4,7 @@ import { FakeKubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { Auditor } from '../src/auditor.ts'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin, unpin } from '../src/pins.ts'
 
@@ -127,8 +127,6 @@ it("rebuilds a corrupt ledger without removing users' pins", async () => {
   for (const cid of [users, own, last]) await unpin(peer, cid)
   await within(20_000, [peer], async () => expect([...kubo.repo.pins.keys()]).toEqual([users]))
 })
-
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 it('an export after a crash and a reboot contains all pins and nothing that was unpinned', async () => {
   await using cluster = await TestCluster.create()

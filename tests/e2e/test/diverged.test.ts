@@ -1,11 +1,9 @@
 import { cp, readFile, rm } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 async function pinSome(peer: Peer, name: string, count: number): Promise<string[]> {
   const cids = Array.from({ length: count }, (_, n) => cidOf(`${name} ${n}`))

@@ -4,12 +4,9 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { allocations, cidOf, expectPins, pin } from '../src/pins.ts'
-
-/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const backupsOf = async (peer: Peer) =>
   (await readdir(peer.setup.folder)).filter((name) => name.startsWith('raft.old')).sort()

@@ -2,9 +2,8 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { memoryMb } from '../bench/process-stats.ts'
 import { writeState } from '../bench/state-file.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 /** Use `LARGE_PINS=200000 pnpm exec vitest run --project e2e large-join` for a larger pinset. */
 const LARGE = Number(process.env.LARGE_PINS ?? 60_000)
 const LARGE_LIMIT_MS = 60_000 + LARGE

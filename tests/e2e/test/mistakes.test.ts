@@ -3,12 +3,9 @@ import { join } from 'node:path'
 import { FakeKubo } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { clusterOf, expectGoodStart, within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-/** No IPFS daemon listens at this address. Most of the startup mistakes tested here do not involve IPFS. */
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const fingerprintOf = async (peer: Peer): Promise<string | undefined> =>
   /fingerprint (\w{8}) /.exec((await peer.service(['doctor'])).stdout)?.[1]

@@ -3,12 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import { commandsOf } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 /** Kubo commands are skipped here: whole-cluster-doc.kubo.test.ts runs them. */
 const isForKubo = (line: string) => line.startsWith('ipfs ')
 

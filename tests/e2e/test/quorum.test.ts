@@ -1,9 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { expect, it } from 'vitest'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 it('with one of three peers dead, a live peer cannot be removed or leave, and the order suggested by the error works', async () => {
   await using cluster = await TestCluster.create()

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 /** Shortens how long a consistent read waits for a leader. */
 const SOON = { 'consensus.raft.wait_for_leader_timeout': '4s' }
 

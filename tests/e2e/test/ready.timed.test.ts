@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import { slowness } from '../src/machine.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
@@ -11,7 +11,6 @@ import { expectPins, SteadyWriter } from '../src/pins.ts'
 const ROUNDS = Number(process.env.READY_ROUNDS ?? 4)
 const LIMIT_MS = 2_000
 const WRITES_PER_SECOND = 200
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 /** Real members have machines of their own, so these must not take the CPU from the peer that is being timed. */
 const MEMBER = { ...NO_IPFS, enter: ['nice', '-n', '10'] } as const
 

@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 describe('disaster recovery', () => {
   it('export and import move the pinset into a single-peer cluster, regardless of the peerstore', async () => {

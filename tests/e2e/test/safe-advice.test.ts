@@ -1,10 +1,8 @@
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 async function threePeers(cluster: TestCluster): Promise<readonly [Peer, Peer, Peer]> {
   const [a, b, c] = await cluster.addPeers(3, NO_IPFS)

@@ -1,11 +1,10 @@
 import { cp, readFile, rm } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { expectGoodStart } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 const DOC = new URL('../../../docs/operations/split-brain.md', import.meta.url)
 
 interface Named {

@@ -1,11 +1,8 @@
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
-
-/** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const statusOf = async (peer: Peer): Promise<unknown> => (await fetch(`${peer.restUrl}/health/ready`)).json()
 
