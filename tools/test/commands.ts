@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -34,7 +35,7 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
-/** The files of `pnpm test:long`. They repeat what other tests check, over many rounds, injected bugs, peers or networks. */
+/** The files of `pnpm test:long`. They check at scale: over many rounds, injected bugs, pins, peers or networks. */
 export const LONG_FILES: readonly string[] = [
   'packages/consensus-raft/test/session/chaos.sim.test.ts',
   'packages/consensus-raft/test/start/every-start.sim.test.ts',
@@ -46,8 +47,10 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/downgrade-doc.test.ts',
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
+  'tests/e2e/test/large-join.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',
   'tests/e2e/test/networks.test.ts',
+  'tests/e2e/test/own-work.timed.test.ts',
   'tests/e2e/test/rounds.test.ts',
   'tests/e2e/test/soak.test.ts',
   'tests/interop/test/networks.test.ts',
@@ -87,6 +90,15 @@ export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
       }))
       .filter(({ files }) => files.length > 0)
   return { test: stagesOf('test'), 'test:full': stagesOf('test:full'), 'test:long': stagesOf('test:long') }
+}
+
+/** Returns the files of all commands that take their inputs from `TEST_SEED`, which they get through fast-check. */
+export function seededStages(stages: Record<Command, readonly Stage[]>): Stage[] {
+  const isSeeded = (file: string) => /^import .* from 'fast-check'$/m.test(readFileSync(join(ROOT, file), 'utf8'))
+  return Object.values(stages)
+    .flat()
+    .map((stage) => ({ ...stage, files: stage.files.filter(isSeeded) }))
+    .filter(({ files }) => files.length > 0)
 }
 
 function commandOf(project: string, file: string): Command {

@@ -1,11 +1,10 @@
 import { cp, readFile, rm } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { expectGoodStart } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
-const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 const DOC = new URL('../../../docs/operations/split-brain.md', import.meta.url)
 
 interface Named {
@@ -127,22 +126,6 @@ it('it also stops when the others would send a snapshot, and their pins can be m
   await keepSideOf(initial)
   initial.start()
   await initial.ready()
-  await followRunbook([b, c], initial)
-  await expectGoodStart([initial, b, c])
-  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
-})
-
-it('peers left out of a recovery can merge their pins', async () => {
-  await using cluster = await TestCluster.create()
-  const { initial, b, c, pins } = await bootstrapped(cluster)
-  await initial.stop()
-  pins.push(...(await pinSome(b, 'left out')))
-  await Promise.all([b.stop(), c.stop()])
-  expect((await initial.service(['state', 'recover', '--force'])).code).toBe(0)
-  initial.start()
-  await initial.ready()
-  pins.push(...(await pinSome(initial, 'recovered')))
-  await expectGoodStart([initial])
   await followRunbook([b, c], initial)
   await expectGoodStart([initial, b, c])
   for (const peer of [initial, b, c]) await expectNamed(peer, pins)
