@@ -50,6 +50,7 @@ export class Operations extends EventEmitter<Events> {
   readonly #retries: Retries
   /** The operations in the phase `outage`. Those that had not started stay queued, since the workers are paused. */
   readonly #awaitingIpfs = new Set<Operation>()
+  readonly #runs = new Set<Run>()
   #stopped = false
   #arrivals = 0
 
@@ -106,8 +107,7 @@ export class Operations extends EventEmitter<Events> {
 
   /** Whether IPFS has been waiting for the content of some pin for a while. */
   get hasStalledPins(): boolean {
-    const runs = this.#objects.values().map(runOf)
-    return runs.some((run) => run?.stalled && !run.isOffline)
+    return this.#runs.values().some((run) => run.stalled && !run.isOffline)
   }
 
   /** Like `values`, but unpacks the backlogs as it proceeds, so that each operation can be passed to `take`. */
@@ -116,6 +116,10 @@ export class Operations extends EventEmitter<Events> {
       yield operation
       this.queue.unpackSome()
     }
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped
   }
 
   stop(): void {
@@ -189,6 +193,7 @@ export class Operations extends EventEmitter<Events> {
 
   begun(operation: Operation, run: Run): void {
     const { state, attempts } = operation
+    this.#runs.add(run)
     change(operation, {
       state: { phase: 'running', since: run.startedAt, error: state.error, run },
       attempts: attempts + 1,
@@ -196,6 +201,7 @@ export class Operations extends EventEmitter<Events> {
   }
 
   ended(operation: Operation, run: Run, outcome: Outcome): void {
+    this.#runs.delete(run)
     if (this.#stopped) return
     const { cid, target, state, attempts } = operation
     const progress = progressAfter(operation.progress, run, this.#deps.clock)
@@ -252,7 +258,7 @@ export class Operations extends EventEmitter<Events> {
       if (next.move === 'stay' || run === undefined) return
       if (next.move === 'replace')
         change(operation, { state: { phase: 'superseded', since: this.#deps.clock.now(), error: undefined, run } })
-      if (!run.isUnpinning) run.request.abort()
+      if (next.move === 'renew' || !run.isUnpinning) run.request.abort()
       return
     }
     this.take(operation)

@@ -253,12 +253,8 @@ export class StatePinTracker implements PinTracker, Startable {
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
         // Loop, because the operation is queued again if its pin changes during the attempt.
-        while (
-          this.#operations.isCurrent(operation) &&
-          createsPin(operation.target) &&
-          runOf(operation) === undefined
-        ) {
-          if (refusal !== undefined || options.signal?.aborted) return
+        while (createsPin(operation.target) && runOf(operation) === undefined) {
+          if (refusal !== undefined || options.signal?.aborted || this.#operations.isStopped) return
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
           if (failure === undefined) continue
@@ -271,6 +267,7 @@ export class StatePinTracker implements PinTracker, Startable {
     await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
+    if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning')
   }
 
   /**
@@ -302,4 +299,4 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 }
 
-const mustWait = (why: string, cause: unknown) => new ClusterError('GC_MUST_WAIT', { why }, { cause })
+const mustWait = (why: string, cause?: unknown) => new ClusterError('GC_MUST_WAIT', { why }, { cause })

@@ -41,7 +41,7 @@ export type Step = { readonly changes: Partial<Omit<Operation, 'cid' | 'state'>>
   | { readonly move: 'queue' }
   /** Move to the queue of another route or account, keeping the place in the arrival order. */
   | { readonly move: 'reroute' }
-  /** Restart the running request, since IPFS may have received the content by other means. */
+  /** Restart the running attempt. IPFS may have received the content by other means, or a handover has new peers. */
   | { readonly move: 'renew' }
   /** The work is different now. Queue it once a running attempt has ended, so that attempts never overlap. */
   | { readonly move: 'replace' }
@@ -78,23 +78,32 @@ const isSameWork = (a: Target, b: Target): boolean =>
 const allocationsOf = (target: Target): string => (target.kind === 'pin' ? target.allocations.join() : '')
 
 function wanted(operation: Operation, target: Target): Step {
+  const kept = isSameWork(operation.target, target) ? repeated(operation, target) : undefined
+  if (kept !== undefined) return kept
+  const mayReappear = operation.mayReappear || (runOf(operation) !== undefined && target.kind !== 'pin')
+  return { changes: { ...replaced(operation, target), mayReappear }, move: 'replace' }
+}
+
+/** The same work is wanted again. Returns undefined if it has failed, and is retried at once. */
+function repeated(operation: Operation, target: Target): Step | undefined {
   const { target: before, state, route, findings, fault, isDamaged } = operation
-  const run = runOf(operation)
   const unchanged: Step = { changes: { target }, move: 'stay' }
-  if (isSameWork(before, target)) {
-    // Kubo does not notice blocks that were imported after a request has started.
-    if (run !== undefined)
-      return isSearching(run) ? { changes: restarted(operation, target), move: 'renew' } : unchanged
-    if (state.phase === 'queued') {
+  const changes = restarted(operation, target)
+  switch (state.phase) {
+    case 'running':
+      // Kubo does not notice blocks that were imported after a request has started.
+      return isSearching(state.run) ? { changes, move: 'renew' } : unchanged
+    case 'superseded':
+      return unchanged
+    case 'queued': {
       const keepsPlace = ((route === 'batch' || route === 'local') && !findings.isMissing) || isDamaged
-      if (!keepsPlace) return { changes: restarted(operation, target), move: 'queue' }
+      if (!keepsPlace) return { changes, move: 'queue' }
       return target.account === before.account ? unchanged : { changes: { target }, move: 'reroute' }
     }
-    // Other allocations do not help a peer that cannot store the pin, so it keeps waiting for its retry.
-    if (cannotStore(fault) && allocationsOf(before) !== allocationsOf(target)) return unchanged
+    default:
+      // Other allocations do not help a peer that cannot store the pin, so it keeps waiting for its retry.
+      return cannotStore(fault) && allocationsOf(before) !== allocationsOf(target) ? unchanged : undefined
   }
-  const mayReappear = operation.mayReappear || (run !== undefined && target.kind !== 'pin')
-  return { changes: { ...replaced(operation, target), mayReappear }, move: 'replace' }
 }
 
 /** An add may have stored the content meanwhile, so a pin that starts over forgets its findings. */

@@ -115,6 +115,29 @@ describe('following the pinset', () => {
     expect(ipfs.pinned.has(a)).toBe(false)
   })
 
+  it('aborts the unpin of a moved pin that moves again, and waits for its new peers', async () => {
+    state.pin(pinOf(a))
+    await settle()
+    const unpin = ipfs.unpin.bind(ipfs)
+    const sent = Promise.withResolvers<void>()
+    ipfs.unpin = (cid, options) => sent.promise.then(() => options?.signal?.throwIfAborted() ?? unpin(cid, options))
+    state.pin({ ...pinOf(a), allocations: ['other'] })
+    await settle()
+    handover = { held: 0, needed: 1 }
+    state.pin({ ...pinOf(a), allocations: ['third'] })
+    sent.resolve()
+    await settle()
+    expect(ipfs.pinned.has(a)).toBe(true)
+  })
+
+  it('does not let a garbage collection go on once it has stopped pinning local content', async () => {
+    await tracker.pause({ untilIdle: true })
+    state.pin(pinOf(a))
+    const pinning = tracker.pinLocalContent({})
+    await tracker.stop()
+    await expect(pinning).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
+  })
+
   it('also keeps a moved pin that was about to be pinned again', async () => {
     state.pin(pinOf(a))
     await settle()
