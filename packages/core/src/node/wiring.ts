@@ -40,7 +40,7 @@ import { ReplicaGuard } from '../replicas/guard.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { RemoteReplicas } from '../replicas/remote-replicas.ts'
 import { LatestReports } from '../replicas/report.ts'
-import { Replicas, TemporaryPins } from '../retention/index.ts'
+import { ReplicaRetention, TemporaryPins } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import { StatusService } from '../status/index.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
@@ -220,7 +220,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     policy,
     clock,
   })
-  const retention = new Replicas({
+  const retention = new ReplicaRetention({
     self,
     state: pinset,
     ipfs,

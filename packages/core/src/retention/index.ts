@@ -1,17 +1,29 @@
 /**
- * Everything that makes this peer's IPFS node give up content. No other directory calls `unpin` or `repoGc`, except
- * that `capacity/write-watch.ts` unpins its own probe.
+ * Every path on which a peer makes its IPFS node give up content. No other directory of core calls `unpin` or `repoGc`,
+ * except that `capacity/write-watch.ts` unpins its own probe.
  *
- * | what is removed | when | rules |
- * | --- | --- | --- |
- * | the IPFS pin of a replica | its CID has left the pinset, or is allocated to other peers | `Replicas.whyRetained` |
- * | a recursive IPFS pin, but not its root block | the CID's pin has become direct | `Replicas.dropRecursive` |
- * | the temporary pin of an upload or a collection | its content is pinned, or the upload has failed | `TemporaryPins` |
- * | all unpinned blocks | `ipfs gc`, the proxy's `repo/gc`, or a full disk | `collectBlocks` |
+ * 1. `ReplicaRetention.unpin` removes the IPFS pin of a replica. It waits for a synced pinset, and then acts only if
+ *    `whyRetained` has no reason. The tracker calls it after a pinset change, a comparison, or the end of a grace period.
+ * 2. `ReplicaRetention.dropRecursive` removes a recursive IPFS pin whose CID is now pinned directly, and keeps its root.
+ * 3. `TemporaryPins` removes the pin that protects an upload, once the content is pinned here, or after a minute if the
+ *    tracker has no work for it. It also removes those that protect blocks during 2 and 4.
+ * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and a full disk. It keeps those of pins
+ *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *
- * The first two follow the pinset. Pins leave it through `pins/` and `accounts/`, and `placement/` reallocates them.
+ * A crdt follower confirms no other replicas in 1 and 4 (`confirmsBeforeDeleting`). Paths 1 and 2 touch only pins that
+ * the `Ledger` owns. Besides the tracker, `adoption/` records pins there: those of Go peers and of an earlier membership.
+ *
+ * Paths 1 and 2 follow the pinset. Apart from users' unpins, bulk changes, restores and undos, it gives up a replica here:
+ * - `pins/expiry/expiry.ts` and `accounts/leader/cleanup.ts`: a pin or a request has expired for a majority of clocks.
+ * - `pins/replacement.ts` and `accounts/leader/observe.ts`: its replacement, or enough newer versions, are replicated.
+ * - `accounts/leader/observe.ts`: a request that was never pinned exceeds its quota, or cannot be decoded.
+ * - `pins/shards/`: no root and no running add needs a shard any more.
+ * - `placement/reconciler/runner.ts`: a pin is reallocated, once `ReplicaGuard` has confirmed its other replicas.
+ *
+ * None of this restrains commands that reach Kubo directly, such as its own collector, or a `block/rm` that an
+ * administrator sends through the proxy. The connectors remove nothing unasked but their own temporary pins.
  */
 
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
-export { hasContentToHandOver, Replicas, type ReplicasDeps } from './replicas.ts'
+export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
 export { TemporaryPins } from './temporary-pins.ts'

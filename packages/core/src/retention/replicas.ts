@@ -9,14 +9,14 @@ import {
 import { unlessAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
-import type { PinNeeds, ReleaseOptions, Retention, TrackerDeps } from '../tracker/deps.ts'
+import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../tracker/deps.ts'
 import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
 import { confirms, isDamaged } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 
-export interface ReplicasDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
+export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
   readonly temporaryPins: Pick<TemporaryPins, 'begin'>
@@ -30,7 +30,7 @@ export type Reason =
   | 'allocated'
   /** `unpin_disable` is set. */
   | 'unpin-disabled'
-  /** The CID was removed from the pinset, and that can still be undone. */
+  /** A pin of the CID was removed, and that can still be undone. */
   | 'grace-period'
   /** The ledger has no entry, so the cluster has not created the pin. */
   | 'unrecorded'
@@ -40,23 +40,25 @@ export type Reason =
   | { readonly handover: Cover }
 
 /** Removes this peer's replicas from IPFS once nothing retains them (docs/content.md#which-pins-the-cluster-removes). */
-export class Replicas implements Retention {
-  readonly #deps: ReplicasDeps
+export class ReplicaRetention implements Retention {
+  readonly #deps: ReplicaRetentionDeps
 
-  constructor(deps: ReplicasDeps) {
+  constructor(deps: ReplicaRetentionDeps) {
     this.#deps = deps
   }
 
   /** Returns undefined if the IPFS pin may be removed. `pin` is the CID's entry in a synced pinset. */
   async whyRetained(cid: CidText, pin: Pin | undefined, signal: AbortSignal): Promise<Reason | undefined> {
-    const { ledger, ipfs } = this.#deps
+    const { ledger, ipfs, grace } = this.#deps
     const needed = this.#whyNeeded(cid, pin)
     if (needed !== undefined) return needed
     if ((await ledger.get(cid)) === undefined) return 'unrecorded'
     if (!(await ledger.ownsPin(ipfs, cid, { signal }))) return 'not-owned'
     // The shards hold the content of a meta pin.
     const handover = pin === undefined || pin.type === PinType.meta ? undefined : await this.#handover(pin, signal)
-    return handover !== undefined && handover.held < handover.needed ? { handover } : undefined
+    if (handover !== undefined && handover.held < handover.needed) return { handover }
+    // Checked after the handover, since this replica counts as one of the pin until that is complete.
+    return grace.isInGracePeriod(cid) ? 'grace-period' : undefined
   }
 
   /** The part of `whyRetained` that asks nobody. */
@@ -92,7 +94,7 @@ export class Replicas implements Retention {
     return grace.isInGracePeriod(cid) && grace.formerPin(cid)?.maxDepth !== 0
   }
 
-  async release(cid: CidText, { signal, mayReappear, onUnpin }: ReleaseOptions): Promise<Outcome> {
+  async unpin(cid: CidText, { signal, mayReappear, onUnpin }: UnpinOptions): Promise<Outcome> {
     const { ledger, ipfs, grace, temporaryPins } = this.#deps
     const pin = await this.#syncedPin(cid, signal)
     const reason = await this.whyRetained(cid, pin, signal)
@@ -101,7 +103,7 @@ export class Replicas implements Retention {
       throw new ClusterError('COPIES_PENDING', { cid, held: reason.handover.held, needed: reason.handover.needed })
     if (reason === undefined) {
       await ledger.requested(cid)
-      // A change of the pinset has aborted the signal. A grace period also keeps a replica that was handed over.
+      // The reasons that can have arisen during that write. A change of the pinset aborts the signal.
       signal.throwIfAborted()
       if (grace.isInGracePeriod(cid)) return { type: 'done' }
       onUnpin()

@@ -48,7 +48,7 @@ export async function attempt(
     const onUnpin = () => {
       run.isUnpinning = true
     }
-    return await deps.retention.release(cid, { signal, mayReappear, onUnpin })
+    return await deps.retention.unpin(cid, { signal, mayReappear, onUnpin })
   } catch (err) {
     if (run.hasTimedOut) {
       const data = { cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0, asked: deps.ipfs.sourceCount?.() }

@@ -43,17 +43,17 @@ export interface Identity {
 
 /** Decides whether an IPFS pin may be removed, and removes it. The rules are in `retention/replicas.ts`. */
 export interface Retention {
-  /** Whether `release` would certainly keep the IPFS pin, given the CID's entry in the pinset. */
+  /** Whether `unpin` would certainly keep the IPFS pin, given the CID's entry in the pinset. */
   isNeeded(cid: CidText, pin: Pin | undefined): boolean
   /** Whether the blocks below the root stay pinned for now, although the CID's pin is direct. */
   keepsWhole(cid: CidText): boolean
   /** Removes the IPFS pin unless it is retained. `onUnpin` is called before the request. Throws COPIES_PENDING. */
-  release(cid: CidText, options: ReleaseOptions): Promise<Outcome>
+  unpin(cid: CidText, options: UnpinOptions): Promise<Outcome>
   /** Removes a recursive IPFS pin to make way for a direct one. Returns false if it stays. Throws PINNED_BY_USER. */
   dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean>
 }
 
-export interface ReleaseOptions {
+export interface UnpinOptions {
   readonly signal: AbortSignal
   /** Keeps the ledger entry, because IPFS may still complete an earlier pin request. */
   readonly mayReappear: boolean
@@ -62,6 +62,7 @@ export interface ReleaseOptions {
 
 /** The periods for which removed pins stay in IPFS, so that the removal can be undone. */
 export interface GracePeriods {
+  /** True for every CID while this peer lacks history entries, which could start a period for any. */
   isInGracePeriod(cid: CidText): boolean
   /** The pin that a CID in its grace period had, if that is known. */
   formerPin(cid: CidText): Pin | undefined

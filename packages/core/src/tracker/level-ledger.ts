@@ -18,8 +18,8 @@ const READ_AHEAD = 64 * 1024
 const WAIT_MS = 250
 const WAITING_MAX = 500
 /**
- * A CID's state is stored as its 1-based index in this list. The earliest releases know only the indexes 1 (`started`)
- * and 2 (`held`). Every release reads an unknown index as `started`.
+ * A CID's state is stored as its 1-based index in this list. The earliest releases know only the indexes 1 and 2, and
+ * did not name their pins. Every release reads an unknown index as `started`.
  */
 const MARKS: readonly LedgerMark[] = [
   'started',
@@ -147,7 +147,7 @@ export class LevelLedger implements PinLedger, Startable {
     // Read synchronously. For a small pin, a round trip through the thread pool would take longer than all the rest of
     // the work.
     const value = this.#level.getSync(cidToBytes(cid))
-    return value === undefined ? undefined : markOf(value[0])
+    return value === undefined ? undefined : markAt(value[0])
   }
 
   set(cid: CidText, mark: LedgerMark): Promise<void> {
@@ -218,6 +218,6 @@ export class LevelLedger implements PinLedger, Startable {
 
 const BYTES = new Map(MARKS.map((mark, i) => [mark, Buffer.from([i + 1])]))
 const bytesOf = (mark: LedgerMark): Uint8Array => BYTES.get(mark) ?? new Uint8Array()
-const markOf = (byte = 0): LedgerMark => MARKS[byte - 1] ?? 'started'
+const markAt = (byte = 0): LedgerMark => MARKS[byte - 1] ?? 'started'
 const marksOf = (entries: readonly (readonly [Uint8Array, string])[]) =>
-  entries.map(([key, value]) => [cidFromBytes(key), markOf(value.charCodeAt(0))] as const)
+  entries.map(([key, value]) => [cidFromBytes(key), markAt(value.charCodeAt(0))] as const)

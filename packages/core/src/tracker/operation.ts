@@ -35,7 +35,7 @@ export interface Failure {
   readonly code: ErrorCode | undefined
 }
 
-/** Where an operation is. It is in exactly one of these places. */
+/** Where an operation is. One that a garbage collection starts out of turn also keeps its entry in `Retries`. */
 export type State = {
   /** When the phase began, in wall-clock milliseconds. */
   readonly since: number
@@ -65,7 +65,7 @@ export type StateIn<Phase extends State['phase']> = State & { readonly phase: Ph
  */
 export type Route = 'batch' | 'local' | 'check' | 'member' | 'search'
 
-/** What the attempts have found out about the content. It is forgotten when the pin is written again. */
+/** What the attempts have found out about the content. It is forgotten when the pin starts over. */
 export interface Findings {
   /** IPFS lacks some of the content. */
   readonly isMissing: boolean
@@ -86,7 +86,7 @@ export const NO_FINDINGS: Findings = { isMissing: false, isDeferred: false, hasS
  * these invariants:
  * - A CID has at most one operation, and so at most one attempt at a time.
  * - While an operation is queued, nothing changes that decides its place: kind, account, route, `isDeferred`, priority
- *   and rank.
+ *   and rank. Its rank does not change while it is in `Retries` either.
  */
 export interface Operation {
   readonly cid: CidText

@@ -46,6 +46,7 @@ export interface Progress {
 
 /** How an attempt to pin or unpin ended. */
 export type Outcome =
+  /** Nothing is left to do, which for an unpin includes that the IPFS pin is retained. */
   | { type: 'done' }
   /**
    * The attempt was aborted, and the operation is requeued. An attempt to pin local content before a garbage collection

@@ -17,7 +17,7 @@ import { Slots } from './slots.ts'
 const UNPIN_WORKERS = 4
 const STALL_CHECK_MS = 1_000
 /** Garbage collection does not wait for a pin that has received no block for this long. */
-const LOST_AFTER_MS = 60_000
+const GC_STALL_MS = 60_000
 /**
  * Maximum operations started per event-loop iteration. With a limit of a hundred, each iteration would take as long as
  * a hundred IPFS calls. That would slow down cluster writes, each of which takes several iterations.
@@ -114,7 +114,7 @@ export class Workers {
 
   /**
    * Resolves when no pin is running, so that garbage collection can start. Call `pausePins` first. Stalled pins are
-   * aborted and requeued. A stalled pin that has already fetched some blocks first gets `LOST_AFTER_MS` to make
+   * aborted and requeued. A stalled pin that has already fetched some blocks first gets `GC_STALL_MS` to make
    * progress, since garbage collection would delete those blocks.
    */
   async endPins(options: AbortOptions): Promise<void> {
@@ -133,7 +133,7 @@ export class Workers {
   }
 
   #endStalled(): void {
-    const before = this.#deps.clock.monotonic() - LOST_AFTER_MS
+    const before = this.#deps.clock.monotonic() - GC_STALL_MS
     for (const run of this.#pins.values())
       if (run.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
   }

@@ -1,7 +1,7 @@
 import type { IpfsConnector } from '@cluster/interface'
 import { MemoryLogger } from '@cluster/testkit'
 import { pinNeedsOf } from '../../src/accounts/index.ts'
-import { Replicas, type ReplicasDeps } from '../../src/retention/replicas.ts'
+import { ReplicaRetention, type ReplicaRetentionDeps } from '../../src/retention/replicas.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import type { Sources, TrackerDeps } from '../../src/tracker/deps.ts'
 import { Ledger } from '../../src/tracker/ledger.ts'
@@ -12,7 +12,7 @@ import { trackerPolicy } from './policy.ts'
 
 interface Options
   extends Pick<TrackerDeps, 'state' | 'clock'>,
-    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config'> & Pick<ReplicasDeps, 'handover'>> {
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config'> & Pick<ReplicaRetentionDeps, 'handover'>> {
   readonly ipfs: IpfsConnector
   readonly ledger: PinLedger
   readonly policy?: ReturnType<typeof trackerPolicy>
@@ -44,5 +44,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     ...options,
   }
   const operations = new Operations(deps)
-  return Object.assign(new StatePinTracker(operations, { ...deps, retention: new Replicas(deps) }), { operations })
+  return Object.assign(new StatePinTracker(operations, { ...deps, retention: new ReplicaRetention(deps) }), {
+    operations,
+  })
 }
