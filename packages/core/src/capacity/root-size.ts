@@ -5,6 +5,8 @@ import * as raw from 'multiformats/codecs/raw'
 
 export const isDagPb = (cid: CidText): boolean => parseCid(cid).code === dagPb.code
 
+export const isRaw = (cid: CidText): boolean => parseCid(cid).code === raw.code
+
 /** Returns undefined if the block is not valid dag-pb. IPFS reports an invalid block itself when it pins the CID. */
 export function decodeDagPb(block: Uint8Array): dagPb.PBNode | undefined {
   try {

@@ -16,8 +16,6 @@ import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } fr
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
 const cid = dagOf('shared')
-/** With a quota of bytes, a peer reads the content of each request. */
-const QUOTA = { bytes: 1e9 }
 
 /** Blocks the reads of some CIDs until the returned function is called. */
 function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
@@ -30,21 +28,20 @@ function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
   return resolve
 }
 
-it('a request waits for a read of its content only if its account has a quota of bytes', async () => {
+it('a request waits for a read of its content, even if its account has no quota yet', async () => {
   const { cluster, ipfs } = await onePeer()
-  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob', QUOTA)]
+  const alice = await account(cluster, 'alice')
   ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
   const release = blockReads(ipfs, [cid])
-  await reaches(alice, (await alice.requests.create({ cid })).id, 'pinned')
-  const { id } = await bob.requests.create({ cid })
-  await reaches(bob, id, 'pinning')
+  const { id } = await alice.requests.create({ cid })
+  await reaches(alice, id, 'pinning')
   release()
-  await reaches(bob, id, 'pinned')
+  await reaches(alice, id, 'pinned')
 })
 
 it("one account's long reads delay neither another account nor its own small pins", async () => {
   const { cluster, ipfs } = await onePeer()
-  const [alice, bob] = [await account(cluster, 'alice', QUOTA), await account(cluster, 'bob', QUOTA)]
+  const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
   const large = Array.from({ length: 40 }, (_, n) => dagOf(`large ${n}`))
   blockReads(ipfs, large)
   await Promise.all(large.map((cid) => alice.requests.create({ cid })))
@@ -57,11 +54,22 @@ it("one account's long reads delay neither another account nor its own small pin
 
 it('a backlog is confirmed behind newer requests that are stuck', async () => {
   const { cluster, ipfs } = await onePeer()
-  const alice = await account(cluster, 'alice', QUOTA)
+  const alice = await account(cluster, 'alice')
   const cids = Array.from({ length: 400 }, (_, n) => dagOf(`${n}`))
   for (const stuck of cids.slice(300)) ipfs.stuck.add(stuck)
   await Promise.all(cids.map((cid) => alice.requests.create({ cid })))
   await eventually(async () => expect((await alice.requests.account()).usage.pinned).toBe(300), { timeoutMs: 20_000 })
+})
+
+it("an administrator's named pins and restores do not wait for a read", async () => {
+  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
+  const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })
+  ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
+  blockReads(ipfs, [cid])
+  await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
+  await reaches(cluster.viewOf('alice', ALL), id, 'pinned')
+  const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
+  await reaches(admin, (await admin.requests.set({ cid, name: 'site' })).id, 'pinned')
 })
 
 it('a request is not confirmed by a pin whose only block is lost', async () => {
@@ -91,7 +99,6 @@ it.each([dagPb.code, 0x90])(
 it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released with the quota %j', async (quota) => {
   const { cluster, ipfs } = await onePeer()
   const alice = await account(cluster, 'alice', quota)
-  const cid = CID.createV1(0x90, parseCid(cidOf('other codec')).multihash).toString()
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 0, why: '', notChecked: 'codec' })
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   await reaches(admin, (await admin.requests.set({ cid, name: 'kept' })).id, 'pinned')

@@ -9,7 +9,7 @@ import {
   PinType,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { isSizedByRoot } from '../../capacity/root-size.ts'
+import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
 import { decodePing } from '../../peers/index.ts'
 import type { Progress, ProgressQuestion } from '../../rpc/progress.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -90,9 +90,17 @@ export async function observe(
   })
 }
 
-/** Whether a peer has to read all blocks. The sizes in a root block are only the author's claim. */
-const needsRead = ({ request: { cid, mode, isSizeFinal }, checksQuota }: Watched): boolean =>
-  mode === 'recursive' && !isSizeFinal && (checksQuota || !isSizedByRoot(cid, -1))
+const isByAdmin = ({ account, isRestored }: StoredRequest): boolean => account === ADMIN_ACCOUNT || isRestored === true
+
+/**
+ * Whether a peer has to read all blocks. The sizes in a root block are only the author's claim, and an account's usage
+ * must be right even if it gets a quota later.
+ */
+function needsRead({ request, checksQuota }: Watched): boolean {
+  const { cid, mode, isSizeFinal } = request
+  if (mode === 'direct' || isSizeFinal) return false
+  return checksQuota || (isByAdmin(request) ? !isSizedByRoot(cid, -1) : !isRaw(cid))
+}
 
 /** Returns false if the request has to wait for the account's other reads. */
 function admit(watched: Watched): boolean {
@@ -186,10 +194,9 @@ const isReplicated = (watched: Watched): boolean => replicasOn(watched, holdersO
  */
 function isUndecodable({ request, allocated, answers, checksQuota }: Watched, confirmed?: Progress): boolean {
   if (request.isSizeFinal) return false
-  const isByAdmin = request.account === ADMIN_ACCOUNT || request.isRestored
-  if (confirmed !== undefined) return confirmed.sizing === 'impossible' && (checksQuota || !isByAdmin)
+  if (confirmed !== undefined) return confirmed.sizing === 'impossible' && (checksQuota || !isByAdmin(request))
   const count = allocated.filter((peer) => answers.get(peer)?.isUndecodable).length
-  return count > 0 && (!isByAdmin || count === allocated.length)
+  return count > 0 && (!isByAdmin(request) || count === allocated.length)
 }
 
 function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
