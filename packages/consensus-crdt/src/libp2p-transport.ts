@@ -76,8 +76,8 @@ export class Libp2pTransport implements CrdtTransport {
     return this.#deps.libp2p.getPeers().map(String)
   }
 
-  /** Starts serving the nodes of `replica`, and passing it the broadcasts of trusted authors. */
-  attach(replica: MerkleCrdt): void {
+  /** Starts serving the nodes of `replica`, and passing on the broadcasts of trusted authors. */
+  attach(replica: MerkleCrdt, onBroadcast: (message: Uint8Array) => void): void {
     const { libp2p, topic, isTrusted, clock } = this.#deps
     const { pubsub } = libp2p.services
     const { signal } = this.#stop
@@ -87,7 +87,7 @@ export class Libp2pTransport implements CrdtTransport {
       if (message.type !== 'signed' || !isTrusted(`${message.from}`)) return TopicValidatorResult.Ignore
       return this.#isBroadcast(message.data) ? TopicValidatorResult.Accept : TopicValidatorResult.Reject
     })
-    pubsub.addEventListener('message', ({ detail }) => void (detail.topic === topic && replica.receive(detail.data)), {
+    pubsub.addEventListener('message', ({ detail }) => void (detail.topic === topic && onBroadcast(detail.data)), {
       signal,
     })
     let isGreeting = false

@@ -228,7 +228,11 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       onProgress: () => sync.update(),
       onFatal,
     })
-    transport.attach(replica)
+    transport.attach(replica, (message) => {
+      const mayBeOld = hasFormerData && sync.isFirstSync && sync.isWaiting
+      replica.receive(message, { isWaiting: mayBeOld })
+      if (mayBeOld) context.clock.schedule(REPLAY_MS, () => replica.receive(message))
+    })
     sync.start()
     const exchange = new HeadExchange({
       ...context,
@@ -277,6 +281,12 @@ interface Running {
   stop(): Promise<void>
 }
 
+/**
+ * gossipsub replays its recent messages to a peer that has just connected. So a peer that replaces a Go peer
+ * lets a broadcast end its wait only after this long. It would otherwise take Go's last unpins for new ones, and remove
+ * IPFS pins that a user has made since.
+ */
+const REPLAY_MS = 2_000
 const NOBODY: readonly PeerId[] = []
 
 const unsupported = (what: string) => () =>

@@ -26,6 +26,7 @@ class Peers {
   readonly #setups = new Map<string, Setup>()
   readonly #providers = new Map<string, CrdtProvider>()
   readonly replicas = new Map<string, MerkleCrdt>()
+  readonly listeners = new Map<string, (message: Uint8Array) => void>()
   readonly sessions = new Map<string, CrdtSession>()
   isGoHeard = false
 
@@ -49,9 +50,12 @@ class Peers {
       ...{ start: nothing, stop: nothing, handOver: nothing, raftPeers: new Set() },
       connectedPeers: () =>
         [...this.#setups].filter(([id, other]) => knows.includes(id) || other.knows.includes(self)).map(([id]) => id),
-      attach: (replica) => void this.replicas.set(self, replica),
+      attach: (replica, onBroadcast) => {
+        this.replicas.set(self, replica)
+        this.listeners.set(self, onBroadcast)
+      },
       broadcast: async (message) => {
-        if (!isGo || this.isGoHeard) for (const [id, other] of this.replicas) if (id !== self) other.receive(message)
+        if (!isGo || this.isGoHeard) for (const [id, listener] of this.listeners) if (id !== self) listener(message)
       },
       fetch: async (cid) => {
         const block = (await Promise.all([...this.replicas.values()].map((other) => other.block(cid)))).find(Boolean)
@@ -110,6 +114,17 @@ test('two peers that wait for a Go peer share their writes, but are not ready un
 
 const restarted = (knows: string, pins = [OLD]): Setup => ({ knows, pins, wasSynced: true })
 const replaced = (knows: string): Setup => ({ knows, hasFormerData: true })
+
+test('a peer that replaces a Go peer is not ready after an old broadcast that comes just before the latest', async () => {
+  const peers = await new Peers().start({ g: GO, a: replaced('g') })
+  const old = peers.replicas.get('g')?.announcement ?? new Uint8Array()
+  await peers.sessions.get('g')?.logPin(pinOf(NEW))
+  peers.listeners.get('a')?.(old)
+  expect(await peers.readyAfter(1)).toEqual({})
+  peers.isGoHeard = true
+  peers.replicas.get('g')?.announce()
+  expect(await peers.readyAfter(2)).toEqual({ a: 2 })
+})
 
 test.each<[string, Record<string, Setup>]>([
   ['new peers know only one that waits for Go', { g: GO, a: { knows: 'g' }, b: { knows: 'a' }, c: { knows: 'b' } }],
