@@ -293,6 +293,11 @@ export interface IpfsConnector extends Startable {
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** Stores a stream of blocks, with backpressure. An empty stream is an error. */
   blockPut(blocks: AsyncIterable<Block>, options?: BlockPutOptions): Promise<void>
+  /**
+   * The sizes of locally stored blocks, with undefined for each missing one. Hashes need not be verified. Without this
+   * method, the peer reads each block.
+   */
+  blockSizes?(cids: readonly CidText[], options?: AbortOptions): Promise<readonly (number | undefined)[]>
   /** The free bytes on the disk that holds the blocks, if known. */
   freeBytes?(options?: AbortOptions): Promise<bigint | undefined>
   /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
@@ -396,6 +401,24 @@ export interface AddedOutput {
   existed?: true
 }
 
+/** A block without its data. */
+export interface BlockRef {
+  readonly cid: CidText
+  readonly size: number
+}
+
+/** A part of an incremental upload, whose client builds the DAG and leaves out the blocks that the cluster has. */
+export type UploadPart =
+  /** The first part. An upload with the same `key` as an interrupted one takes over its blocks. At most 64 characters. */
+  | { readonly type: 'start'; readonly key: string }
+  | ({ readonly type: 'block' } & Block)
+  /** Blocks of this total size were left out. */
+  | { readonly type: 'skipped'; readonly bytes: number }
+  /** An item for the response, which the peer completes with the allocations. */
+  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed'> }
+  /** The last part, without which nothing is pinned. */
+  | { readonly type: 'end'; readonly roots: readonly CidText[] }
+
 /** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
 export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi, InvitationApi {
   readonly accounts?: AccountsApi
@@ -464,6 +487,17 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
+  /** The CIDs of those blocks, out of at most 1,024, that an incremental upload has to send. */
+  missingBlocks?(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]>
+  /**
+   * Pins the roots of an incremental upload, once the allocated peers have their whole DAGs. While that takes, it yields
+   * an item without `cid` and `bytes` every few seconds. Refuses `shard` and `noPin`.
+   */
+  addBlocks?(
+    parts: AsyncIterable<UploadPart>,
+    addOptions: AddOptions,
+    options?: ChangeOptions,
+  ): AsyncIterable<AddedOutput>
   /** `isForced` also deletes the blocks of pins that have no confirmed replica. */
   repoGc(options?: { local?: boolean; isForced?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
   /** Like `repoGc`, but reports each peer as it starts and finishes, and counts the blocks instead of listing them. */
