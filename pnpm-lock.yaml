@@ -449,6 +449,9 @@ importers:
       '@cluster/consensus-raft':
         specifier: workspace:^
         version: link:../consensus-raft
+      '@cluster/importer':
+        specifier: workspace:^
+        version: link:../importer
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
@@ -488,9 +491,6 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
-      '@multiformats/murmur3':
-        specifier: ^2.2.8
-        version: 2.2.8
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
@@ -690,6 +690,37 @@ importers:
       multiformats:
         specifier: 14.0.5
         version: 14.0.5
+
+  packages/importer:
+    dependencies:
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/car':
+        specifier: ^5.4.7
+        version: 5.4.7
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      '@multiformats/murmur3':
+        specifier: ^2.2.8
+        version: 2.2.8
+      '@noble/hashes':
+        specifier: ^2.4.0
+        version: 2.4.0
+      ipfs-unixfs:
+        specifier: ^13.1.1
+        version: 13.1.1
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/interface:
     dependencies:
@@ -945,6 +976,9 @@ importers:
 
   packages/rest-api:
     dependencies:
+      '@cluster/importer':
+        specifier: workspace:^
+        version: link:../importer
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface

@@ -13,6 +13,7 @@
 export { asError, pause, unlessAborted, untilAborted, yieldToEventLoop } from './abort.ts'
 export { alertOf } from './alert.ts'
 export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
+export { Channel } from './channel.ts'
 export { systemClock } from './clock.ts'
 export { Deadline, type DeadlineOptions, timedOutAfter, within, withinOrAbort } from './deadline.ts'
 export { silentLogger, systemRandom } from './defaults.ts'

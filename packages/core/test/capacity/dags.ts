@@ -1,9 +1,6 @@
 import { createCipheriv, createHash } from 'node:crypto'
+import { createImporter } from '@cluster/importer'
 import type { AddSource, CidText } from '@cluster/interface'
-import { parseChunker } from '../../src/content/adder/chunkers.ts'
-import { hasherNamed } from '../../src/content/adder/hashers.ts'
-import { importSources } from '../../src/content/adder/import.ts'
-import { NodeMaker } from '../../src/content/adder/nodes.ts'
 import { addOptions, upload } from '../support/uploads.ts'
 
 /** Deterministic random bytes without repeated blocks. */
@@ -22,12 +19,11 @@ export interface Dag {
 /** Builds a UnixFS DAG with CIDv0 and 1 kB chunks. Multiple sources are wrapped in a directory. */
 export async function dagOf(...sources: readonly AddSource[]): Promise<Dag> {
   const blocks: [CidText, Uint8Array][] = []
-  const make = new NodeMaker(hasherNamed('sha2-256'), 0, async (cid, data) => void blocks.push([cid.toString(), data]))
-  const options = addOptions({ wrap: sources.length > 1 })
-  const [root] = await importSources(
-    { make, chunker: parseChunker('size-1000'), options, emit: async () => {} },
-    upload(...sources),
-  )
+  const importFiles = createImporter(addOptions({ chunker: 'size-1000', wrap: sources.length > 1 }))
+  const [root] = await importFiles(upload(...sources), {
+    put: async (cid, data) => void blocks.push([cid.toString(), data]),
+    emit: async () => {},
+  })
   if (root === undefined) throw new RangeError('no source')
-  return { cid: root.cid.toString(), size: Number(root.size), blocks: new Map(blocks.reverse()) }
+  return { ...root, blocks: new Map(blocks.reverse()) }
 }

@@ -1,3 +1,4 @@
+import { createImporter, importCar } from '@cluster/importer'
 import {
   type AddedOutput,
   type AddOptions,
@@ -11,26 +12,19 @@ import {
   type Requester,
 } from '@cluster/interface'
 import { cidFromBytes, parseCid } from '@cluster/interface/forms'
+import { Channel } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
 import { ownPin } from '../../common/own-pins.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
-import { importCar } from './car.ts'
-import { Channel } from './channel.ts'
-import { parseChunker } from './chunkers.ts'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
-import { hasherNamed } from './hashers.ts'
-import { importSources } from './import.ts'
-import { NodeMaker } from './nodes.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
 
 /** Maximum number of results and progress updates that an add buffers until the client reads them. */
 const OUTPUTS_MAX = 16
-/** With more links, a node of a file could exceed the 2 MiB that Bitswap transfers. */
-const FILE_LINKS_MAX = 16_384
 /** Without `pinUpdate`, which would copy the options of another pin. */
 const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as const
 
@@ -62,19 +56,8 @@ export async function* add(
   options: UploadOptions = {},
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
-  const { cidVersion, maxFileLinks: links } = addOptions
-  if (links !== undefined && !(Number.isInteger(links) && links >= 2 && links <= FILE_LINKS_MAX))
-    refuse(`max-file-links is ${links}: it must be between 2 and ${FILE_LINKS_MAX}`)
-  const hasher = hasherNamed(addOptions.hashFunction)
-  if (cidVersion === 0 && hasher.code !== 0x12)
-    refuse(`invalid cid: invalid v0 prefix: with ${addOptions.hashFunction}, cid-version has to be 1`)
-  const chunker = parseChunker(addOptions.chunker)
-  yield* run(deps, addOptions, options, async (put, emit) => {
-    const make = new NodeMaker(hasher, cidVersion, put)
-    const roots = await importSources({ make, chunker, options: addOptions, emit }, sources)
-    if (roots.length === 0) refuse('nothing to add: the upload is empty')
-    return roots.map(({ cid, size }) => ({ cid: cid.toString(), size: Number(size) }))
-  })
+  const importFiles = createImporter(addOptions)
+  yield* run(deps, addOptions, options, (put, emit) => importFiles(sources, { put, emit }))
 }
 
 /**

@@ -8,9 +8,8 @@ import {
   type PeerSet,
   type Timer,
 } from '@cluster/interface'
-import { yieldToEventLoop } from '@cluster/runtime'
+import { Channel, yieldToEventLoop } from '@cluster/runtime'
 import type { FailureLog } from '../../rpc/failure-log.ts'
-import { Channel } from './channel.ts'
 
 /** Buffer size per destination. A full buffer applies backpressure to the upload. */
 const BUFFER_BYTES = 1024 * 1024

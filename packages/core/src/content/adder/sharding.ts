@@ -1,3 +1,4 @@
+import { hasherNamed } from '@cluster/importer'
 import {
   type AddedOutput,
   type AddOptions,
@@ -17,7 +18,6 @@ import { CID } from 'multiformats/cid'
 import type { PartPins } from '../../pins/index.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import type { AddDeps } from './deps.ts'
-import { hasherNamed } from './hashers.ts'
 import { type Destinations, pinOptionsOf, placementOf } from './placement.ts'
 
 const DAG_CBOR = 0x71

@@ -1,3 +1,4 @@
+import { hasherNamed } from '@cluster/importer'
 import { type AddedOutput, type AddOptions, ClusterError } from '@cluster/interface'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
@@ -5,7 +6,6 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { hasherNamed } from '../../../src/content/adder/hashers.ts'
 import { addOptions, pieces } from '../../support/uploads.ts'
 import { World } from '../../support/world.ts'
 

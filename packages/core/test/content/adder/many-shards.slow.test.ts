@@ -1,9 +1,9 @@
+import { hasherNamed } from '@cluster/importer'
 import { PinType } from '@cluster/interface'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
 import { partsOf } from '../../../src/common/cluster-dag.ts'
-import { hasherNamed } from '../../../src/content/adder/hashers.ts'
 import { addOptions, collect } from '../../support/uploads.ts'
 import { World } from '../../support/world.ts'
 

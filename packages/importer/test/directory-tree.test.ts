@@ -1,8 +1,8 @@
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { DirectoryTree } from '../../../src/content/adder/directory-tree.ts'
-import { hasherNamed } from '../../../src/content/adder/hashers.ts'
-import { NodeMaker } from '../../../src/content/adder/nodes.ts'
+import { DirectoryTree } from '../src/directory-tree.ts'
+import { hasherNamed } from '../src/hashers.ts'
+import { NodeMaker } from '../src/nodes.ts'
 
 const cid = CID.parse('QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC')
 const maker = () => new NodeMaker(hasherNamed('sha2-256'), 0, async () => {})

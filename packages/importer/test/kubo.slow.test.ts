@@ -1,14 +1,11 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { type AddOptions, type AddSource, encodeFileName } from '@cluster/interface'
+import { type AddSource, encodeFileName } from '@cluster/interface'
 import { Kubo, kuboMissing, SeededRandom, skipFor } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { parseChunker } from '../../../src/content/adder/chunkers.ts'
-import { hasherNamed } from '../../../src/content/adder/hashers.ts'
-import { importSources } from '../../../src/content/adder/import.ts'
-import { NodeMaker } from '../../../src/content/adder/nodes.ts'
-import { addOptions, file, upload } from '../../support/uploads.ts'
+import { createImporter, type ImportOptions } from '../src/index.ts'
+import { file, upload } from './uploads.ts'
 
 const missing = await kuboMissing()
 
@@ -33,7 +30,7 @@ const FILES: Record<string, Uint8Array> = {
   large: bytes(2_500_000),
 }
 
-const VARIANTS: [string, Partial<AddOptions>, string[]][] = [
+const VARIANTS: [string, Partial<ImportOptions>, string[]][] = [
   ['defaults', {}, []],
   ['trickle', { layout: 'trickle' }, ['--trickle']],
   ['raw leaves', { rawLeaves: true }, ['--raw-leaves']],
@@ -57,7 +54,7 @@ const VARIANTS: [string, Partial<AddOptions>, string[]][] = [
 ]
 
 /** All combinations of leaf format and CID options. */
-const LEAVES: [string, Partial<AddOptions>, string[]][] = [
+const LEAVES: [string, Partial<ImportOptions>, string[]][] = [
   ['CID version 0', { rawLeaves: false }, ['--cid-version=0', '--raw-leaves=false']],
   ['CID version 0 and raw leaves', { rawLeaves: true }, ['--cid-version=0', '--raw-leaves']],
   ['CID version 1', { cidVersion: 1, rawLeaves: false }, ['--cid-version=1', '--raw-leaves=false']],
@@ -65,13 +62,19 @@ const LEAVES: [string, Partial<AddOptions>, string[]][] = [
   ['another hash function', { cidVersion: 1, rawLeaves: true, hashFunction: 'sha2-512' }, ['--hash=sha2-512']],
 ]
 
-const rootOf = async (options: Partial<AddOptions>, sources: readonly AddSource[]): Promise<string> => {
-  const full = addOptions(options)
-  const make = new NodeMaker(hasherNamed(full.hashFunction), full.cidVersion, async () => {})
-  const roots = await importSources(
-    { make, chunker: parseChunker(full.chunker), options: full, emit: async () => {} },
-    upload(...sources),
-  )
+const DEFAULTS: ImportOptions = {
+  wrap: false,
+  progress: false,
+  layout: 'balanced',
+  chunker: 'size-262144',
+  rawLeaves: false,
+  hashFunction: 'sha2-256',
+  cidVersion: 0,
+}
+
+const rootOf = async (options: Partial<ImportOptions>, sources: readonly AddSource[]): Promise<string> => {
+  const importFiles = createImporter({ ...DEFAULTS, ...options })
+  const roots = await importFiles(upload(...sources), { put: async () => {}, emit: async () => {} })
   return String(roots.at(-1)?.cid)
 }
 

@@ -14,6 +14,8 @@ const SHA2_256 = 0x12
 /** Yield to the event loop after encoding this many links, which takes 4 ms. A directory can have 7,000 links. */
 const LINKS_PER_YIELD = 1_000
 
+export type PutBlock = (cid: CID, block: Uint8Array) => Promise<void>
+
 /** A built node, with the sizes that its parent needs to link to it. */
 export interface Node {
   cid: CID
@@ -32,9 +34,9 @@ export interface NamedLink {
 export class NodeMaker {
   readonly #hasher: Hasher
   readonly #cidVersion: 0 | 1
-  readonly #put: (cid: CID, block: Uint8Array) => Promise<void>
+  readonly #put: PutBlock
 
-  constructor(hasher: Hasher, cidVersion: 0 | 1, put: (cid: CID, block: Uint8Array) => Promise<void>) {
+  constructor(hasher: Hasher, cidVersion: 0 | 1, put: PutBlock) {
     this.#hasher = hasher
     this.#cidVersion = cidVersion
     this.#put = put

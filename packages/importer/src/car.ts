@@ -4,6 +4,7 @@ import { decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { hasherOfCode } from './hashers.ts'
+import type { PutBlock } from './nodes.ts'
 
 const DAG_PB = 0x70
 const RAW = 0x55
@@ -15,7 +16,6 @@ const ZEROS = new Uint8Array(64 * 1024)
 
 type Reader = ReturnType<typeof asyncIterableReader>
 type Decoder = ReturnType<typeof createDecoder>
-type Put = (cid: CID, block: Uint8Array) => Promise<void>
 type Imported = Omit<AddedOutput, 'allocations'> & { cid: CidText }
 
 const refuse = (why: string, cause?: unknown): never => {
@@ -29,7 +29,7 @@ const refuse = (why: string, cause?: unknown): never => {
  */
 export async function importCar(
   upload: AsyncIterable<Uint8Array>,
-  put: Put,
+  put: PutBlock,
   options: { readonly isRootLast: boolean },
 ): Promise<Imported> {
   const source = upload[Symbol.asyncIterator]()
@@ -42,7 +42,7 @@ export async function importCar(
 
 async function importBlocks(
   car: AsyncIterable<Uint8Array>,
-  put: Put,
+  put: PutBlock,
   { isRootLast }: { readonly isRootLast: boolean },
 ): Promise<Imported> {
   const reader = bounded(asyncIterableReader(car))
@@ -98,7 +98,7 @@ async function* checked(decoder: Decoder, reader: Reader): AsyncIterable<{ cid: 
     const next = await iterator.next().catch(corrupt)
     if (next.done) break
     const { cid, bytes } = next.value
-    verify(cid, bytes)
+    verifyBlock(cid, bytes)
     yield { cid, bytes }
   }
   if (header.version === 2 && reader.pos < end)
@@ -120,7 +120,8 @@ async function skipPadding(reader: Reader, end: number): Promise<void> {
   }
 }
 
-function verify(cid: CID, block: Uint8Array): void {
+/** Throws BAD_REQUEST unless `block` matches `cid`, and has a supported codec and hash function. */
+export function verifyBlock(cid: CID, block: Uint8Array): void {
   if (!CODECS.has(cid.code))
     refuse(`block ${cid} has codec 0x${cid.code.toString(16)}: only dag-pb, raw and dag-cbor are supported`)
   // An identity CID inlines its content, so there is no hash to check.

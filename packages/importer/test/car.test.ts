@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { importCar } from '../../../src/content/adder/car.ts'
-import { pieces } from '../../support/uploads.ts'
+import { importCar } from '../src/car.ts'
+import { pieces } from './uploads.ts'
 
 const hex = (text: string) => Buffer.from(text, 'hex')
 const section = (...parts: Buffer[]) => Buffer.concat([Buffer.of(Buffer.concat(parts).length), ...parts])

@@ -1,0 +1,32 @@
+/**
+ * Builds the blocks of an upload from files or from a CAR file, with the same CIDs as Kubo.
+ *
+ * @example
+ * ```ts
+ * import { createImporter } from '@cluster/importer'
+ *
+ * const importFiles = createImporter({
+ *   chunker: 'size-262144',
+ *   layout: 'balanced',
+ *   cidVersion: 0,
+ *   hashFunction: 'sha2-256',
+ *   rawLeaves: false,
+ *   wrap: false,
+ *   progress: false,
+ * })
+ * const content = ReadableStream.from([Buffer.from('hello\n')])
+ * const sources = ReadableStream.from([{ type: 'file' as const, path: 'hello.txt', content }])
+ *
+ * const blocks = new Map()
+ * const [root] = await importFiles(sources, {
+ *   put: async (cid, data) => void blocks.set(cid.toString(), data),
+ *   emit: async ({ name }) => console.log(name), // hello.txt
+ * })
+ * console.log(root?.cid) // QmZULkCELmmk5XNfCgTnCyFgAVxBRBXyDHGGMVoLFLiXEN
+ * ```
+ */
+
+export { importCar, verifyBlock } from './car.ts'
+export { type Hasher, hasherNamed } from './hashers.ts'
+export { createImporter, type ImportedRoot, type Importer, type ImportOptions, type ImportSink } from './importer.ts'
+export type { PutBlock } from './nodes.ts'
