@@ -189,6 +189,7 @@ export type {
   Allocator,
   Block,
   BlockPutOptions,
+  BlockRef,
   ClusterApi,
   ConnectOptions,
   Consensus,
@@ -214,6 +215,7 @@ export type {
   StateChange,
   StateReader,
   UnpinOptions,
+  UploadPart,
   WriteOptions,
 } from './ports.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
