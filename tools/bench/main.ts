@@ -2,11 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 /**
- * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the table in docs/performance.md. The other benchmarks report
+ * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the tables in docs/performance.md. The other benchmarks report
  * their results relative to baselines measured in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
-  compare: ['tests/e2e/bench/compare.ts', 'tests/e2e/bench/starvation.ts'],
+  compare: ['tests/e2e/bench/content.ts', 'tests/e2e/bench/compare.ts', 'tests/e2e/bench/starvation.ts'],
+  content: ['tests/e2e/bench/content.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],
   latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],

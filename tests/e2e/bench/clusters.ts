@@ -107,12 +107,17 @@ function oneOf<T>(found: readonly T[]): T {
   return one
 }
 
-/** Waits up to `seconds` until the peers are idle: under 5 % of a core per peer, averaged over a second. */
-export async function untilIdle({ peers }: { readonly peers: readonly Measured[] }, seconds = 120): Promise<void> {
+/** Waits up to `seconds` until the peers are idle: under `percent` of a core per peer, averaged over a second. */
+export async function untilIdle(
+  { peers }: { readonly peers: readonly Measured[] },
+  seconds = 120,
+  percent = 5,
+): Promise<void> {
   const busy = (): number => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
   for (let second = 0; second < seconds; second++) {
     const before = busy()
     await new Promise((resolve) => setTimeout(resolve, 1_000))
-    if (busy() - before <= 50 * peers.length) return
+    if (busy() - before <= 10 * percent * peers.length) return
   }
+  console.error(`the peers are still busy after ${seconds} s, which may distort the next measurement`)
 }

@@ -4,9 +4,10 @@ import { once } from 'node:events'
 import { openSync, readFileSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { eventually } from '@cluster/testkit'
+import type { Programs } from '../src/command.ts'
 import { freePorts } from '../src/ports.ts'
 
 const run = promisify(execFile)
@@ -14,6 +15,8 @@ const READY_MS = 120_000
 
 /** Path of Go's `ipfs-cluster-service`, if available for comparison. */
 export const GO_SERVICE = process.env.GO_CLUSTER_SERVICE || undefined
+export const GO_PROGRAMS: Programs | undefined =
+  GO_SERVICE === undefined ? undefined : { service: GO_SERVICE, ctl: join(dirname(GO_SERVICE), 'ipfs-cluster-ctl') }
 
 /** A Go peer in its own directory. It logs to a file, as it would in production. */
 export class GoPeer implements AsyncDisposable {
@@ -41,6 +44,7 @@ export class GoPeer implements AsyncDisposable {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: listen(ports[2]),
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: listen(ports[3]),
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: kubo,
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: kubo,
       CLUSTER_MDNSINTERVAL: '0s',
     }
     const peer = new GoPeer(program, folder, ports)
@@ -64,21 +68,34 @@ export class GoPeer implements AsyncDisposable {
     await run(this.#program, [...args], { env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder, ...env } })
   }
 
-  /**
-   * Starts this peer with a fixed peerset. Go does not advertise loopback addresses, so the peer is given the addresses
-   * of all other peers.
-   */
+  /** Starts this peer with a fixed peerset. */
   async start(peers: readonly GoPeer[]): Promise<void> {
-    const ids = await Promise.all(peers.map((peer) => peer.#id()))
-    const addresses = peers.map((peer, i) => `/ip4/127.0.0.1/tcp/${peer.#ports[0]}/p2p/${ids[i]}\n`)
-    await writeFile(join(this.#folder, 'peerstore'), addresses.filter((_, i) => peers[i] !== this).join(''))
     const file = join(this.#folder, 'service.json')
     const config = JSON.parse(await readFile(file, 'utf8'))
-    config.consensus.raft.init_peerset = ids
+    config.consensus.raft.init_peerset = await Promise.all(peers.map((peer) => peer.#id()))
     await writeFile(file, JSON.stringify(config))
+    await this.#writePeerstore(peers)
+    await this.#daemon()
+  }
+
+  /** Starts this peer as a new member of a running cluster. */
+  async join(members: readonly GoPeer[]): Promise<void> {
+    const [first = ''] = await this.#writePeerstore(members)
+    await this.#daemon('--bootstrap', first)
+  }
+
+  /** Go does not advertise loopback addresses, so a peer is given those of all other peers. Returns them. */
+  async #writePeerstore(peers: readonly GoPeer[]): Promise<string[]> {
+    const addressOf = async (peer: GoPeer) => `/ip4/127.0.0.1/tcp/${peer.#ports[0]}/p2p/${await peer.#id()}`
+    const addresses = await Promise.all(peers.filter((peer) => peer !== this).map(addressOf))
+    await writeFile(join(this.#folder, 'peerstore'), addresses.map((address) => `${address}\n`).join(''))
+    return addresses
+  }
+
+  async #daemon(...args: string[]): Promise<void> {
     const log = openSync(join(this.#folder, 'log'), 'a')
     // Enable the `raftlib` logger, whose output reveals which peer is the leader.
-    this.#child = spawn(this.#program, ['-l', 'info,raftlib:info', 'daemon'], {
+    this.#child = spawn(this.#program, ['-l', 'info,raftlib:info', 'daemon', ...args], {
       env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder },
       stdio: ['ignore', 'ignore', log],
     })

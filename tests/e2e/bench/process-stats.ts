@@ -5,10 +5,19 @@ export interface Measured {
   readonly pid: number | undefined
 }
 
+const statOf = (pid: number | undefined): string[] =>
+  readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
+
 /** Total CPU milliseconds used by all of a peer's threads. Linux only. */
 export function cpuMs({ pid }: Measured): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
+  const fields = statOf(pid)
   return (Number(fields[11]) + Number(fields[12])) * 10
+}
+
+/** Total CPU milliseconds used by the commands that this process has run to their end. Linux only. */
+export function cpuMsOfEndedChildren(): number {
+  const fields = statOf(process.pid)
+  return (Number(fields[13]) + Number(fields[14])) * 10
 }
 
 /**

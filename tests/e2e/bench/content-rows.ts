@@ -1,0 +1,122 @@
+import { createCipheriv, createHash } from 'node:crypto'
+import { appendFile, mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { runCommand } from '../src/command.ts'
+import { type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
+
+const SMALL_BYTES = 10_000
+const CLIENTS = 16
+
+export interface Sizes {
+  readonly mebibytes: number
+  readonly files: number
+  readonly uploads: number
+}
+
+/** The content of a round. No two parts share a block, so a row saves nothing by skipping blocks that a peer has. */
+export interface Content {
+  readonly large: string
+  readonly local: string
+  readonly files: string
+  readonly uploads: readonly Blob[]
+}
+
+/** Returns a source of incompressible bytes that depend only on the seed. */
+function noise(seed: string): (length: number) => Buffer<ArrayBuffer> {
+  const cipher = createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16))
+  return (length) => Buffer.from(cipher.update(Buffer.alloc(length)))
+}
+
+export async function writeContent(folder: string, round: number, sizes: Sizes): Promise<Content> {
+  const next = noise(`round ${round}`)
+  const [large, local, files] = [join(folder, 'large'), join(folder, 'local'), join(folder, 'files')]
+  for (const file of [large, local]) for (let n = 0; n < sizes.mebibytes; n++) await appendFile(file, next(2 ** 20))
+  await mkdir(files)
+  for (let n = 0; n < sizes.files; n++) await writeFile(join(files, String(n)), next(SMALL_BYTES))
+  return { large, local, files, uploads: Array.from({ length: sizes.uploads }, () => new Blob([next(SMALL_BYTES)])) }
+}
+
+/** One side in one round. */
+export interface Run {
+  readonly side: Side
+  readonly cluster: ContentCluster
+  readonly content: Content
+  /** What the earlier rows have pinned. */
+  readonly pinned: Set<string>
+}
+
+export interface Row {
+  readonly name: string
+  readonly title: string
+  /** The rows that must run before this one, even if they are not reported. */
+  readonly needs?: readonly string[]
+  /** Returns the CIDs that every peer must then pin. */
+  start(run: Run): Promise<readonly string[]>
+}
+
+async function add({ side, cluster }: Run, ...args: string[]): Promise<string[]> {
+  const host = `/ip4/127.0.0.1/tcp/${new URL(cluster.peers[0]?.restUrl ?? '').port}`
+  const command = ['--host', host, 'add', '-Q', ...args]
+  const { code, stdout, stderr } = await runCommand(side.programs.ctl, command, { timeoutMs: 3_600_000 })
+  if (code !== 0) throw new Error(`${side.title}: ctl ${command.join(' ')} exited with code ${code}: ${stderr}`)
+  return [stdout.trim()]
+}
+
+async function upload(url: string, file: Blob): Promise<string> {
+  const body = new FormData()
+  body.append('file', file, 'file')
+  const root = (await jsonLines<{ cid: string }>(url, { method: 'POST', body })).at(-1)
+  if (root === undefined) throw new Error(`${url} responded without a CID`)
+  return root.cid
+}
+
+/** Uses the REST API, as an application would. A ctl for each upload would measure the start of a process. */
+async function uploadAll({ cluster, content }: Run): Promise<string[]> {
+  const cids: string[] = []
+  const waiting = content.uploads.values()
+  const client = async () => {
+    for (const file of waiting) cids.push(await upload(`${cluster.peers[0]?.restUrl}/add`, file))
+  }
+  await Promise.all(Array.from({ length: CLIENTS }, client))
+  return cids
+}
+
+/** Makes each IPFS node fetch a block that only one other has, so that embedded nodes are connected too. */
+export async function warmUp(cluster: ContentCluster): Promise<void> {
+  for (const [n, { restUrl }] of cluster.peers.entries())
+    await untilPinned(cluster, [await upload(`${restUrl}/add?local=true`, new Blob([`warm-up ${n}`]))])
+}
+
+export const rowsOf = ({ mebibytes, files, uploads }: Sizes): readonly Row[] => [
+  { name: 'large', title: `\`add\` of ${mebibytes} MiB`, start: (run) => add(run, run.content.large) },
+  {
+    name: 'local',
+    title: `\`add --local\` of ${mebibytes} MiB`,
+    start: (run) => add(run, '--local', run.content.local),
+  },
+  {
+    name: 'files',
+    title: `\`add -r\` of ${files.toLocaleString('en')} files of 10 kB`,
+    start: (run) => add(run, '-r', run.content.files),
+  },
+  {
+    name: 'again',
+    title: `the first ${mebibytes} MiB again`,
+    needs: ['large'],
+    start: (run) => add(run, run.content.large),
+  },
+  {
+    name: 'uploads',
+    title: `${uploads.toLocaleString('en')} uploads of 10 kB, ${CLIENTS} at a time`,
+    start: uploadAll,
+  },
+  {
+    name: 'join',
+    title: 'a fourth peer joins and fetches everything',
+    needs: ['large', 'local', 'files', 'uploads'],
+    start: async ({ cluster, pinned }) => {
+      await cluster.join()
+      return [...pinned]
+    },
+  },
+]
