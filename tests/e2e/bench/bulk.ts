@@ -1,7 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
+import { eventually } from '@cluster/testkit'
 import { cidOf } from '../src/pins.ts'
-import { type BenchCluster, untilIdle } from './clusters.ts'
+import { type BenchCluster, untilCaughtUp, untilIdle } from './clusters.ts'
 import { load } from './http-load.ts'
 import { timed } from './process-stats.ts'
 
@@ -26,7 +27,7 @@ async function singly(cluster: BenchCluster, url: string, round: number, seconds
   for (const connections of CONNECTIONS) {
     const path = (n: number) => `/pins/${cidOf(`single ${connections} ${round} ${n}`)}`
     best = Math.max(best, (await load({ url, method: 'POST', connections, seconds, path })).perSecond)
-    await untilIdle(cluster)
+    await untilCaughtUp(cluster)
   }
   return best
 }
@@ -34,8 +35,13 @@ async function singly(cluster: BenchCluster, url: string, round: number, seconds
 /** Pins acknowledged per second by the leader, in the fastest way that the implementation has. */
 export async function bulkRate(cluster: BenchCluster, round: number, seconds: number): Promise<number> {
   const { restUrl: url } = await cluster.leader()
-  if (cluster.name !== 'ours') return singly(cluster, url, round, seconds)
-  const rate = await inBulk(url, round, Math.ceil(seconds * PINS_PER_SECOND))
+  if (cluster.name === 'go') return singly(cluster, url, round, seconds)
+  const pins = Math.ceil(seconds * PINS_PER_SECOND)
+  const before = Math.max(...(await cluster.kubos.counts()))
+  const rate = await inBulk(url, round, pins)
+  // The trackers can be far behind the acknowledgements.
+  const hasAll = async () => Math.min(...(await cluster.kubos.counts())) >= before + pins
+  await eventually(hasAll, { timeoutMs: 600_000, intervalMs: 200 })
   await untilIdle(cluster)
   return rate
 }

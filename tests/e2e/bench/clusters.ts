@@ -121,3 +121,13 @@ export async function untilIdle(
   }
   console.error(`the peers are still busy after ${seconds} s, which may distort the next measurement`)
 }
+
+/** Waits until the trackers have stopped pinning. Low CPU time alone does not show that: they may be waiting for IPFS. */
+export async function untilCaughtUp(cluster: BenchCluster): Promise<void> {
+  const pinned = async () => (await cluster.kubos.counts()).join()
+  for (;;) {
+    const before = await pinned()
+    await untilIdle(cluster)
+    if (before === (await pinned())) return
+  }
+}

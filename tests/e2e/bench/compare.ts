@@ -1,34 +1,30 @@
-import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { arch, cpus, tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
-import { TestCluster } from '../src/cluster.ts'
+import { eventually } from '@cluster/testkit'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
 import { bulkRate } from './bulk.ts'
-import { type BenchCluster, startBoth, startOurs, untilIdle } from './clusters.ts'
-import { createGoPeers, GO_SERVICE } from './go-peers.ts'
+import { type BenchCluster, startBoth, startOurs, untilCaughtUp, untilIdle } from './clusters.ts'
+import { printHead, printRow, programsIn, rotated, spread } from './comparison.ts'
+import { GO_PROGRAMS } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { type Load, load } from './http-load.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**
- * Prints the table of measurements in docs/performance.md. Includes Go if GO_CLUSTER_SERVICE points to its
- * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations alternate. Needs a build.
+ * Prints the table of docs/performance.md#compared-with-go. Includes Go if GO_CLUSTER_SERVICE points to its
+ * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations take turns. Needs a build.
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
- * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover,adds]`.
+ * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover]`.
  */
+const ROWS = ['idle', 'ctl', 'pins', 'bulk', 'reads', 'failover']
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
     clients: { type: 'string', default: '1,16,64,256' },
     beside: { type: 'string' },
-    only: { type: 'string', default: 'idle,ctl,pins,bulk,reads,failover,adds' },
+    only: { type: 'string', default: ROWS.join() },
   },
   strict: false,
 })
@@ -36,40 +32,18 @@ const ROUNDS = Number(values.rounds)
 const SECONDS = Number(values.seconds)
 const CLIENTS = String(values.clients).split(',').map(Number)
 const wanted = new Set(String(values.only).split(','))
-const GO_CTL = GO_SERVICE && join(dirname(GO_SERVICE), 'ipfs-cluster-ctl')
-const EARLIER =
-  typeof values.beside === 'string'
-    ? { service: programIn(values.beside, 'service'), ctl: programIn(values.beside, 'ctl') }
-    : undefined
+const EARLIER = typeof values.beside === 'string' ? programsIn(values.beside) : undefined
 const IDLE_SECONDS = 10 * SECONDS
 
-function programIn(checkout: string, name: string): string {
-  const file = resolve(checkout, `apps/${name}/bin/ipfs-cluster-${name}`)
-  // The first release has no launcher scripts.
-  return existsSync(file) ? file : `${file}.cjs`
-}
-
-type Name = BenchCluster['name'] | 'ipfs'
+type Name = BenchCluster['name']
 /** Each round's measurements, by implementation. */
 type Rounds = readonly Partial<Record<Name, number>>[]
-
-const text = (value: number): string => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 2 : 0 })
-
-/** Formats the median and the range. */
-function spread(samples: readonly number[]): string {
-  const all = samples.toSorted((a, b) => a - b)
-  const [min, median, max] = [all[0], all[all.length >> 1], all.at(-1)]
-  if (min === undefined || median === undefined || max === undefined) return ''
-  return `${text(median)} (${text(min)} to ${text(max)})`
-}
-
-const cells = (texts: readonly string[]): void => console.log(`| ${texts.join(' | ')} |`)
 
 function row(title: string, rounds: Rounds): void {
   const of = (name: Name) => spread(rounds.flatMap((round) => round[name] ?? []))
   // Compute ratios per round, since the speed of a shared machine varies from minute to minute.
   const ratios = rounds.flatMap(({ ours, earlier }) => (ours && earlier ? [ours / earlier] : []))
-  cells([title, of('go'), of('ours'), of('ipfs'), ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
+  printRow([title, of('go'), of('ours'), ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
 }
 
 async function inRounds(run: (round: number) => Promise<Partial<Record<Name, number>>>): Promise<Rounds> {
@@ -106,9 +80,9 @@ async function idle(clusters: readonly BenchCluster[]): Promise<void> {
 }
 
 async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
-  const rounds = await inRounds(() =>
-    ofEach(clusters, async ({ name, peers }) => {
-      const program = { ours: CTL, go: GO_CTL, earlier: EARLIER?.ctl }[name] ?? ''
+  const rounds = await inRounds((round) =>
+    ofEach(rotated(clusters, round), async ({ name, peers }) => {
+      const program = { ours: CTL, go: GO_PROGRAMS?.ctl, earlier: EARLIER?.ctl }[name] ?? ''
       const host = `/ip4/127.0.0.1/tcp/${new URL(peers[0]?.restUrl ?? '').port}`
       const { ms, value } = await timed(() => runCommand(program, ['--host', host, 'id']))
       if (value.code !== 0) throw new Error(`${program} id: ${value.stderr}`)
@@ -125,11 +99,11 @@ async function pins(clusters: readonly BenchCluster[], counts: readonly number[]
     const results: ReadonlyMap<Name, Load>[] = []
     for (let round = 0; round < ROUNDS; round++) {
       const loads = new Map<Name, Load>()
-      for (const cluster of clusters) {
+      for (const cluster of rotated(clusters, round)) {
         const { restUrl: url } = await cluster.leader()
         const path = (n: number) => `/pins/${cidOf(`${connections}${query} ${round} ${n}`)}${query}`
         loads.set(cluster.name, await load({ url, method: 'POST', connections, seconds: SECONDS, path }))
-        await untilIdle(cluster)
+        await untilCaughtUp(cluster)
       }
       results.push(loads)
     }
@@ -148,7 +122,9 @@ async function bulk(): Promise<void> {
   const clusters = (await startClusters()).map((cluster) => running.use(cluster))
   for (const cluster of clusters) await untilIdle(cluster)
   const before = new Map(clusters.map((cluster) => [cluster, cluster.changesOfLeader()]))
-  const rounds = await inRounds((round) => ofEach(clusters, (cluster) => bulkRate(cluster, round, SECONDS)))
+  const rounds = await inRounds((round) =>
+    ofEach(rotated(clusters, round), (cluster) => bulkRate(cluster, round, SECONDS)),
+  )
   row('pins in bulk (Go: best rate of single requests), pins/s', rounds)
   const changes = await ofEach(clusters, async (cluster) => cluster.changesOfLeader() - (before.get(cluster) ?? 0))
   row('changes of leader that the peers logged meanwhile', [changes])
@@ -169,91 +145,30 @@ async function failoverMs(cluster: BenchCluster): Promise<number> {
 }
 
 async function failover(): Promise<void> {
-  const rounds = await inRounds(async () => {
+  const rounds = await inRounds(async (round) => {
     await using running = new AsyncDisposableStack()
-    return await ofEach(
-      (await startClusters()).map((cluster) => running.use(cluster)),
-      failoverMs,
-    )
+    const clusters = (await startClusters()).map((cluster) => running.use(cluster))
+    return await ofEach(rotated(clusters, round), failoverMs)
   })
   row('failover after `kill -9` of the leader, ms', rounds)
 }
 
 async function reads(clusters: readonly BenchCluster[]): Promise<void> {
   for (const title of ['GET /allocations/CID', 'GET /pins/CID'] as const) {
-    const rounds = await inRounds(() =>
-      ofEach(clusters, async (cluster) => {
+    const rounds = await inRounds((round) =>
+      ofEach(rotated(clusters, round), async (cluster) => {
         const { restUrl: url } = await cluster.leader()
-        return (await load({ url, connections: 32, seconds: SECONDS, path: READS[title] })).perSecond
+        const { perSecond } = await load({ url, connections: 32, seconds: SECONDS, path: READS[title] })
+        await untilIdle(cluster)
+        return perSecond
       }),
     )
     row(`\`${title}\`, 32 clients, /s`, rounds)
   }
 }
 
-/**
- * Compares adding through one peer of each implementation against plain `ipfs add`. The peers share one Kubo daemon.
- * Each run adds fresh content.
- */
-async function adds(): Promise<void> {
-  const missing = await kuboMissing()
-  if (missing !== undefined) return console.error(`skipping adds: ${missing}`)
-  await using kubo = await Kubo.start()
-  await using cluster = await TestCluster.create()
-  const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
-  await cluster.startFixed()
-  const earlier = EARLIER && (await cluster.addPeer({ ipfs: { kubo: kubo.api }, programs: EARLIER }))
-  if (earlier) await cluster.startFixed([earlier])
-  const [go] = GO_SERVICE === undefined ? [] : await createGoPeers(GO_SERVICE, [kubo.api])
-  await using _ = go
-  await go?.start([go])
-  const folder = await mkdtemp(join(tmpdir(), 'bench-'))
-  const add = async (make: (path: string) => Promise<void>, run: (path: string) => Promise<unknown>) => {
-    const path = join(folder, 'content')
-    await make(path)
-    const { ms } = await timed(() => run(path))
-    await rm(path, { recursive: true })
-    return ms / 1_000
-  }
-  const byGo = async (path: string) => {
-    const { code, stderr } = await runCommand(GO_CTL ?? '', [
-      '--host',
-      `/ip4/127.0.0.1/tcp/${new URL(go?.restUrl ?? '').port}`,
-      'add',
-      '-r',
-      '-Q',
-      path,
-    ])
-    if (code !== 0) throw new Error(`add by Go: ${stderr}`)
-  }
-  const compare = async (size: number, make: (path: string) => Promise<void>) => {
-    const round = async () => ({
-      ipfs: size / (await add(make, (path) => kubo.ipfs('add', '-r', '-Q', path))),
-      ours: size / (await add(make, (path) => peer.ctlOk('add', '-r', '-Q', path))),
-      ...(earlier && { earlier: size / (await add(make, (path) => earlier.ctlOk('add', '-r', '-Q', path))) }),
-      ...(go && { go: size / (await add(make, byGo)) }),
-    })
-    // Discard one warm-up round, in which V8 optimizes the add path.
-    await round()
-    return inRounds(round)
-  }
-  try {
-    const files = async (path: string) => {
-      await mkdir(path)
-      for (let n = 0; n < 2_000; n++) await writeFile(join(path, String(n)), randomBytes(1_000))
-    }
-    row('`ctl add` of 2,000 files of 1 kB, files/s', await compare(2_000, files))
-    const large = (path: string) => writeFile(path, randomBytes(100_000_000))
-    row('`ctl add` of 100 MB, MB/s', await compare(100, large))
-  } finally {
-    await rm(folder, { recursive: true })
-  }
-}
-
-console.log(`${cpus().length} CPUs (${cpus()[0]?.model}, ${arch()}), Node ${process.versions.node}, ${ROUNDS} rounds\n`)
-const head = ['median (min to max)', 'Go', 'ours', '`ipfs add`', ...(EARLIER ? ['earlier', 'ours / earlier'] : [])]
-cells(head)
-cells(head.map(() => '---'))
+if (ROWS.some((name) => wanted.has(name)))
+  printHead(ROUNDS, ['Go', 'ours', ...(EARLIER ? ['earlier', 'ours / earlier'] : [])])
 if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
   const clusters = await startClusters()
   try {
@@ -270,4 +185,3 @@ if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
 }
 if (wanted.has('bulk')) await bulk()
 if (wanted.has('failover')) await failover()
-if (wanted.has('adds')) await adds()

@@ -137,7 +137,8 @@ export async function untilPinned({ peers }: ContentCluster, cids: readonly stri
 export async function confirmInKubo({ peers, kubos }: ContentCluster, cids: readonly string[]): Promise<void> {
   const confirm = async ({ url }: Kubo) => {
     const listed = await jsonLines<{ Cid: string }>(`${url}/pin/ls?type=recursive&stream=true`, { method: 'POST' })
-    const [missing] = new Set(cids).difference(new Set(listed.map(({ Cid }) => Cid)))
+    const pinned = new Set(listed.map(({ Cid }) => Cid))
+    const missing = cids.find((cid) => !pinned.has(cid))
     if (missing !== undefined) throw new Error(`a peer reported ${missing} as pinned, but its Kubo does not list it`)
   }
   await Promise.all(kubos.slice(0, peers.length).map(confirm))

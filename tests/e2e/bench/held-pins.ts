@@ -1,5 +1,5 @@
 import { cidOf } from '../src/pins.ts'
-import { type BenchCluster, untilIdle } from './clusters.ts'
+import { type BenchCluster, untilCaughtUp } from './clusters.ts'
 import { load } from './http-load.ts'
 
 const HELD = 1_000
@@ -25,6 +25,6 @@ export async function warmUp(cluster: BenchCluster): Promise<void> {
   await load({ url, method: 'POST', connections: 16, count: HELD, path: (n) => `/pins/${HELD_CIDS[n % HELD]}` })
   // V8 needs a few seconds to optimize hot code.
   await load({ url, method: 'POST', connections: 16, seconds: 6, path: (n) => `/pins/${cidOf(`warm ${n}`)}` })
-  await untilIdle(cluster)
+  await untilCaughtUp(cluster)
   for (const path of Object.values(READS)) await load({ url, connections: 16, seconds: 4, path })
 }
