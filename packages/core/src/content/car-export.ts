@@ -3,7 +3,8 @@ import type { CarOptions } from '@cluster/interface'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
 import type { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
-import { type DagBlock, directoryBlocks, fileBlocks, type GetBlock, nodeOf, withBlocks } from './unixfs.ts'
+import { type DagBlock, DepthFirstWalk, type GetBlock } from './depth-first.ts'
+import { directoryBlocks, fileBlocks, nodeOf } from './unixfs.ts'
 
 /** Streams a CARv1 as the trustless gateway specification defines it. `path` has the blocks that lead to `root`. */
 export async function* carOf(
@@ -40,7 +41,7 @@ function select(
   isSent: (cid: CID) => boolean,
 ): AsyncIterable<DagBlock> | Iterable<DagBlock> {
   if (scope === 'block') return [root]
-  if (scope === 'all') return depthFirst(get, root, isSent)
+  if (scope === 'all') return allBlocks(get, root, isSent)
   const node = nodeOf(root)
   if (node.type === 'directory') return directoryBlocks(get, node)
   if (node.type !== 'file') return [root]
@@ -49,11 +50,10 @@ function select(
   return fileBlocks(get, node, { start: offsetOf(from), end: offsetOf(to) + 1 })
 }
 
-async function* depthFirst(get: GetBlock, block: DagBlock, isSent: (cid: CID) => boolean): AsyncGenerator<DagBlock> {
-  yield block
-  function* unsent() {
-    for (const cid of linksOf(block.cid, block.bytes)) if (!isSent(cid)) yield { cid }
+async function* allBlocks(get: GetBlock, root: DagBlock, isSent: (cid: CID) => boolean): AsyncGenerator<DagBlock> {
+  const walk = new DepthFirstWalk<{ readonly cid: CID }>(get, root, isSent)
+  for await (const block of walk) {
+    yield block
+    walk.descend(linksOf(block.cid, block.bytes).flatMap((cid) => (isSent(cid) ? [] : [{ cid }])))
   }
-  // Check again, because a block may have been sent since it was read ahead.
-  for await (const child of withBlocks(get, unsent())) if (!isSent(child.cid)) yield* depthFirst(get, child, isSent)
 }

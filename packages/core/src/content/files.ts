@@ -13,17 +13,23 @@ import {
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
-import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
+import { exporter, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { carOf } from './car-export.ts'
+import type { DagBlock, GetBlock } from './depth-first.ts'
 import { tarOf } from './tar-export.ts'
-import { type DagBlock, fileBlocks, type GetBlock, nodeOf } from './unixfs.ts'
+import { type DirectoryLink, directoryEntries, fileBlocks, nodeOf } from './unixfs.ts'
 
 /** Timeout for fetching one block. Without it, a request for a block that no IPFS node has would hang. */
 const BLOCK_TIMEOUT_MS = 30_000
 /** Directory entries per chunk of a listing. */
 const CHUNK = 20
+/**
+ * Each level of a HAMT consumes at least one bit of a 64-bit hash. The UnixFS exporter would search deeper, recursively
+ * and in quadratic time.
+ */
+const SHARD_LEVELS_MAX = 64
 
 interface Deps {
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve' | 'sourceCount'>
@@ -108,7 +114,10 @@ async function walk(deps: Deps, path: string, options: AbortOptions) {
   const [, namespace, ...rest] = path.split('/')
   const segments = namespace === 'ipns' ? [await deps.ipfs.resolve(path, options)] : rest.filter((part) => part !== '')
   const blocks: DagBlock[] = []
+  let readsInStep = 0
   const store = blockstoreOf(async (cid) => {
+    if (++readsInStep > SHARD_LEVELS_MAX)
+      throw new Error(`a directory has more than ${SHARD_LEVELS_MAX} levels of shards`)
     const bytes = await blockOf(deps, cid, options)
     blocks.push({ cid, bytes })
     return bytes
@@ -123,8 +132,11 @@ async function walk(deps: Deps, path: string, options: AbortOptions) {
         .join('/')
         .split(/(?<=\\)\//)
       for (const part of parts) {
-        for await (const step of walkPath(`${cid}/${part}`, store, options))
-          [cid, beyond] = [CID.decode(step.cid.bytes), step.remainder.length]
+        for await (const step of walkPath(`${cid}/${part}`, store, options)) {
+          cid = CID.decode(step.cid.bytes)
+          beyond = step.remainder.length
+          readsInStep = 0
+        }
         if (beyond > 0) break
       }
     } catch (cause) {
@@ -151,13 +163,16 @@ export async function* entriesAt(
     yield [entryOf(found)]
     return
   }
-  let links: UnixFSDirectoryEntry[] = []
+  let links: DirectoryLink[] = []
   // An entry's type and file size are only known from its root block.
-  const stat = async ({ cid, name, size }: UnixFSDirectoryEntry): Promise<ContentEntry> => {
+  const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
     const entry = entryOf(await find(deps, `/ipfs/${cid}`, options))
-    return { ...entry, name, size: entry.isFolder ? size : entry.size }
+    return { ...entry, name: name.toString(), size: entry.isFolder ? BigInt(size) : entry.size }
   }
-  for await (const link of withPathInErrors(path, found.entries(options))) {
+  const get: GetBlock = (cid) => blockOf(deps, cid, options)
+  // The UnixFS exporter would list a HAMT recursively.
+  const directory = nodeOf({ cid: CID.decode(found.cid.bytes), bytes: found.bytes })
+  for await (const link of withPathInErrors(path, directoryEntries(get, directory))) {
     links.push(link)
     if (links.length < CHUNK) continue
     yield await Promise.all(links.map(stat))
@@ -175,11 +190,13 @@ const entryOf = (found: UnixFSEntry): ContentEntry => ({
   isFolder: found.type === 'directory',
 })
 
-async function find(deps: Deps, path: string, options: AbortOptions): Promise<UnixFSEntry> {
+async function find(deps: Deps, path: string, options: AbortOptions): Promise<UnixFSEntry & { bytes: Uint8Array }> {
   try {
     const { cid, name } = await walk(deps, path, options).catch(asIpfsFailure)
-    const store = blockstoreOf((wanted) => blockOf(deps, wanted, options))
-    return { ...(await exporter(cid.toString(), store, options)), name }
+    const bytes = await blockOf(deps, cid, options)
+    // The exporter reads no other block until it is asked for content.
+    const store = blockstoreOf(async () => bytes)
+    return { ...(await exporter(cid.toString(), store, options)), name, bytes }
   } catch (err) {
     throw failed(path, err)
   }

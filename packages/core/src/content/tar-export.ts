@@ -1,16 +1,47 @@
+import type { CID } from 'multiformats/cid'
 import { Header, type HeaderData } from 'tar'
-import { directoryBlocks, fileBlocks, type GetBlock, nodeOf, type UnixFsNode, withBlocks } from './unixfs.ts'
+import { DepthFirstWalk, type GetBlock } from './depth-first.ts'
+import { type DirectoryLink, directoryLinks, fileBlocks, nodeOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
 
 const RECORD = 512
 const SLASH = Buffer.from('/')
 
+interface Directory {
+  readonly cid: CID
+  /** The directory's path is a prefix of every path below it, so only its length is kept. */
+  readonly pathLength: number
+  /** The entries so far. */
+  readonly names: Set<string>
+}
+
+/** Only the root is in no directory. */
+type Link = Omit<DirectoryLink, 'size'> & { readonly directory?: Directory }
+
 /** Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`. */
 export async function* tarOf(get: GetBlock, root: UnixFsNode, now: Date): AsyncGenerator<Uint8Array> {
-  yield* entriesOf(get, root, Buffer.from(root.cid.toString()), now)
+  let path = Buffer.from(root.cid.toString())
+  const walk = new DepthFirstWalk<Link>(get, { cid: root.cid, bytes: root.bytes, name: path, shardOf: undefined })
+  const enter = (node: UnixFsNode, directory: Directory): void => {
+    const links = directoryLinks(node).map((link) => ({ ...link, directory }))
+    walk.descend([...links.filter(({ shardOf }) => !shardOf), ...links.filter(({ shardOf }) => shardOf)])
+  }
+  for await (const { name, shardOf, directory, ...block } of walk) {
+    if (directory !== undefined && shardOf !== undefined) {
+      enter(shardNodeOf(block, shardOf), directory)
+      continue
+    }
+    if (directory !== undefined) {
+      checkName(directory, name)
+      path = Buffer.concat([path.subarray(0, directory.pathLength), SLASH, name])
+    }
+    const node = nodeOf(block)
+    yield* entryOf(get, node, path, now)
+    if (node.type === 'directory') enter(node, { cid: node.cid, pathLength: path.length, names: new Set() })
+  }
   yield new Uint8Array(2 * RECORD)
 }
 
-async function* entriesOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {
+async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {
   const { mode, mtime } = node.unixFs ?? {}
   const fields = (usual: number) => ({
     mode: (mode ?? usual) & 0o777,
@@ -26,18 +57,11 @@ async function* entriesOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Da
     yield paddingOf(node.size)
   } else {
     yield headerOf({ ...fields(0o755), type: 'Directory' }, path)
-    const names = new Set<string>()
-    for await (const { entries } of directoryBlocks(get, node)) {
-      for await (const { name, ...block } of withBlocks(get, entries)) {
-        checkName(node, name, names)
-        yield* entriesOf(get, nodeOf(block), Buffer.concat([path, SLASH, name]), now)
-      }
-    }
   }
 }
 
 /** Rejects a name that would make an extractor leave the directory, or replace an earlier entry. */
-function checkName({ cid }: UnixFsNode, name: Buffer, earlier: Set<string>): void {
+function checkName({ cid, names: earlier }: Directory, name: Buffer): void {
   const key = name.toString('latin1')
   const isUnsafe = ['', '.', '..'].includes(key) || key.includes('/') || key.includes('\0')
   if (isUnsafe || earlier.has(key)) {

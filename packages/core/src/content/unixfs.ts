@@ -6,15 +6,7 @@ import { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-
-/** Number of blocks to read ahead, on each level of a DAG. */
-const READ_AHEAD = 8
-
-export interface DagBlock {
-  readonly cid: CID
-  readonly bytes: Uint8Array
-}
-export type GetBlock = (cid: CID) => Promise<Uint8Array>
+import { type DagBlock, DepthFirstWalk, type GetBlock } from './depth-first.ts'
 
 export interface UnixFsNode extends DagBlock {
   readonly type: 'file' | 'directory' | 'symlink' | 'other'
@@ -54,44 +46,41 @@ function unixFsOf(data: Uint8Array): UnixFS | undefined {
   }
 }
 
-/** Yields each item with its block, in order, while the next blocks are being read. */
-export async function* withBlocks<T extends { readonly cid: CID }>(
-  get: GetBlock,
-  items: Iterable<T>,
-): AsyncGenerator<T & DagBlock> {
-  const pending: Promise<T & DagBlock>[] = []
-  for (const item of items) {
-    const block = get(item.cid).then((bytes) => ({ ...item, bytes }))
-    // The error is thrown when the block's turn comes. Until then it must not count as an unhandled rejection.
-    block.catch(() => {})
-    pending.push(block)
-    if (pending.length >= READ_AHEAD) yield* pending.splice(0, 1)
-  }
-  yield* pending
-}
-
 /** Yields the blocks that are needed to read a range of a file. The `data` of each is its share of the range. */
 export async function* fileBlocks(
   get: GetBlock,
   file: UnixFsNode,
   { start, end }: ByteRange = { start: 0, end: file.size },
 ): AsyncGenerator<DagBlock & { readonly data: Uint8Array }> {
-  const sizes = file.unixFs?.blockSizes ?? []
-  if (sizes.length !== file.links.length)
-    throw new Error(`${file.cid} has ${file.links.length} links, but ${sizes.length} block sizes`)
-  yield { cid: file.cid, bytes: file.bytes, data: file.data.subarray(Math.max(start, 0), Math.max(end, 0)) }
-  let next = file.data.length
-  const parts = file.links.flatMap(({ Hash: cid }, i) => {
+  const { cid, bytes, size } = file
+  const walk = new DepthFirstWalk<FilePart>(get, { cid, bytes, parent: cid, offset: 0, size })
+  for await (const { parent, offset, size, ...block } of walk) {
+    const part = block.cid === cid ? file : nodeOf(block)
+    if (part !== file && (part.type !== 'file' || part.size !== size))
+      throw new Error(`${part.cid} is not the file part of ${size} bytes that ${parent} declares`)
+    walk.descend(partsOf(part, offset).filter(({ offset, size }) => offset < end && offset + size > start))
+    yield { ...block, data: part.data.subarray(Math.max(start - offset, 0), Math.max(end - offset, 0)) }
+  }
+}
+
+interface FilePart {
+  readonly cid: CID
+  readonly parent: CID
+  /** Where the part starts in the whole file. */
+  readonly offset: number
+  readonly size: number
+}
+
+function partsOf({ cid: parent, data, links, unixFs }: UnixFsNode, start: number): FilePart[] {
+  const sizes = unixFs?.blockSizes ?? []
+  if (sizes.length !== links.length)
+    throw new Error(`${parent} has ${links.length} links, but ${sizes.length} block sizes`)
+  let next = start + data.length
+  return links.map(({ Hash: cid }, i) => {
     const [offset, size] = [next, Number(sizes[i])]
     next += size
-    return offset < end && next > start ? [{ cid, offset, size }] : []
+    return { cid, parent, offset, size }
   })
-  for await (const { offset, size, ...block } of withBlocks(get, parts)) {
-    const part = nodeOf(block)
-    if (part.type !== 'file' || part.size !== size)
-      throw new Error(`${part.cid} is not the file part of ${size} bytes that ${file.cid} declares`)
-    yield* fileBlocks(get, part, { start: start - offset, end: end - offset })
-  }
 }
 
 /** Returns the values of a length-delimited field of a valid DAG-PB message. */
@@ -108,26 +97,52 @@ function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
 }
 const [LINKS_FIELD, NAME_FIELD] = [2, 2]
 
-interface DirectoryBlock extends DagBlock {
-  readonly entries: readonly { readonly cid: CID; readonly name: Buffer }[]
+export interface DirectoryLink {
+  readonly cid: CID
+  readonly name: Buffer
+  /** The size that the link declares for the DAG below it. */
+  readonly size: number
+  /** Set if the link leads to another block of the same directory: the block that has the link. Only in a HAMT. */
+  readonly shardOf: CID | undefined
 }
 
-/** Yields the blocks of a directory, each with the entries that it holds. Only a HAMT has more than one. */
-export async function* directoryBlocks(get: GetBlock, directory: UnixFsNode): AsyncGenerator<DirectoryBlock> {
-  const { cid, bytes, unixFs } = directory
+/** Returns the links in one block of a directory. */
+export function directoryLinks({ cid, bytes, links, unixFs }: UnixFsNode): DirectoryLink[] {
   const names = fieldsOf(bytes, LINKS_FIELD).map((link) => fieldsOf(link, NAME_FIELD)[0])
   const isSharded = unixFs?.type === 'hamt-sharded-directory'
   // In a HAMT, a name starts with the number of its bucket. A link without anything after that is another shard.
   const prefix = isSharded ? ((unixFs.fanout ?? 256n) - 1n).toString(16).length : 0
-  const links = directory.links.map(({ Hash }, i) => ({
-    cid: Hash,
-    name: Buffer.from(names[i] ?? EMPTY).subarray(prefix),
-  }))
-  const isShard = ({ name }: { name: Buffer }) => isSharded && name.length === 0
-  yield { cid, bytes, entries: links.filter((link) => !isShard(link)) }
-  for await (const block of withBlocks(get, links.filter(isShard))) {
-    const shard = nodeOf(block)
-    if (shard.unixFs?.type !== 'hamt-sharded-directory') throw new Error(`${shard.cid} is not a shard of ${cid}`)
-    yield* directoryBlocks(get, shard)
+  return links.map(({ Hash, Tsize: size = 0 }, i) => {
+    const name = Buffer.from(names[i] ?? EMPTY).subarray(prefix)
+    return { cid: Hash, name, size, shardOf: isSharded && name.length === 0 ? cid : undefined }
+  })
+}
+
+/** Decodes the block of a link that has `shardOf`. */
+export function shardNodeOf(block: DagBlock, shardOf: CID): UnixFsNode {
+  const shard = nodeOf(block)
+  if (shard.unixFs?.type !== 'hamt-sharded-directory') throw new Error(`${shard.cid} is not a shard of ${shardOf}`)
+  return shard
+}
+
+/** Yields the blocks of a directory. Only a HAMT has more than one. */
+export async function* directoryBlocks(get: GetBlock, directory: UnixFsNode): AsyncGenerator<DagBlock> {
+  const walk = new DepthFirstWalk<Pick<DirectoryLink, 'cid' | 'shardOf'>>(get, { ...directory, shardOf: undefined })
+  for await (const { cid, bytes, shardOf } of walk) {
+    const node = shardOf === undefined ? directory : shardNodeOf({ cid, bytes }, shardOf)
+    walk.descend(directoryLinks(node).filter((link) => link.shardOf !== undefined))
+    yield node
+  }
+}
+
+/** Yields the entries of a directory in the order of their links, without reading their blocks. */
+export async function* directoryEntries(get: GetBlock, directory: UnixFsNode): AsyncGenerator<DirectoryLink> {
+  const stack = directoryLinks(directory).reverse()
+  for (let link = stack.pop(); link !== undefined; link = stack.pop()) {
+    const { cid, shardOf } = link
+    if (shardOf === undefined) yield link
+    else
+      for (const below of directoryLinks(shardNodeOf({ cid, bytes: await get(cid) }, shardOf)).reverse())
+        stack.push(below)
   }
 }

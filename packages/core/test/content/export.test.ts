@@ -1,51 +1,16 @@
 import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import { mkdtempSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import type { CarOptions } from '@cluster/interface'
-import { systemClock } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { CarBufferReader } from '@ipld/car/buffer-reader'
 import * as dagCbor from '@ipld/dag-cbor'
-import * as dagPb from '@ipld/dag-pb'
-import { UnixFS, type UnixFSOptions } from 'ipfs-unixfs'
-import { CID } from 'multiformats/cid'
-import * as Digest from 'multiformats/hashes/digest'
+import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
-import { dagAt } from '../../src/content/files.ts'
+import { dagAt, entriesAt } from '../../src/content/files.ts'
+import { blocks, bytesOf, counts, deps, directory, file, leaf, node, open, put, shard } from '../support/dags.ts'
 
-const blocks = new Map<string, Uint8Array>()
-let reads = 0
 beforeEach(() => blocks.clear())
-
-function put(code: number, bytes: Uint8Array): CID {
-  const cid = CID.createV1(code, Digest.create(0x12, createHash('sha256').update(bytes).digest()))
-  blocks.set(cid.toString(), bytes)
-  return cid
-}
-const leaf = (text: string) => put(0x55, Buffer.from(text))
-/** Each `~` in a name becomes the byte 0xff, which is not valid UTF-8. */
-function node(options: UnixFSOptions, links: readonly (readonly [string, CID])[] = []): CID {
-  const Links = links.map(([Name, Hash]) => ({ Name, Hash }))
-  const bytes = Buffer.from(dagPb.encode({ Data: new UnixFS(options).marshal(), Links }))
-  for (const [name] of links)
-    if (name.includes('~')) bytes.write(name.replace('~', '\xff'), bytes.indexOf(name), 'latin1')
-  return put(dagPb.code, bytes)
-}
-const directory = (...links: (readonly [string, CID])[]) => node({ type: 'directory' }, links)
-const file = (size: number, ...parts: CID[]) =>
-  node(
-    { type: 'file', blockSizes: parts.map(() => BigInt(size)) },
-    parts.map((part) => ['', part]),
-  )
-
-async function blockGet(cid: string): Promise<Uint8Array> {
-  reads++
-  return blocks.get(cid) ?? Promise.reject(new Error(`nobody has ${cid}`))
-}
-const open = (path: CID | string) =>
-  dagAt({ clock: systemClock, ipfs: { blockGet, resolve: async (name) => name } }, `/ipfs/${path}`)
-const bytesOf = async (chunks?: AsyncIterable<Uint8Array>) => Buffer.concat(await Array.fromAsync(chunks ?? []))
 
 it('reads every range of a file', async () => {
   const dag = await open(file(4, file(2, leaf('ab'), leaf('cd')), file(2, leaf('ef'), leaf('gh'))))
@@ -56,9 +21,9 @@ it('reads every range of a file', async () => {
 
 it('reads only a few blocks ahead of the consumer', async () => {
   const dag = await open(file(4, ...Array.from({ length: 100 }, (_, i) => leaf(String(1000 + i)))))
-  reads = 0
+  counts.reads = 0
   for await (const _ of dag.file?.read() ?? []) break
-  expect(reads).toBe(8)
+  expect(counts.reads).toBe(8)
 })
 
 it('fails for a corrupt block, and for a part of the wrong size', async () => {
@@ -106,7 +71,6 @@ it('puts the path and the selected blocks in a CAR, depth first', async () => {
 })
 
 it('writes a tar that the tar program extracts, with shards, symlinks and any names', async () => {
-  const shard = (...links: [string, CID][]) => node({ type: 'hamt-sharded-directory', fanout: 256n }, links)
   const long = 'ü'.repeat(100)
   // macOS has no file names that are not UTF-8.
   const odd = process.platform === 'linux' ? 'odd~' : 'odd'
@@ -122,6 +86,17 @@ it('writes a tar that the tar program extracts, with shards, symlinks and any na
   expect(readFileSync(Buffer.from(`${cwd}/${root}/${odd.replace('~', '\xff')}`, 'latin1'), 'utf8')).toBe('1')
   expect(readlinkSync(`${cwd}/${root}/link`)).toBe(long)
   expect(readFileSync(`${cwd}/${root}/${long}`, 'utf8')).toBe('23')
+})
+
+it('lists a sharded directory in the order of its links', async () => {
+  const root = shard(['00a', leaf('1')], ['01', shard(['00b', leaf('22')], ['01c', directory()])], ['02d', leaf('')])
+  const entries = (await Array.fromAsync(entriesAt(deps, `/ipfs/${root}`))).flat()
+  expect(entries.map(({ name, size, isFolder }) => (isFolder ? `${name}/` : `${name} ${size}`))).toEqual([
+    'a 1',
+    'b 2',
+    'c/',
+    'd 0',
+  ])
 })
 
 it.each([['..'], ['.'], [''], ['/a'], ['a/b'], ['a\0'], ['a', 'a']])(

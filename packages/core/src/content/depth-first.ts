@@ -1,0 +1,84 @@
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
+
+/** Number of blocks that are read at a time. */
+const READ_AHEAD = 8
+/** A block that was read ahead waits while the walk is below an earlier sibling. At most this many are kept. */
+const WAITING_MAX = 64
+/** Each level of nested identity CIDs decodes the same bytes again. */
+const INLINE_DEPTH_MAX = 32
+
+export interface DagBlock {
+  readonly cid: CID
+  readonly bytes: Uint8Array
+}
+export type GetBlock = (cid: CID) => Promise<Uint8Array>
+
+interface Pending<T> {
+  readonly link: T
+  /** The number of identity CIDs that this one is nested in, including itself. */
+  readonly inlineDepth: number
+}
+
+/**
+ * Reads a DAG in depth-first order. It uses an explicit stack, since a log or a Git history is as deep as it is long.
+ * The consumer calls `descend` for each block whose links it wants to follow.
+ */
+export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIterable<T & DagBlock> {
+  readonly #get: GetBlock
+  readonly #root: T & DagBlock
+  readonly #isSkipped: (cid: CID) => boolean
+  readonly #stack: Pending<T>[] = []
+  /** The reads that have started, oldest first. */
+  readonly #reads = new Map<Pending<T>, Promise<Uint8Array>>()
+  #inlineDepth = 0
+
+  /** `isSkipped` is asked when a link's turn comes, so it can depend on the blocks before. */
+  constructor(get: GetBlock, root: T & DagBlock, isSkipped: (cid: CID) => boolean = () => false) {
+    this.#get = get
+    this.#root = root
+    this.#isSkipped = isSkipped
+  }
+
+  /** Makes these links of the current block the next ones to visit. */
+  descend(links: readonly T[]): void {
+    for (const link of links.toReversed()) {
+      const inlineDepth = link.cid.multihash.code === identity.code ? this.#inlineDepth + 1 : 0
+      if (inlineDepth > INLINE_DEPTH_MAX)
+        throw new Error(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
+      // A decoded CID is a view of its block, which would stay in memory for as long as the link is on the stack.
+      this.#stack.push({ link: { ...link, cid: CID.decode(new Uint8Array(link.cid.bytes)) }, inlineDepth })
+    }
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<T & DagBlock> {
+    yield this.#root
+    for (let next = this.#stack.pop(); next !== undefined; next = this.#stack.pop()) {
+      const read = this.#isSkipped(next.link.cid) ? undefined : this.#read(next)
+      this.#reads.delete(next)
+      if (read === undefined) continue
+      await this.#readAhead()
+      this.#inlineDepth = next.inlineDepth
+      yield { ...next.link, bytes: await read }
+    }
+  }
+
+  #read(pending: Pending<T>): Promise<Uint8Array> {
+    const read = this.#reads.get(pending) ?? this.#get(pending.link.cid)
+    // The error is thrown when the block's turn comes. Until then it must not count as an unhandled rejection.
+    read.catch(() => {})
+    this.#reads.set(pending, read)
+    return read
+  }
+
+  async #readAhead(): Promise<void> {
+    for (const pending of this.#stack.slice(1 - READ_AHEAD).reverse())
+      if (!this.#isSkipped(pending.link.cid)) void this.#read(pending)
+    for (const [pending, read] of this.#reads) {
+      if (this.#reads.size <= WAITING_MAX) break
+      this.#reads.delete(pending)
+      // Waiting bounds the reads in progress too. The block is read again when its turn comes.
+      await read.catch(() => {})
+    }
+  }
+}
