@@ -213,6 +213,11 @@ export interface BlockPutOptions extends AbortOptions {
    * but only after `requestEnded` resolves, because IPFS may still be pinning them until then.
    */
   readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
+  /**
+   * The caller will pin the last block recursively. If IPFS runs automatic GC, the connector tries that itself, so that
+   * no collection can come in between. Not for use with `onHold`.
+   */
+  readonly pinsLast?: boolean
 }
 
 export interface GcOptions extends BlockPutOptions {

@@ -47,6 +47,7 @@ interface Counts {
   given: number
   sent: number
   bytes: number
+  last?: Block
   /** Undefined if the blocks need no protection from garbage collection. */
   roots: RootFinder | undefined
 }
@@ -64,7 +65,7 @@ interface Counts {
 export async function blockPut(
   rpc: KuboRpc,
   blocks: AsyncIterable<Block>,
-  { signal, onHold }: BlockPutOptions,
+  { signal, onHold, pinsLast }: BlockPutOptions,
 ): Promise<void> {
   const ended = new AbortController()
   const request = Promise.withResolvers<void>()
@@ -78,6 +79,10 @@ export async function blockPut(
       throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
     if (first.done) return
     const hold = async function* () {
+      if (pinsLast && counts.last !== undefined) {
+        counts.sent++
+        yield* [NEXT_PART, carOf([{ ...counts.last, links: [] }])]
+      }
       const holders = await holdersOf(counts.roots?.all() ?? [])
       if (holders.length === 0) return
       // Kubo fsyncs all blocks whenever it pins. For a large import, pin an empty node (`flusher`) to trigger that
@@ -226,6 +231,7 @@ async function* sectionsOf(
     // An identity CID contains its data, so there is no block to store.
     if (isIdentity(cid)) continue
     counts.sent++
+    counts.last = { cid: text, data }
     counts.bytes += data.length
     await counts.roots?.add(cid, data)
     yield sectionOf(cid, data)

@@ -32,6 +32,7 @@ import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, locateBlocks } from './block-location.ts'
+import { blockSizes } from './block-sizes.ts'
 import { blockPut, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
@@ -391,6 +392,10 @@ export class KuboConnector implements IpfsConnector {
     const { onHold, ...others } = options
     await blockPut(this.#rpc, blocks, this.keepsPins ? others : options)
     this.#changed()
+  }
+
+  blockSizes(cids: readonly CidText[], options: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
+    return blockSizes(this.#rpc, cids, this.#config.ipfs_request_timeout, options.signal)
   }
 
   async blockGet(cid: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {

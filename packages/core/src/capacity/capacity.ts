@@ -86,6 +86,11 @@ export class Capacity implements Startable {
     return this.#guard.forDownload(options)
   }
 
+  /** The bytes that IPFS may still store, recently measured. Zero or negative if it is full, infinite if unknown. */
+  room(options: AbortOptions): Promise<number> {
+    return this.#gauge.recent(options)
+  }
+
   start(): Promise<void> {
     return this.sizes.start()
   }

@@ -3,6 +3,7 @@ import type {
   AddedOutput,
   AddOptions,
   AddSource,
+  BlockRef,
   CidText,
   ContentDag,
   ContentEntry,
@@ -11,6 +12,7 @@ import type {
   PinsetCheck,
   RepoGc,
   RepoStat,
+  UploadPart,
   VerifyOptions,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
@@ -19,6 +21,8 @@ import { assertWritable } from '../common/consensus.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
+import { addBlocks } from './adder/incremental.ts'
+import { missingBlocks } from './adder/missing-blocks.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
 import type { Scrubber } from './scrub/scrubber.ts'
@@ -43,6 +47,18 @@ export class ContentService {
 
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
     return addCar(this.#deps, car, addOptions, options)
+  }
+
+  missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {
+    return missingBlocks(this.#deps, blocks, options)
+  }
+
+  addBlocks(
+    parts: AsyncIterable<UploadPart>,
+    addOptions: AddOptions,
+    options?: UploadOptions,
+  ): AsyncIterable<AddedOutput> {
+    return addBlocks(this.#deps, parts, addOptions, options)
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {

@@ -8,6 +8,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
+import type { UploadLeases } from '../retention/index.ts'
 import type { BlockIntake } from './adder/block-intake.ts'
 
 export interface UploadsDeps {
@@ -15,6 +16,7 @@ export interface UploadsDeps {
   readonly changes: Pick<ChangeFeed, 'read'>
   readonly consensus: Pick<ConsensusSession, 'stateAge'>
   readonly intake: BlockIntake
+  readonly leases: Pick<UploadLeases, 'isInUse' | 'prepareCollection'>
 }
 
 /** Returns a function that waits until the pinset has a pin for a CID that `isAwaited` accepts. */
@@ -42,7 +44,7 @@ export async function uploadsFinished(deps: UploadsDeps, options: AbortOptions):
     const anyPin = untilPinned(deps, () => true)
     const reopen = await deps.intake.close(anyPin, { isAlone: true, ...options })
     reopen()
-    return true
+    return !deps.leases.isInUse
   } catch (err) {
     if (!isClusterError(err, 'GC_MUST_WAIT')) throw err
     return false

@@ -7,6 +7,7 @@ import type {
   AddSource,
   Alert,
   Bandwidth,
+  BlockRef,
   ChangeOptions,
   CidText,
   ClusterApi,
@@ -53,6 +54,7 @@ import type {
   StateAge,
   StateChange,
   StatusFilter,
+  UploadPart,
   VerifyOptions,
 } from '@cluster/interface'
 import { pinOf } from '@cluster/interface'
@@ -311,6 +313,18 @@ export class Cluster implements ClusterApi, Startable {
 
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
     return this.#services.content.addCar(car, addOptions, options)
+  }
+
+  missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {
+    return this.#services.content.missingBlocks(blocks, options)
+  }
+
+  addBlocks(
+    parts: AsyncIterable<UploadPart>,
+    addOptions: AddOptions,
+    options?: ChangeOptions,
+  ): AsyncIterable<AddedOutput> {
+    return this.#services.content.addBlocks(parts, addOptions, options)
   }
 
   repoGc(options?: { isForced?: boolean } & LocalOption): Promise<readonly RepoGc[]> {

@@ -12,6 +12,7 @@ import {
 import type { CredentialPolicy } from '../accounts/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import type { BlockIntake } from '../content/adder/block-intake.ts'
 import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
@@ -37,13 +38,14 @@ export interface LocalPeerDeps {
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly intake: BlockIntake
+  readonly receiver: BatchReceiver
   readonly links: Pick<SwarmLinks, 'connectTo'>
   readonly host: Pick<HostInfo, 'webhooks'>
 }
 
 /** Implements the RPC methods that other peers call on this one. */
 export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer => {
-  const { self, tracker, ipfs, intake, consensus } = deps
+  const { self, tracker, ipfs, intake, receiver, consensus } = deps
   const { peers, monitoring, placement, status, content, undo } = services
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     deps.policy.allowsRemoteGc
@@ -117,6 +119,11 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),
     blockStream: (blocks, options) => intake.receive(blocks, options),
+    missingBlocks: (blocks, options) => receiver.missingBlocks(blocks, options),
+    beginUpload: (request, options) => receiver.beginUpload(request, options),
+    storeBatch: (messages, options) => receiver.storeBatch(messages, options),
+    completeDags: (request, options) => receiver.completeDags(request, options),
+    endUpload: (request, options) => receiver.endUpload(request, options),
     history: (request, options) => undo.page(request, options),
     purge: (operation, options) => undo.purgeHere(operation, options),
     sealBatch: (options) => sealBatch(deps, options),

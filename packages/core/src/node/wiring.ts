@@ -5,6 +5,7 @@ import { Adoption } from '../adoption/adoption.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
+import { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
@@ -40,7 +41,7 @@ import { ReplicaGuard } from '../replicas/guard.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { RemoteReplicas } from '../replicas/remote-replicas.ts'
 import { LatestReports } from '../replicas/report.ts'
-import { ReplicaRetention, TemporaryPins } from '../retention/index.ts'
+import { ReplicaRetention, TemporaryPins, UploadLeases } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import { StatusService } from '../status/index.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
@@ -153,6 +154,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: trackerLogger,
   })
+  const leases = new UploadLeases({ ipfs, ledger, temporaryPins, clock, logger: trackerLogger })
   const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
   const intake = new BlockIntake(ipfs, clock, { isRestart, onHold: temporaryPins.begin, isLeaving })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
@@ -205,6 +207,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: ports.logger.child('ipfshttp'),
   })
+  const receiver = new BatchReceiver({ ipfs: ports.ipfs, capacity, intake, leases, ledger, links, clock })
   const allocator = new BalancedAllocator(config.allocateBy, random)
   const reports = new LatestReports()
   const remoteReplicas = new RemoteReplicas({ state, remote, clock, logger: ports.logger })
@@ -399,7 +402,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     inFlight: new InFlight(clock),
     metricsTimedOutAt: new Map<PeerId, number>(),
     awaitedOutages: new Map<PeerId, string>(),
-    uploadsFinished: (options: AbortOptions) => uploadsFinished({ state, changes, consensus, intake }, options),
+    uploadsFinished: (options: AbortOptions) => uploadsFinished({ state, changes, consensus, intake, leases }, options),
     failureLog,
     clock,
     logger,
@@ -470,6 +473,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     placement,
     pins,
     intake,
+    receiver,
+    leases,
     temporaryPins,
     scrubber,
     tracker,
@@ -549,6 +554,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       capacity,
       ipfs,
       intake,
+      receiver,
       links,
       host,
       clock,
@@ -569,7 +575,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     adminStates,
     unsubscribe,
     /** The background tasks, in the order in which they start. */
-    background: [steadyClock, adoption ?? [], ungatedTracker, temporaryPins, links, cluster].flat(),
+    background: [steadyClock, adoption ?? [], ungatedTracker, temporaryPins, leases, links, cluster].flat(),
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */

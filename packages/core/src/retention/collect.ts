@@ -14,21 +14,23 @@ import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 import { type UnconfirmedDeps, unconfirmedBlocks } from './unconfirmed-blocks.ts'
+import type { UploadLeases } from './upload-leases.ts'
 
 export interface CollectDeps extends UnconfirmedDeps {
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
   readonly temporaryPins: Pick<TemporaryPins, 'begin'>
+  readonly leases: Pick<UploadLeases, 'isInUse' | 'prepareCollection'>
   readonly ipfs: IpfsConnector
   readonly clock: Clock
   readonly logger: Logger
 }
 
 export interface CollectOptions extends AbortOptions {
-  /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted. */
+  /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted, as are interrupted uploads. */
   readonly isFull?: boolean
-  /** Also deletes the blocks of pins that have no confirmed replica. */
+  /** Also deletes the blocks of pins that have no confirmed replica, and of interrupted uploads. */
   readonly isForced?: boolean
 }
 
@@ -53,6 +55,7 @@ export async function* collectBlocks(
   const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
+  await deps.leases.prepareCollection({ ...options, endsIdle: isFull || isForced === true })
   // Without links, a temporary pin is removed as soon as the collection has ended.
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
     deps.temporaryPins.begin(

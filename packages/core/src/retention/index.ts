@@ -6,7 +6,9 @@
  *    `whyRetained` has no reason. The tracker calls it after a pinset change, a comparison, or the end of a grace period.
  * 2. `ReplicaRetention.dropRecursive` removes a recursive IPFS pin whose CID is now pinned directly, and keeps its root.
  * 3. `TemporaryPins` removes the pin that protects an upload, once the content is pinned here, or after a minute if the
- *    tracker has no work for it. It also removes those that protect blocks during 2 and 4.
+ *    tracker has no work for it. It also removes those that protect blocks during 2 and 4. `UploadLeases` decides
+ *    for a large upload: as above once it is committed, at once if it has failed, or after a day if it can be resumed.
+ *    A forced collection and a full disk end the leases of interrupted uploads.
  * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and a full disk. It keeps those of pins
  *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *
@@ -27,3 +29,4 @@
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
 export { TemporaryPins } from './temporary-pins.ts'
+export { UploadLeases } from './upload-leases.ts'

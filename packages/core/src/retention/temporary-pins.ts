@@ -51,6 +51,7 @@ export class TemporaryPins implements Startable {
   readonly #lanes: Promise<unknown>[] = []
   readonly #stopped = new AbortController()
   #resuming: Promise<void> | undefined
+  #isTakenOver: (cid: CidText, options: AbortOptions) => Promise<boolean> = async () => false
   #requests = 0
   #checks = 0
 
@@ -68,6 +69,34 @@ export class TemporaryPins implements Startable {
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
     for (const { cid, links } of nodes) this.#removals.set(cid, this.#remove(cid, links, requestEnded))
     await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, { state: 'temporary' })))
+  }
+
+  /** Leaves a temporary pin that is found after the start to `takeOver`, if that returns true. */
+  leaveTo(takeOver: (cid: CidText, options: AbortOptions) => Promise<boolean>): void {
+    this.#isTakenOver = takeOver
+  }
+
+  /** Resolves once the content of an add needs no more protection, or this peer stops. Never rejects. */
+  async whenSettled(roots: readonly CidText[]): Promise<void> {
+    const { clock } = this.#deps
+    const { signal } = this.#stopped
+    using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
+    for (const root of roots)
+      while (
+        !signal.aborted &&
+        !(await this.#untilSettled(root, pinDeadline).then(
+          () => true,
+          () => false,
+        ))
+      )
+        await pause(clock, RETRY_MS, signal).catch(() => undefined)
+  }
+
+  /** Unpins a temporary node now. Never rejects. If this peer stops first, the node is found after the next start. */
+  remove(cid: CidText): Promise<void> {
+    const removal = this.#remove(cid, [])
+    this.#removals.set(cid, removal)
+    return removal
   }
 
   /**
@@ -115,6 +144,7 @@ export class TemporaryPins implements Startable {
     using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
     while (!signal.aborted) {
       try {
+        if (links === undefined && (await this.#request(() => this.#isTakenOver(cid, { signal })))) break
         for (const link of links ?? (await this.#request(() => this.#linksOf(cid, { signal }))))
           await this.#untilSettled(link, pinDeadline)
         await this.#request(() => ipfs.unpin(cid, { signal }))

@@ -35,6 +35,15 @@ import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerify
 import { progressReply, progressRequest } from './progress.ts'
 import { readRequest, readResult } from './replica-read.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
+import {
+  BATCH_BLOCKS,
+  batchMessage,
+  batchSupport,
+  beginUpload,
+  blockRefs,
+  completeDags,
+  uploadRoots,
+} from './uploads.ts'
 
 /**
  * A codec that sends a value as a JSON string. JSON is fast enough for the infrequent methods that Go peers do not
@@ -227,6 +236,27 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
   }),
+  /** Returns one byte per block, which is 1 if the peer lacks it. */
+  'Upload.MissingBlocks': unary({
+    as: 'missingBlocks',
+    arg: blockRefs,
+    reply: bytes(),
+    access: 'trusted',
+    replyBytesMax: 2 * BATCH_BLOCKS,
+  }),
+  /** Gives an upload a lease, which protects its blocks from garbage collection. */
+  'Upload.Begin': unary({ ...small, as: 'beginUpload', arg: beginUpload, reply: batchSupport, access: 'trusted' }),
+  /** Stores a batch of blocks under the lease of an upload. The stream has no replies: its end is the answer. */
+  'Upload.StoreBatch': streaming({
+    arg: batchMessage,
+    reply: empty(),
+    access: 'trusted',
+    argBytesMax: BLOCK_BYTES_MAX,
+  }),
+  /** Fetches the blocks that an incremental upload has left out, and returns whether its DAGs are complete. */
+  'Upload.CompleteDags': unary({ as: 'completeDags', arg: completeDags, reply: bool(), access: 'trusted' }),
+  /** Ends the lease of an upload, and returns whether it has lasted until now. */
+  'Upload.End': unary({ as: 'endUpload', arg: uploadRoots, reply: bool(), access: 'trusted' }),
   /** Returns the pin sizes in the order of the CIDs, with null for unknown sizes. */
   'Cluster.PinSizes': unary({
     as: 'pinSizes',

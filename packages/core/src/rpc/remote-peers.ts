@@ -2,6 +2,7 @@ import type { AbortOptions, Block, LogOptions, PeerId, PeerInfo, Pin, PinInfo, S
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
+import type { BatchMessage } from './uploads.ts'
 
 /**
  * Client for calls to other peers. It has the functions declared below, plus one for each `peerMethods` entry that has
@@ -18,6 +19,7 @@ export interface RemotePeers extends Callers<PeerMethods> {
   replicaReport(peer: PeerId, request: ReportRequest, options?: AbortOptions): AsyncIterable<ReportChunk>
   /** Streams blocks with backpressure. Resolves when the remote peer's IPFS node has stored all of them. */
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
+  storeBatch(peer: PeerId, messages: AsyncIterable<BatchMessage>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   /** Resolves to undefined if the peer lacks the method. */
@@ -34,6 +36,7 @@ export interface LocalPeer extends Answers<PeerMethods> {
   recoverAllLocal(options: CallerOptions): AsyncIterable<readonly PinInfo[]>
   replicaReport(request: ReportRequest, options: CallerOptions): AsyncIterable<ReportChunk>
   blockStream(blocks: AsyncIterable<Block>, options: CallerOptions): Promise<void>
+  storeBatch(messages: AsyncIterable<BatchMessage>, options: CallerOptions): Promise<void>
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logEntries?(entries: readonly Uint8Array[], options: CallerOptions): Promise<number>

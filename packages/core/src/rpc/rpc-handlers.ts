@@ -49,6 +49,10 @@ export function peerHandlers(
     'IPFSConnector.BlockStream': async function* (blocks, context) {
       await local().blockStream(blocks, context)
     },
+    // biome-ignore lint/correctness/useYield: a stream without replies: its end is the answer.
+    'Upload.StoreBatch': async function* (messages, context) {
+      await local().storeBatch(messages, context)
+    },
     'Cluster.Publish': async ({ topic, data }, { from }) => void deliver?.(from, topic, data),
     'Consensus.LogPin': async (pin, context) => noReply(local().logPin(pin, context)),
     'Consensus.LogUnpin': async (pin, context) => noReply(local().logUnpin(pin, context)),

@@ -26,6 +26,9 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     recoverAllLocal: (peer, options) => oneByOne(client.stream(peer, 'Cluster.RecoverAllLocal', [], options)),
     replicaReport: (peer, request, options) => client.stream(peer, 'PinTracker.ReplicaReport', [request], options),
     blockStream: (peer, blocks, options) => sendBlocks(client, peer, blocks, options),
+    async storeBatch(peer, messages, options) {
+      await Array.fromAsync(client.stream(peer, 'Upload.StoreBatch', messages, options))
+    },
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
     logEntries: (peer, entries, options) =>

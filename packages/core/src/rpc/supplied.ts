@@ -26,6 +26,7 @@ const refusals = {
       method.kind === 'unary' && method.as !== undefined ? [[method.as, () => Promise.reject(lacking(name))]] : [],
     ),
   ),
+  storeBatch: () => Promise.reject(lacking('Upload.StoreBatch')),
   // biome-ignore lint/correctness/useYield: like any stream, it fails when it is read.
   async *replicaReport(): AsyncGenerator<never> {
     throw lacking('PinTracker.ReplicaReport')

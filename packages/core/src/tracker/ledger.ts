@@ -30,6 +30,7 @@ export class Ledger {
    * may still succeed, and must not mark the CID as intact.
    */
   readonly #damaged = new Set<CidText>()
+  #hasDamage = false
 
   constructor(store: PinLedger) {
     this.#store = store
@@ -37,6 +38,14 @@ export class Ledger {
 
   get hasLost(): boolean {
     return this.#store.hasLost === true
+  }
+
+  /**
+   * Whether IPFS may store corrupt blocks, since a pin has been recorded as damaged. They can outlast the pin, so this
+   * stays true until a restart. Damage from before the start counts once the ledger has been listed.
+   */
+  get hasDamage(): boolean {
+    return this.#hasDamage
   }
 
   async get(cid: CidText): Promise<Entry> {
@@ -53,8 +62,10 @@ export class Ledger {
     includes: (entry: LedgerEntry) => boolean,
     options?: AbortOptions,
   ): AsyncIterable<readonly (readonly [CidText, LedgerEntry])[]> {
-    for await (const marks of this.#store.list(options))
+    for await (const marks of this.#store.list(options)) {
+      this.#hasDamage ||= marks.some(([, mark]) => isDamaged(ENTRIES[mark]))
       yield marks.map(([cid, mark]) => [cid, ENTRIES[mark]] as const).filter(([, entry]) => includes(entry))
+    }
   }
 
   async some(includes: (entry: LedgerEntry) => boolean): Promise<boolean> {
@@ -113,6 +124,7 @@ export class Ledger {
 
   async damaged(cid: CidText): Promise<void> {
     this.#damaged.add(cid)
+    this.#hasDamage = true
     await this.set(cid, { ...(await this.get(cid)), state: 'damaged' })
   }
 

@@ -4,6 +4,7 @@ import type { LogStatusHandler, RequestLogStatus } from '@cluster/consensus-raft
 import type { LogOptions } from '@cluster/interface'
 import {
   type Block,
+  type BlockRef,
   ClusterError,
   isClusterError,
   type PeerId,
@@ -31,6 +32,7 @@ import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
+import type { BatchMessage, BeginUpload, CompleteDags, UploadRoots } from '../../src/rpc/uploads.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,
@@ -229,6 +231,24 @@ class RecordingPeer implements LocalPeer {
   }
   async blockStream(blocks: AsyncIterable<Block>) {
     for await (const { cid, data } of blocks) this.#take('block', cid, data.length)
+  }
+  async missingBlocks(blocks: readonly BlockRef[]) {
+    return Uint8Array.from(blocks, ({ size }) => size % 2)
+  }
+  async beginUpload(request: BeginUpload) {
+    this.#take('beginUpload', request)
+    return 'fetch' as const
+  }
+  async storeBatch(messages: AsyncIterable<BatchMessage>) {
+    for await (const { header, block } of messages) this.#take('storeBatch', header ?? [block?.cid, block?.data.length])
+  }
+  async completeDags(request: CompleteDags) {
+    this.#take('completeDags', request)
+    return true
+  }
+  async endUpload(request: UploadRoots) {
+    this.#take('endUpload', request)
+    return false
   }
   async logPin(pin: unknown, { decidedAt }: LogOptions = {}) {
     this.#take('logPin', pin, ...(decidedAt === undefined ? [] : [decidedAt]))
@@ -481,6 +501,25 @@ describe('peer RPC', () => {
     }
     await remote.blockStream(to, blocks())
     expect(local.calls).toEqual(Array.from({ length: 20 }, (_, n) => ['block', cidOf(n), 100_000]))
+  })
+
+  test('the steps of a large upload arrive with every field', async () => {
+    const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
+    const [begin, header] = [
+      { upload: 'u', key: 'k', source: PEERS[1] },
+      { upload: 'u', blocks, fetches: true },
+    ]
+    const end = { upload: 'u', roots: [cidOf(1)] }
+    const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }
+    async function* batch(): AsyncGenerator<BatchMessage> {
+      yield { header, block: undefined }
+      yield { header: undefined, block: { cid: cidOf(1), data: new Uint8Array(1 << 20) } }
+    }
+    expect([...(await remote.missingBlocks(to, blocks))]).toEqual(blocks.map(({ size }) => size % 2))
+    expect(await remote.beginUpload(to, begin)).toBe('fetch')
+    await remote.storeBatch(to, batch())
+    expect([await remote.completeDags(to, complete), await remote.endUpload(to, end)]).toEqual([true, false])
+    expect(local.calls.map(([, arg]) => arg)).toEqual([begin, header, [cidOf(1), 1 << 20], complete, end])
   })
 
   test('a non-member may only call open methods', async () => {

@@ -59,15 +59,15 @@ function decode(cid: CID, block: Uint8Array, depth = 0): void {
   for (const link of linksOf(cid, block)) if (isIdentity(link)) decode(link, link.multihash.digest, depth + 1)
 }
 
-/** Refuses a CAR file whose request would be released after the upload has reported success. */
-export const decodableOnly = (owner: UploadOwner): UploadOwner => ({
+/** Refuses a client's DAG whose request would be released after the upload has reported success. */
+export const decodableOnly = (owner: UploadOwner, what: string): UploadOwner => ({
   ...owner,
   onBlock(block, cid) {
     owner.onBlock(block, cid)
     try {
       decode(cid, block)
     } catch (cause) {
-      throw new ClusterError('BAD_REQUEST', { why: `the CAR file is invalid: ${errorText(cause)}` }, { cause })
+      throw new ClusterError('BAD_REQUEST', { why: `${what} is invalid: ${errorText(cause)}` }, { cause })
     }
   },
 })
@@ -103,15 +103,21 @@ export async function* upload(
     return total
   }
   const owner: UploadOwner = {
+    name,
+    bytesMax: Math.max(
+      0,
+      (store.account(name).quota.bytes ?? Number.MAX_SAFE_INTEGER) - store.tables.usage(name).bytes,
+    ),
+    assertFits: (bytes) => assertRoom((running.get(name) ?? 0) - own + bytes),
     onBlock(block) {
       last = block
       assertRoom(count(block.length))
     },
-    async pin(pin, size) {
-      // The DAG of a CAR file can link to blocks that are not in the file, so its size is only a lower bound.
+    async pin(pin, { size, isDeclared }) {
+      // A DAG that the client has built can link to blocks that it has not sent, so its size is only a lower bound.
       const sized =
-        size === undefined
-          ? { size: Math.max(own, sizeFromRoot(pin.cid, -1, last) ?? 0) }
+        size === undefined || isDeclared
+          ? { size: Math.max(own, size ?? sizeFromRoot(pin.cid, -1, last) ?? 0) }
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))

@@ -84,7 +84,15 @@ export function accountView(
       ),
     addCar: (car, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.addCar(prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner) }),
+        content.addCar(prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
+      ),
+    async missingBlocks(blocks, options = {}) {
+      await requests.begin(['add'], options)
+      return content.missingBlocks(blocks, options)
+    },
+    addBlocks: (parts, addOptions, options = {}) =>
+      upload(requests, running, { addOptions, options }, (own, owner) =>
+        content.addBlocks(prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
       ),
     history: (options) => accountHistory(requests, options),
     operations: (options) => accountOperations(requests, options),

@@ -17,11 +17,12 @@ import type { CID } from 'multiformats/cid'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
 import { ownPin } from '../../common/own-pins.ts'
-import { BlockSpread, type SendBlocks } from './block-spread.ts'
+import { streamSender } from './batch-sender.ts'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
+import { type SizeLimit, Transfer } from './transfer.ts'
 
 /** Maximum number of results and progress updates that an add buffers until the client reads them. */
 const OUTPUTS_MAX = 16
@@ -30,21 +31,27 @@ const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as c
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
-type Root = { cid: string; size?: number }
+/** With `isDeclared`, the size is what a client's root block says, which may be false. */
+type Root = { cid: string; size?: number; isDeclared?: boolean }
 /** Reads the upload and returns the roots to pin. `flush` waits until the blocks are stored, after the last `put`. */
-type Import = (put: Put, emit: Emit, job: { flush(): Promise<void>; signal: AbortSignal }) => Promise<readonly Root[]>
+export type Import = (
+  put: Put,
+  emit: Emit,
+  job: Pick<Transfer, 'flush' | 'complete'> & { readonly signal: AbortSignal },
+) => Promise<readonly Root[]>
 
 /** The account that an upload belongs to. */
-export interface UploadOwner {
+export interface UploadOwner extends SizeLimit {
+  readonly name: string
   /** Called before each block is stored. Throws to stop the upload. */
   onBlock(block: Uint8Array, cid: CID): void
-  /** Takes the place of the administrator's pin. `size` is undefined for a CAR file. */
-  pin(pin: Pin, size: number | undefined): Promise<void>
+  /** Takes the place of the administrator's pin. The root of a CAR file has no size. */
+  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<void>
 }
 
 export type UploadOptions = ChangeOptions & { readonly owner?: UploadOwner }
 
-const refuse = (why: string): never => {
+export const refuse = (why: string): never => {
   throw new ClusterError('BAD_REQUEST', { why })
 }
 
@@ -92,15 +99,16 @@ export async function* addCar(
   })
 }
 
-function refuseUnsupported({ noCopy, keepExisting, shard }: AddOptions): void {
+export function refuseUnsupported({ noCopy, keepExisting, shard }: AddOptions): void {
   if (keepExisting && shard) refuse('keep-existing cannot be combined with shard: omit one of them')
   if (noCopy) refuse("missing file path or URL, can't create filestore reference")
 }
 
-async function* run(
+/** Runs an add, whose blocks come from `importAll`. `key` is set for an incremental upload. */
+export async function* run(
   deps: AddDeps,
   addOptions: AddOptions,
-  { signal, by, owner }: UploadOptions,
+  { signal, by, owner, key }: UploadOptions & { readonly key?: string },
   importAll: Import,
 ): AsyncIterable<AddedOutput> {
   const control = new AbortController()
@@ -113,6 +121,7 @@ async function* run(
     signal: joined,
     by,
     owner,
+    key,
     importAll,
     emit: (output: AddedOutput) => outputs.push(output),
   }
@@ -134,6 +143,7 @@ interface Job {
   signal: AbortSignal
   by: Requester | undefined
   owner: UploadOwner | undefined
+  key: string | undefined
   importAll: Import
   emit: (output: AddedOutput) => Promise<void>
 }
@@ -148,20 +158,23 @@ async function storeWithHold(job: Job): Promise<void> {
   }
 }
 
-async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit }: Job): Promise<void> {
+async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll, emit }: Job): Promise<void> {
   const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
-  const spread = new BlockSpread(destinations, { ...deps, send: sender(deps), signal })
+  const transfer = new Transfer(deps, destinations, { key, signal })
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
       owner?.onBlock(data, cid)
-      await spread.put({ cid: cidFromBytes(cid.bytes), data })
+      await transfer.put({ cid: cidFromBytes(cid.bytes), data })
     }
     const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, allocations) })
-    const roots = await importAll(put, report, { flush: () => spread.finish(), signal })
-    await spread.finish()
-    if (addOptions.noPin) return
-    for (const { cid, size } of roots) {
+    const roots = await importAll(put, report, {
+      flush: () => transfer.flush(),
+      complete: (cids, limit) => transfer.complete(cids, limit),
+      signal,
+    })
+    await transfer.flush()
+    for (const { cid, ...sized } of addOptions.noPin ? [] : roots) {
       const existing = addOptions.keepExisting && owner === undefined ? await ownPin(deps.state, cid) : undefined
       // An expired pin is only waiting to be removed.
       if (existing !== undefined && (existing.expireAt ?? Infinity) > nanosOf(deps.clock.now())) {
@@ -179,29 +192,33 @@ async function storeWhole({ deps, addOptions, signal, by, owner, importAll, emit
         continue
       }
       const wanted = pinFor(cid)
-      const pin = await (owner?.pin(wanted, size).then(() => wanted) ??
+      const pin = await (owner?.pin(wanted, sized).then(() => wanted) ??
         deps.pins.pin(wanted, { signal, ...(by && { by }) }))
       // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
       if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
-      if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
+      if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)
     }
-    spread.checkMembers()
+    await transfer.confirm(roots.map(({ cid }) => cid))
   } catch (err) {
-    spread.abandon(err)
+    transfer.abandon(err)
     throw err
   }
 }
 
 async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
   assertWritable(deps)
-  const sharder = new Sharder({ deps, addOptions, send: sender(deps), emit, signal })
+  const sharder = new Sharder({ deps, addOptions, send: streamSender(deps), emit, signal })
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
       await sharder.put(cid, data)
     }
     const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, sharder.allocations) })
-    const roots = await importAll(put, report, { flush: () => sharder.flush(), signal })
+    const roots = await importAll(put, report, {
+      flush: () => sharder.flush(),
+      complete: async () => refuse('a sharded upload must contain all of its blocks'),
+      signal,
+    })
     const [root, second] = roots
     if (root === undefined || second !== undefined)
       refuse('a sharded add accepts only one top-level entry: wrap multiple entries in a directory')
@@ -215,11 +232,6 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
     throw err
   }
 }
-
-const sender =
-  ({ self, intake, remote }: AddDeps): SendBlocks =>
-  (peer, blocks, signal) =>
-    peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
 /**
  * Returns the allocations to include in one output item of an add. Returns undefined for a progress update, which has

@@ -88,17 +88,30 @@ export class BlockIntake {
 
   /** Stores the blocks of an add in IPFS. The add must first have blocked garbage collection by calling `hold`. */
   async put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
-    if (this.#isLeaving())
-      throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster and accepts no new content' })
+    this.assertStaying()
     return this.#ipfs.blockPut(blocks, { ...options, ...(this.#onHold && { onHold: this.#onHold }) })
   }
 
-  /** Stores the blocks of another peer's add, after waiting for any running garbage collection. */
-  async receive(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
+  /** Stores blocks that a lease protects, so that they need no other temporary pin. Call this within `during`. */
+  putLeased(blocks: AsyncIterable<Block>, options: Omit<BlockPutOptions, 'onHold'>): Promise<void> {
+    return this.#ipfs.blockPut(blocks, options)
+  }
+
+  /** Does some work for an add, which may be another peer's, while no garbage collection runs. */
+  async during<T>(work: () => Promise<T>, options: AbortOptions): Promise<T> {
     // A collection that still waits for an add on this peer lets streams in. That add may in turn be waiting for a
     // collection on the sender, which would deadlock both.
     while (this.#closed !== undefined && this.#adds === 0) await this.#reopened(this.#closed, options)
     this.#open++
+    try {
+      return await work()
+    } finally {
+      this.#end()
+    }
+  }
+
+  /** Stores the blocks of another peer's add, after waiting for any running garbage collection. */
+  receive(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     let last: CidText | undefined
     async function* trackLast() {
       for await (const block of blocks) {
@@ -106,12 +119,10 @@ export class BlockIntake {
         yield block
       }
     }
-    try {
+    return this.during(async () => {
       await this.put(trackLast(), options)
       if (last !== undefined) this.#note(last)
-    } finally {
-      this.#end()
-    }
+    }, options)
   }
 
   /**
@@ -151,6 +162,12 @@ export class BlockIntake {
       reopen()
       throw err
     }
+  }
+
+  /** Call this before an add stores its first block here. One that has begun may go on. */
+  assertStaying(): void {
+    if (this.#isLeaving())
+      throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster and accepts no new content' })
   }
 
   #note(cid: CidText): void {

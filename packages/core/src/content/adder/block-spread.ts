@@ -28,7 +28,12 @@ const CHECK_MS = 5_000
 
 const TAKE_BLOCKS = 'take the blocks of adds'
 
-export type SendBlocks = (peer: PeerId, blocks: AsyncIterable<Block>, signal: AbortSignal) => Promise<void>
+/** `onProgress` reports work on blocks that have already been taken from `blocks`. */
+export type SendBlocks = (
+  peer: PeerId,
+  blocks: AsyncIterable<Block>,
+  sending: { readonly signal: AbortSignal; onProgress(): void },
+) => Promise<void>
 
 interface Destination {
   peer: PeerId
@@ -66,7 +71,6 @@ export class BlockSpread {
   /** The destinations that the upload is currently waiting for. */
   readonly #awaited = new Set<Destination>()
   #timer: Timer
-  #count = 0
   #yieldedAt: number
 
   constructor(peers: readonly PeerId[], { send, signal, clock, failureLog, peerSet }: SpreadDeps) {
@@ -79,7 +83,10 @@ export class BlockSpread {
       const control = new AbortController()
       const start = { failure: undefined, sent: Promise.resolve(), taken: 0, movedAt: clock.monotonic() }
       const destination: Destination = { peer, channel, control, ...start }
-      destination.sent = send(peer, channel, AbortSignal.any([signal, control.signal])).then(
+      const onProgress = () => {
+        destination.movedAt = clock.monotonic()
+      }
+      destination.sent = send(peer, channel, { signal: AbortSignal.any([signal, control.signal]), onProgress }).then(
         () => {
           failureLog.recovered(peer, TAKE_BLOCKS)
           channel.close()
@@ -94,12 +101,25 @@ export class BlockSpread {
     })
   }
 
+  /** The destinations that have not been dropped. */
+  get peers(): readonly PeerId[] {
+    return this.#destinations.filter(({ failure }) => failure === undefined).map(({ peer }) => peer)
+  }
+
+  failureOf(peer: PeerId): unknown {
+    return this.#destinations.find((destination) => destination.peer === peer)?.failure
+  }
+
+  /** Drops a destination that has stored all blocks, but has failed afterwards. */
+  drop(peer: PeerId, why: unknown): void {
+    for (const destination of this.#destinations) if (destination.peer === peer) destination.failure ??= why
+  }
+
   async put(block: Block): Promise<void> {
     if (this.#recent.includes(block.cid)) return
     this.#recent.push(block.cid)
     if (this.#recent.length > DEDUP_WINDOW) this.#recent.shift()
     this.#checkAlive()
-    this.#count++
     if (this.#clock.monotonic() - this.#yieldedAt >= YIELD_INTERVAL_MS) {
       await yieldToEventLoop()
       this.#yieldedAt = this.#clock.monotonic()
@@ -121,10 +141,9 @@ export class BlockSpread {
    */
   checkMembers(): void {
     const members = this.#peerSet.storagePeers()
-    for (const destination of this.#destinations)
-      if (!members.includes(destination.peer))
-        destination.failure ??= new Error(`${destination.peer} has left the cluster`)
-    if (this.#count > 0) this.#checkAlive()
+    for (const peer of this.peers)
+      if (!members.includes(peer)) this.drop(peer, new Error(`${peer} has left the cluster`))
+    this.#checkAlive()
   }
 
   /** Aborts all transfers without waiting. */

@@ -50,7 +50,7 @@ export class DagCheck implements Disposable {
 
   /** Call this once the blocks of the file are stored. Throws BAD_REQUEST if no peer has a block of the DAG. */
   async assertStored(deps: AddDeps, root: CID, options: AbortOptions): Promise<void> {
-    const read = blockReader(deps, options)
+    const read = blockReader(deps, options, carLacksBlock)
     // From here on, `#visited` has the room that this set took.
     this.#awaited.clear()
     const pending = [root]
@@ -90,7 +90,7 @@ async function forEachLink(cid: CID, data: Uint8Array, visit: (link: CID) => voi
   }
 }
 
-function decodableLinks(cid: CID, data: Uint8Array): CID[] {
+export function decodableLinks(cid: CID, data: Uint8Array): CID[] {
   try {
     return linksOf(cid, data)
   } catch {
@@ -99,8 +99,15 @@ function decodableLinks(cid: CID, data: Uint8Array): CID[] {
   }
 }
 
-/** Returns a function that reads a block from whichever peer has it. */
-function blockReader({ self, ipfs, remote, peerSet, clock }: AddDeps, options: AbortOptions) {
+const carLacksBlock = (cid: CID, holders: string): string =>
+  `the CAR file is incomplete: it lacks block ${cid}, and ${holders}. Export the file again. To upload a DAG in parts, add all but the last with no-pin`
+
+/** Returns a function that reads a block from whichever peer has it. It throws BAD_REQUEST with the text of `lacks`. */
+export function blockReader(
+  { self, ipfs, remote, peerSet, clock }: AddDeps,
+  options: AbortOptions,
+  lacks: (cid: CID, holders: string) => string,
+): (cid: CID) => Promise<Uint8Array> {
   /** The peer that had the last block probably has the next one too. */
   let source = self
   const ask = async (peer: PeerId, cid: CID, to: AbortOptions): Promise<Uint8Array | undefined> => {
@@ -122,8 +129,7 @@ function blockReader({ self, ipfs, remote, peerSet, clock }: AddDeps, options: A
       }
     const incomplete = (holders: string, cause?: unknown) => {
       options.signal?.throwIfAborted()
-      const why = `the CAR file is incomplete: it lacks block ${cid}, and ${holders}. Export the file again. To upload a DAG in parts, add all but the last with no-pin`
-      return new ClusterError('BAD_REQUEST', { why }, { cause })
+      return new ClusterError('BAD_REQUEST', { why: lacks(cid, holders) }, { cause })
     }
     if (silent.size === 0) throw incomplete('no peer has that block')
     // Go peers cannot be asked for a block, but their IPFS nodes can.

@@ -16,6 +16,7 @@ import type { PinService } from '../../pins/index.ts'
 import type { Placement } from '../../placement/index.ts'
 import type { FailureLog } from '../../rpc/failure-log.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
+import type { BatchReceiver } from './batch-receiver.ts'
 import type { BlockIntake } from './block-intake.ts'
 
 export interface AddDeps {
@@ -30,8 +31,19 @@ export interface AddDeps {
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly intake: BlockIntake
+  readonly receiver: BatchReceiver
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
-  readonly remote: Pick<RemotePeers, 'blockStream' | 'blockGet'>
+  readonly remote: Pick<
+    RemotePeers,
+    | 'version'
+    | 'blockStream'
+    | 'blockGet'
+    | 'missingBlocks'
+    | 'beginUpload'
+    | 'storeBatch'
+    | 'completeDags'
+    | 'endUpload'
+  >
   readonly failureLog: FailureLog
   readonly clock: Clock
   readonly logger: Logger

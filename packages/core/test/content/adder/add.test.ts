@@ -226,6 +226,7 @@ describe('failures of an add', () => {
     }
     const adding = add(options, { type: 'file', path: 'slow', content: slow() })
     const outcome = adding.then(() => 'added', String)
+    await settle()
     await world.clock.advance(1_000)
     const waiting = world.first.cluster.peerRemoval(PEERS[2])[Symbol.asyncIterator]()
     await world.run(waiting.next())

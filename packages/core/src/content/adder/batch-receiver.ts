@@ -1,0 +1,190 @@
+import {
+  type AbortOptions,
+  type Block,
+  type BlockRef,
+  type CidText,
+  type Clock,
+  ClusterError,
+  type IpfsConnector,
+  IpfsPinStatus,
+  isClusterError,
+  isOneOf,
+  pinOf,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { Deadline } from '@cluster/runtime'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import type { Capacity } from '../../capacity/capacity.ts'
+import type { SwarmLinks } from '../../peers/swarms.ts'
+import type { UploadLeases } from '../../retention/index.ts'
+import type { BatchMessage, BatchSupport, BeginUpload, CompleteDags, UploadRoots } from '../../rpc/uploads.ts'
+import { confirms, type Ledger } from '../../tracker/ledger.ts'
+import type { BlockIntake } from './block-intake.ts'
+
+/** IPFS gives up a fetch after this long without a block. The caller then sends the blocks itself. */
+const STALL_MS = 10_000
+const READ_CONCURRENCY = 8
+const CORRUPT_MAX = 100_000
+const RECURSIVE = { maxDepth: -1 }
+
+export interface BatchReceiverDeps {
+  /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
+  readonly ipfs: IpfsConnector
+  readonly capacity: Pick<Capacity, 'room'>
+  readonly intake: BlockIntake
+  readonly leases: UploadLeases
+  readonly ledger: Pick<Ledger, 'get' | 'isDamaged' | 'hasDamage'>
+  readonly links: Pick<SwarmLinks, 'reaches'>
+  readonly clock: Clock
+}
+
+/** The destination's side of a large upload (docs/content.md#how-an-upload-travels). */
+export class BatchReceiver {
+  readonly #deps: BatchReceiverDeps
+  /** Blocks that are stored, but corrupt. IPFS would not overwrite them unasked. */
+  readonly #corrupt = new Set<CidText>()
+
+  constructor(deps: BatchReceiverDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Returns one byte per block, which is 1 if this peer lacks it. The size reveals a block that a power cut has
+   * truncated. Hashes are verified only on a peer that has found damage, which adding the content again must repair.
+   */
+  async missingBlocks(blocks: readonly BlockRef[], options: AbortOptions = {}): Promise<Uint8Array> {
+    const { ipfs, ledger } = this.#deps
+    const cids = blocks.map(({ cid }) => cid)
+    const sizes = await ipfs.blockSizes?.(cids, options)
+    const missing = new Uint8Array(blocks.length)
+    const queue = blocks.entries()
+    const worker = async () => {
+      for (const [i, { cid, size }] of queue) {
+        const isStored = sizes?.[i] !== undefined
+        const mustRead = sizes === undefined || (isStored && ledger.hasDamage)
+        if ((mustRead ? await this.#intactSize(cid, options) : sizes[i]) === size) continue
+        missing[i] = 1
+        if (isStored) this.#rememberCorrupt(cid)
+      }
+    }
+    await Promise.all(Array.from({ length: READ_CONCURRENCY }, worker))
+    return missing
+  }
+
+  async beginUpload({ upload, key, source }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
+    const { ipfs, intake, leases, links } = this.#deps
+    // The nodes of a lease could never be unpinned.
+    if (ipfs.keepsPins) return 'none'
+    intake.assertStaying()
+    leases.begin(upload, key)
+    return source !== undefined && (await links.reaches(source, options)) ? 'fetch' : 'push'
+  }
+
+  /** Resolves once all blocks of a batch are on disk and leased. Throws CONTENT_NOT_HERE if some are neither sent nor found. */
+  async storeBatch(messages: AsyncIterable<BatchMessage>, options: AbortOptions = {}): Promise<void> {
+    const { ipfs, intake, leases } = this.#deps
+    const iterator = messages[Symbol.asyncIterator]()
+    const header: BatchMessage['header'] = (await iterator.next()).value?.header
+    if (header === undefined) throw new ClusterError('BAD_REQUEST', { why: 'the batch has no header' })
+    const replacements: Block[] = []
+    const corrupt = this.#corrupt
+    async function* blocksWith(node: Block): AsyncGenerator<Block> {
+      for await (const { block } of { [Symbol.asyncIterator]: () => iterator }) {
+        if (block === undefined) continue
+        if (corrupt.has(block.cid)) replacements.push(block)
+        yield block
+      }
+      yield node
+    }
+    const store = async (node: Block) => {
+      await intake.putLeased(blocksWith(node), { ...options, pinsLast: !header.fetches })
+      for (const block of replacements) await this.#replace(block, options)
+      const bytes = header.blocks.reduce((sum, { size }) => sum + size, 0)
+      if (!header.fetches) await ipfs.pin(pinOf(node.cid), { ...options, isOffline: true })
+      else if (!(await this.#fetch(node, { room: bytes, bytesMax: Number.POSITIVE_INFINITY }, options)))
+        throw new ClusterError('CONTENT_NOT_HERE', { cid: node.cid })
+    }
+    // IPFS finds a block by its hash, and does not follow the links of a raw one, whose children may not be here yet.
+    const cids = header.blocks.map(({ cid }) => parseCid(cid)).filter((cid) => !isIdentity(cid))
+    const links = cids.map(({ multihash }) => CID.createV1(raw.code, multihash))
+    await intake.during(() => leases.extend(header.upload, links, store), options)
+  }
+
+  /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */
+  async completeDags({ upload, roots, bytesMax }: CompleteDags, options: AbortOptions = {}): Promise<boolean> {
+    const { intake, leases, ledger } = this.#deps
+    const links: CID[] = []
+    for (const root of roots) {
+      // IPFS would take the corrupt blocks for present.
+      if (await ledger.isDamaged(root)) return false
+      if (confirms(await ledger.get(root), RECURSIVE) && (await this.#isPinned(root, options)))
+        leases.relyOn(upload, root)
+      else links.push(parseCid(root))
+    }
+    const store = async (node: Block) => {
+      await intake.putLeased(ReadableStream.from([node]), options)
+      return this.#fetch(node, { room: 0, bytesMax: bytesMax + node.data.length }, options)
+    }
+    return intake.during(async () => links.length === 0 || leases.extend(upload, links, store), options)
+  }
+
+  /** Call this after the roots are in the pinset. Returns whether their blocks have been protected until now. */
+  async endUpload({ upload, roots }: UploadRoots, options: AbortOptions = {}): Promise<boolean> {
+    const pinnedRoots = this.#deps.leases.end(upload, roots)
+    if (pinnedRoots === undefined) return false
+    for (const root of pinnedRoots) if (!(await this.#isPinned(root, options))) return false
+    return true
+  }
+
+  /** Pins a node, for which IPFS fetches its descendants. Returns false if that stalls, or needs too much space. */
+  async #fetch(node: Block, limits: { room: number; bytesMax: number }, options: AbortOptions): Promise<boolean> {
+    const { ipfs, capacity, clock } = this.#deps
+    if ((await capacity.room(options)) <= limits.room) return false
+    using stall = new Deadline(clock, STALL_MS, options)
+    const full = new AbortController()
+    const signal = AbortSignal.any([stall.signal, full.signal])
+    try {
+      await ipfs.pin(pinOf(node.cid), {
+        signal,
+        onProgress({ bytes = 0 }) {
+          stall.restart()
+          // Without a signal, a measurement cannot fail.
+          void capacity.room({}).then((room) => (room <= 0 || bytes > limits.bytesMax) && full.abort())
+        },
+      })
+      return true
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (!signal.aborted && isOneOf(err, ['IPFS_UNREACHABLE', 'STOPPED'])) throw err
+      // Whatever else IPFS fails at will recur, with its proper error, when the caller sends the blocks.
+      return false
+    }
+  }
+
+  async #replace({ cid, data }: Block, options: AbortOptions): Promise<void> {
+    const copiesOf = () => ReadableStream.from([data])
+    const read = await this.#deps.ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
+    if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
+    this.#corrupt.delete(cid)
+  }
+
+  #rememberCorrupt(cid: CidText): void {
+    const [oldest] = this.#corrupt.size < CORRUPT_MAX ? [] : this.#corrupt
+    if (oldest !== undefined) this.#corrupt.delete(oldest)
+    this.#corrupt.add(cid)
+  }
+
+  async #intactSize(cid: CidText, options: AbortOptions): Promise<number | undefined> {
+    try {
+      return (await this.#deps.ipfs.blockGet(cid, { ...options, isOffline: true })).length
+    } catch (err) {
+      if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
+      return undefined
+    }
+  }
+
+  async #isPinned(cid: CidText, options: AbortOptions): Promise<boolean> {
+    return (await this.#deps.ipfs.pinLsCid({ cid, ...RECURSIVE }, options)) === IpfsPinStatus.recursive
+  }
+}

@@ -1,0 +1,305 @@
+import { createCipheriv, createHash } from 'node:crypto'
+import { keyOf } from '@cluster/connector-kit'
+import { createImporter } from '@cluster/importer'
+import { type AddOptions, type Block, type ClusterApi, ClusterError, type UploadPart } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { settle } from '@cluster/testkit'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { TemporaryPins, UploadLeases } from '../../../src/retention/index.ts'
+import { LEASE_MS } from '../../../src/retention/upload-leases.ts'
+import { Ledger } from '../../../src/tracker/ledger.ts'
+import { account, onePeer } from '../../accounts/support.ts'
+import { DagIpfs } from '../../support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../support/uploads.ts'
+import { PEERS, World } from '../../support/world.ts'
+
+const MIB = 1024 * 1024
+const SIZE = 20 * MIB
+/** More than the inner nodes of a DAG and the nodes of its lease. */
+const OVERHEAD = 64 * 1024
+
+const contentOf = (seed: string, size: number) =>
+  createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16)).update(Buffer.alloc(size))
+
+async function dagOf(data: Uint8Array) {
+  const blocks: Block[] = []
+  const put = async (cid: unknown, block: Uint8Array) => void blocks.push({ cid: String(cid), data: block })
+  const [root] = await createImporter(addOptions())(upload(file('file', data)), { put, emit: async () => {} })
+  return { data, blocks, root: root?.cid ?? '' }
+}
+type Dag = Awaited<ReturnType<typeof dagOf>>
+
+const big = await dagOf(contentOf('big', SIZE))
+const longer = await dagOf(Buffer.concat([big.data, contentOf('more', MIB / 2)]))
+
+let world: World
+let nodes: readonly [DagIpfs, DagIpfs, DagIpfs]
+beforeEach(async () => {
+  world = await World.start(3, {}, [], { tap: (client) => client })
+  nodes = [new DagIpfs(world.peer(0).ipfs), new DagIpfs(world.peer(1).ipfs), new DagIpfs(world.peer(2).ipfs)]
+  for (const node of nodes) node.connectTo(nodes)
+  // Until the peers have measured the space of their new nodes.
+  await world.clock.advance(1_000)
+})
+afterEach(() => world.stop())
+
+const on = (...peers: number[]) => ({
+  replicationFactorMin: peers.length,
+  replicationFactorMax: peers.length,
+  userAllocations: peers.map((i) => world.peer(i).id),
+})
+const disconnect = () => {
+  for (const node of nodes) node.connectTo([])
+}
+const inMib = (bytes: number) => Math.floor((bytes + OVERHEAD) / MIB)
+const add = (dag: Dag, options: Partial<AddOptions> = {}) =>
+  world.run(collect(world.first.cluster.add(upload(file('file', dag.data)), addOptions(options))))
+
+/** Which nodes have a DAG after a collection of their own, at the moment at which its pin is written. */
+function holdersAtCommit(dag: Dag, through = world.first): boolean[] {
+  const seen: boolean[] = []
+  const { consensus } = through.deps
+  const logPin = consensus.logPin.bind(consensus)
+  vi.spyOn(consensus, 'logPin').mockImplementationOnce((...args) => {
+    for (const node of nodes) node.collect()
+    seen.push(...nodes.map((node) => node.has(dag.root)))
+    return logPin(...args)
+  })
+  return seen
+}
+
+interface Attempt {
+  readonly through?: ClusterApi
+  readonly options?: Partial<AddOptions>
+  /** The client stops after this many bytes. */
+  readonly stopsAt?: number
+  /** What the client sends, instead of what is missing. */
+  readonly sends?: (block: Block) => boolean
+}
+
+/** Does what a client does, and returns the number of bytes that it has sent. */
+async function incremental(dag: Dag, { through = world.first.cluster, options, stopsAt, sends }: Attempt = {}) {
+  const missing = await through.missingBlocks?.(dag.blocks.map(({ cid, data }) => ({ cid, size: data.length })))
+  let bytes = 0
+  async function* parts(): AsyncGenerator<UploadPart> {
+    yield { type: 'start', key: dag.blocks[0]?.cid ?? '' }
+    for (const block of dag.blocks.filter(sends ?? (({ cid }) => cid === dag.root || missing?.includes(cid)))) {
+      if (stopsAt !== undefined && bytes >= stopsAt) {
+        await new Promise<void>((resolve) => world.clock.schedule(1_000, resolve))
+        throw new Error('interrupted')
+      }
+      yield { type: 'block', ...block }
+      bytes += block.data.length
+    }
+    yield { type: 'end', roots: [dag.root] }
+  }
+  for await (const _ of through.addBlocks?.(parts(), addOptions(options)) ?? []);
+  return bytes
+}
+const interrupt = (options: Partial<AddOptions> = {}) =>
+  expect(world.run(incremental(big, { options, stopsAt: 17 * MIB }))).rejects.toThrow('interrupted')
+
+describe('a large upload', () => {
+  it('is stored once, and fetched from there by the other nodes, before its pin is written', async () => {
+    const holders = holdersAtCommit(big)
+    await add(big)
+    expect(holders).toEqual([true, true, true])
+    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 0, 0])
+  })
+
+  it('does not pass through the node of a peer that is not allocated', async () => {
+    const holders = holdersAtCommit(big)
+    await add(big, on(1, 2))
+    expect(holders).toEqual([false, true, true])
+    expect(nodes.map(({ putBytes }) => inMib(putBytes)).toSorted()).toEqual([0, 0, 20])
+  })
+
+  it.each([
+    ['are not connected', disconnect],
+    ['are connected, but get no blocks', () => nodes.forEach((node) => void Object.assign(node, { neighbours: [] }))],
+  ])('is sent to nodes that %s, except for the blocks that they have', async (_, arrange) => {
+    arrange()
+    const holders = holdersAtCommit(big)
+    await add(big)
+    expect(holders).toEqual([true, true, true])
+    await add(longer)
+    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 20])
+  })
+
+  it('reaches the other peers if its source fails midway', async () => {
+    const { storeBatch } = world.peer(1).local
+    vi.spyOn(world.peer(1).local, 'storeBatch').mockImplementationOnce(storeBatch).mockRejectedValue(new Error('lost'))
+    const holders = holdersAtCommit(big)
+    await add(big, on(1, 2))
+    expect(holders).toEqual([false, false, true])
+  })
+
+  it('reaches the other peers if its source freezes', async () => {
+    world.frozen.add(PEERS[1])
+    const holders = holdersAtCommit(big)
+    await add(big, on(1, 2))
+    expect(holders).toEqual([false, false, true])
+  })
+
+  it('is streamed to a peer that has no leases, such as a Go peer', async () => {
+    const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.Begin' })
+    vi.spyOn(world.peer(1).local, 'beginUpload').mockRejectedValue(refusal)
+    await add(big)
+    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 0])
+  })
+
+  it('sends a block again that IPFS has collected since it was asked', async () => {
+    vi.spyOn(world.peer(1).local, 'missingBlocks').mockImplementation(async (blocks) => new Uint8Array(blocks.length))
+    const holders = holdersAtCommit(big)
+    await add(big, on(1))
+    expect(holders).toEqual([false, true, false])
+  })
+
+  it('leaves no pin but its own', async () => {
+    await add(big)
+    await settle()
+    expect(nodes.map(({ fake }) => [...fake.pinned.keys()])).toEqual([[big.root], [big.root], [big.root]])
+  })
+
+  it('keeps nothing if it fails, since it cannot be resumed', async () => {
+    vi.spyOn(world.first.deps.consensus, 'logPin').mockRejectedValueOnce(new Error('no commit'))
+    await expect(add(big)).rejects.toThrow('no commit')
+    await settle()
+    expect(nodes.map(({ fake }) => fake.pinned.size)).toEqual([0, 0, 0])
+  })
+
+  it('fails if its only replica was given up while the pin was being written', async () => {
+    const { consensus } = world.first.deps
+    const logPin = consensus.logPin.bind(consensus)
+    vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
+      await new Promise<void>((resolve) => world.clock.schedule(61_000, resolve))
+      await world.peer(1).cluster.repoGc({ local: true, isForced: true })
+      return logPin(...args)
+    })
+    await expect(add(big, on(1))).rejects.toThrow('has not confirmed that it has kept the blocks')
+  })
+})
+
+describe('an incremental upload', () => {
+  it('sends only what has changed, also to peers that had none of it', async () => {
+    await add(big, on(1))
+    const holders = holdersAtCommit(longer)
+    expect(await world.run(incremental(longer, { options: on(0, 2) }))).toBeLessThan(MIB / 2 + OVERHEAD)
+    expect([holders[0], holders[2]]).toEqual([true, true])
+  })
+
+  it('is completed by the peer where IPFS cannot fetch', async () => {
+    disconnect()
+    await add(big, on(1))
+    const holders = holdersAtCommit(longer)
+    await world.run(incremental(longer, { options: on(2) }))
+    expect(holders[2]).toBe(true)
+  })
+
+  it('reads nothing if its root is already pinned', async () => {
+    await add(big)
+    await settle()
+    const pins = nodes.map(({ fake }) => vi.spyOn(fake, 'pin'))
+    expect(await world.run(incremental(big))).toBeLessThan(OVERHEAD)
+    const fetches = pins
+      .flatMap(({ mock }) => mock.calls)
+      .filter(([{ cid }, call]) => cid !== big.root && !call?.isOffline)
+    expect(fetches).toEqual([])
+  })
+
+  it.each([
+    ['a leaf', (block: Block) => block !== big.blocks[7]],
+    ['all but the root', ({ cid }: Block) => cid === big.root],
+    ['everything', () => false],
+  ])('is not pinned if it leaves out %s, which no peer has', async (_, sends) => {
+    await expect(world.run(incremental(big, { sends }))).rejects.toThrow(/the upload is incomplete: it lacks block Qm/)
+    expect(world.first.state.count).toBe(0)
+  })
+
+  it('is not pinned without its end, or with a block that does not match its CID', async () => {
+    const [block] = big.blocks as [Block]
+    const send = (...parts: UploadPart[]) =>
+      collect(world.first.cluster.addBlocks(ReadableStream.from([{ type: 'start', key: '' }, ...parts]), addOptions()))
+    await expect(send({ type: 'block', ...block })).rejects.toThrow('cut short')
+    const forged = { type: 'block', cid: block.cid, data: Uint8Array.of(1) } as const
+    await expect(send(forged, { type: 'end', roots: [block.cid] })).rejects.toThrow('does not match its hash')
+    expect(world.first.state.count).toBe(0)
+  })
+
+  it('is resumed through another peer after garbage collection, and then keeps nothing else', async () => {
+    await interrupt()
+    await world.clock.advance(LEASE_MS / 2_000)
+    await world.run(world.first.cluster.repoGc())
+    const holders = holdersAtCommit(big, world.peer(2))
+    expect(inMib(await world.run(incremental(big, { through: world.peer(2).cluster })))).toBe(4)
+    expect(holders).toEqual([true, true, true])
+    await settle()
+    expect(nodes.map(({ fake }) => [...fake.pinned.keys()])).toEqual([[big.root], [big.root], [big.root]])
+  })
+
+  it('is given up after a day', async () => {
+    await interrupt(on(1))
+    const collectAfter = async (ms: number) => {
+      world.setAheadMs = ms
+      await world.clock.advance(61_000)
+      await world.run(world.peer(1).cluster.repoGc({ local: true }))
+      return inMib(nodes[1].bytes)
+    }
+    expect([await collectAfter(LEASE_MS - 600_000), await collectAfter(LEASE_MS)]).toEqual([16, 0])
+  })
+
+  it('is given up by a forced collection once it is idle', async () => {
+    await interrupt(on(1))
+    const collect = () => world.run(world.peer(1).cluster.repoGc({ local: true, isForced: true }))
+    await collect()
+    expect(inMib(nodes[1].bytes)).toBe(16)
+    await world.clock.advance(61_000)
+    await collect()
+    expect(nodes[1].bytes).toBe(0)
+  })
+
+  it('keeps its blocks through a restart of the peer, until the same day is over', async () => {
+    await interrupt(on(1))
+    const { id: self, ipfs, state, deps, logger } = world.peer(1)
+    let aheadMs = 0
+    const clock = { ...deps.clock, now: () => world.clock.now() + aheadMs }
+    const common = { ipfs, ledger: new Ledger(world.peer(1).ledger), clock, logger }
+    const temporaryPins = new TemporaryPins({ ...common, self, state, operations: deps.operations })
+    const leases = new UploadLeases({ ...common, temporaryPins })
+    await temporaryPins.start()
+    await world.clock.advance(120_000)
+    await leases.prepareCollection({ endsIdle: false })
+    expect(ipfs.pinned.size).toBe(2)
+    aheadMs = LEASE_MS
+    await leases.prepareCollection({ endsIdle: false })
+    expect(ipfs.pinned.size).toBe(0)
+    await temporaryPins.stop()
+  })
+
+  it('replaces a block that a power cut has truncated', async () => {
+    await interrupt(on(0))
+    nodes[0].stored.set(keyOf(parseCid(big.blocks[3]?.cid ?? '')), new Uint8Array())
+    await world.run(incremental(big, { options: on(0) }))
+    expect(nodes[0].has(big.root)).toBe(true)
+  })
+
+  it('repairs a pin that is known to be damaged', async () => {
+    await add(big, on(0))
+    const { cid, data } = big.blocks[3] as Block
+    nodes[0].stored.set(keyOf(parseCid(cid)), new Uint8Array(data.length))
+    await world.first.deps.ungatedTracker.repair(big.root)
+    await world.run(incremental(big, { options: on(0) }))
+    expect(nodes[0].has(big.root)).toBe(true)
+  })
+
+  it('counts the blocks that it leaves out towards the quota', async () => {
+    const { cluster, ipfs } = await onePeer()
+    new DagIpfs(ipfs)
+    await incremental(big, { through: cluster })
+    const alice = await account(cluster, 'alice', { bytes: SIZE / 2 })
+    await expect(incremental(big, { through: alice })).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
+    const bob = await account(cluster, 'bob', { bytes: 2 * SIZE })
+    expect(await incremental(big, { through: bob })).toBeLessThan(OVERHEAD)
+    expect(inMib((await bob.requests.account()).usage.bytes)).toBe(20)
+  })
+})
