@@ -22,7 +22,7 @@ export type BatchSupport = 'none' | 'push' | 'fetch'
 export interface BatchHeader {
   readonly upload: string
   /** All blocks of the batch, including those that do not follow. */
-  readonly blocks: readonly BlockRef[]
+  readonly cids: readonly CidText[]
   /** Whether IPFS fetches the blocks that do not follow. Otherwise it must already have them. */
   readonly fetches: boolean
 }
@@ -56,7 +56,11 @@ export const batchMessage: Codec<BatchMessage> = struct('ugorji', {
   header: field(
     'h',
     nullable(
-      struct('ugorji', { upload: field('u', text()), blocks: field('b', blockRefs), fetches: field('f', bool()) }),
+      struct('ugorji', {
+        upload: field('u', text()),
+        cids: field('c', array(requiredCid(), { maxLength: BATCH_BLOCKS })),
+        fetches: field('f', bool()),
+      }),
     ),
   ),
   block: field('b', nullable(struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView()) }))),

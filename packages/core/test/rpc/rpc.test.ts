@@ -507,7 +507,7 @@ describe('peer RPC', () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
       { upload: 'u', key: 'k', source: PEERS[1] },
-      { upload: 'u', blocks, fetches: true },
+      { upload: 'u', cids: blocks.map(({ cid }) => cid), fetches: true },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }
     const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }

@@ -24,6 +24,8 @@ import type { BlockIntake } from './block-intake.ts'
 
 /** IPFS gives up a fetch after this long without a block. The caller then sends the blocks itself. */
 const STALL_MS = 10_000
+/** Fetched bytes show only in measurements of the disk. With less room, the caller sends the blocks, which are counted. */
+const FETCH_ROOM = 1_000_000_000
 const READ_CONCURRENCY = 8
 const CORRUPT_MAX = 100_000
 const RECURSIVE = { maxDepth: -1 }
@@ -100,13 +102,12 @@ export class BatchReceiver {
     const store = async (node: Block) => {
       await intake.putLeased(blocksWith(node), { ...options, pinsLast: !header.fetches })
       for (const block of replacements) await this.#replace(block, options)
-      const bytes = header.blocks.reduce((sum, { size }) => sum + size, 0)
       if (!header.fetches) await ipfs.pin(pinOf(node.cid), { ...options, isOffline: true })
-      else if (!(await this.#fetch(node, { room: bytes, bytesMax: Number.POSITIVE_INFINITY }, options)))
+      else if (!(await this.#fetch(node, Number.POSITIVE_INFINITY, options)))
         throw new ClusterError('CONTENT_NOT_HERE', { cid: node.cid })
     }
     // IPFS finds a block by its hash, and does not follow the links of a raw one, whose children may not be here yet.
-    const cids = header.blocks.map(({ cid }) => parseCid(cid)).filter((cid) => !isIdentity(cid))
+    const cids = header.cids.map((cid) => parseCid(cid)).filter((cid) => !isIdentity(cid))
     const links = cids.map(({ multihash }) => CID.createV1(raw.code, multihash))
     await intake.during(() => leases.extend(header.upload, links, store), options)
   }
@@ -124,7 +125,7 @@ export class BatchReceiver {
     }
     const store = async (node: Block) => {
       await intake.putLeased(ReadableStream.from([node]), options)
-      return this.#fetch(node, { room: 0, bytesMax: bytesMax + node.data.length }, options)
+      return this.#fetch(node, bytesMax + node.data.length, options)
     }
     return intake.during(async () => links.length === 0 || leases.extend(upload, links, store), options)
   }
@@ -138,9 +139,9 @@ export class BatchReceiver {
   }
 
   /** Pins a node, for which IPFS fetches its descendants. Returns false if that stalls, or needs too much space. */
-  async #fetch(node: Block, limits: { room: number; bytesMax: number }, options: AbortOptions): Promise<boolean> {
+  async #fetch(node: Block, bytesMax: number, options: AbortOptions): Promise<boolean> {
     const { ipfs, capacity, clock } = this.#deps
-    if ((await capacity.room(options)) <= limits.room) return false
+    if ((await capacity.room(options)) < FETCH_ROOM) return false
     using stall = new Deadline(clock, STALL_MS, options)
     const full = new AbortController()
     const signal = AbortSignal.any([stall.signal, full.signal])
@@ -150,7 +151,7 @@ export class BatchReceiver {
         onProgress({ bytes = 0 }) {
           stall.restart()
           // Without a signal, a measurement cannot fail.
-          void capacity.room({}).then((room) => (room <= 0 || bytes > limits.bytesMax) && full.abort())
+          void capacity.room({}).then((room) => (room < FETCH_ROOM || bytes > bytesMax) && full.abort())
         },
       })
       return true

@@ -160,7 +160,7 @@ export class BatchSender {
   }
 
   async #store(peer: PeerId, batch: Batch, { fetches, sent }: Mode, { signal, onProgress }: Sending): Promise<void> {
-    const header = { upload: this.#upload, blocks: refsOf(batch), fetches }
+    const header = { upload: this.#upload, cids: batch.blocks.map(({ cid }) => cid), fetches }
     async function* messages(): AsyncGenerator<BatchMessage> {
       yield { header, block: undefined }
       for (const block of sent) {
