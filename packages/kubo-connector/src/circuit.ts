@@ -1,5 +1,6 @@
 import { type Clock, ClusterError, errorText, type Logger } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import { TransportError } from './transport-error.ts'
 
 /** Interval between probes of an unreachable daemon. */
 const PROBE_INTERVAL_MS = 1_000
@@ -9,7 +10,7 @@ export interface CircuitOptions {
   address: string
   clock: Clock
   log: Logger
-  /** Sends a small request. Throws only if there is no response at all. */
+  /** Sends a small request. Throws a `TransportError` if there is no response. */
   probe: () => Promise<void>
 }
 
@@ -48,7 +49,7 @@ export class Circuit {
   }
 
   /** Call when a request got no response, unless it was cancelled. Returns the error to throw. */
-  failed(err: unknown): ClusterError {
+  failed({ cause: err }: TransportError): ClusterError {
     const { clock, log, address } = this.#options
     const failure = new ClusterError('IPFS_UNREACHABLE', { address, why: errorText(err) }, { cause: err })
     if (this.#outage !== undefined) return failure
@@ -77,6 +78,7 @@ export class Circuit {
     try {
       await probe()
     } catch (err) {
+      if (!(err instanceof TransportError)) throw err
       outage.failure = this.failed(err)
       throw outage.failure
     }

@@ -2,6 +2,7 @@ import { Agent, type ClientRequest, request } from 'node:http'
 import { connect, isIP, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
 import type { Endpoint } from './endpoint.ts'
+import { TransportError } from './transport-error.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 /** Idle connections are closed after this long. */
@@ -51,7 +52,7 @@ export class Pool {
     if (this.#free > 0) this.#free--
     else await this.#acquire(signal)
     try {
-      this.#closed.throwIfAborted()
+      if (this.#closed.aborted) throw new TransportError(this.#closed.reason)
       const options = { agent: this.#agent, method: 'POST', path, headers: { host: this.#host, ...headers } }
       return request(options).once('close', () => this.#release())
     } catch (err) {

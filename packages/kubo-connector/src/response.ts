@@ -1,6 +1,7 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Readable } from 'node:stream'
 import type { Pool } from './connections.ts'
+import { TransportError } from './transport-error.ts'
 
 /** Apply backpressure to the daemon once this many bytes are buffered. */
 const HIGH_WATER = 64 * 1024
@@ -16,7 +17,10 @@ export interface Request {
   body: Readable | null
 }
 
-/** Sends a POST request and resolves when the headers arrive. Rejects if there is no response or the signal aborts. */
+/**
+ * Sends a POST request and resolves when the headers arrive. Rejects with a `TransportError`, the signal's reason, or
+ * the error of the body's source.
+ */
 export const post = async (
   pool: Pool,
   { path, headers, body }: Request,
@@ -25,7 +29,7 @@ export const post = async (
   const request = await pool.post(path, headers, signal)
   const response = new KuboResponse(request, signal)
   if (body === null) request.end()
-  else body.on('error', (err) => request.destroy(err)).pipe(request)
+  else body.on('error', (err) => response.cancel(err)).pipe(request)
   return response.started
 }
 
@@ -47,7 +51,7 @@ export class KuboResponse {
     this.#request = request
     this.#signal = signal
     signal.addEventListener('abort', this.#abort, { once: true })
-    request.on('error', (err) => this.#fail(err)).on('response', (response) => this.#read(response))
+    request.on('error', (err) => this.#fail(new TransportError(err))).on('response', (response) => this.#read(response))
     if (signal.aborted) this.#abort()
   }
 
@@ -79,12 +83,19 @@ export class KuboResponse {
     this.#request.destroy()
   }
 
+  /** Cancels the request if it is still in progress. Whoever waits for the response gets `reason`. */
+  cancel(reason: unknown): void {
+    if (this.#ended) return
+    this.#fail(reason)
+    this.#request.destroy()
+  }
+
   #read(response: IncomingMessage): void {
     this.#response = response
     this.status = response.statusCode ?? 0
     response.on('data', (chunk: Buffer) => this.#push(chunk))
     response.on('error', (cause) =>
-      this.#fail(new Error('the connection was closed before the end of the response', { cause })),
+      this.#fail(new TransportError(new Error('the connection was closed before the end of the response', { cause }))),
     )
     response.on('end', () => {
       this.trailers = response.trailers
@@ -111,11 +122,7 @@ export class KuboResponse {
     this.#wake?.()
   }
 
-  #abort = (): void => {
-    if (this.#ended) return
-    this.#fail(this.#signal.reason)
-    this.#request.destroy()
-  }
+  #abort = (): void => this.cancel(this.#signal.reason)
 
   #fail(err: unknown): void {
     if (this.#ended) return

@@ -9,6 +9,7 @@ import { Pool } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 import { JsonLines } from './json-lines.ts'
 import { type KuboResponse, post } from './response.ts'
+import { TransportError } from './transport-error.ts'
 
 /**
  * Maximum number of connections for each kind of call. Each kind has its own pool, so that a short call such as `id`
@@ -114,7 +115,7 @@ export class KuboRpc {
       this.#checkEnd(call, response)
       return bytes
     } catch (err) {
-      throw this.#transportFailure(call, err)
+      throw this.#failureOf(call, err)
     } finally {
       response.close()
     }
@@ -174,7 +175,7 @@ export class KuboRpc {
       response = await post(this.#pools[call.kind], request, signal)
       failure = await readError(call.path, response)
     } catch (err) {
-      throw this.#transportFailure(call, err)
+      throw this.#failureOf(call, err)
     }
     this.#circuit.answered()
     if (failure === undefined) return response
@@ -189,7 +190,7 @@ export class KuboRpc {
     try {
       return await response.next()
     } catch (err) {
-      throw this.#transportFailure(call, err)
+      throw this.#failureOf(call, err)
     }
   }
 
@@ -201,21 +202,24 @@ export class KuboRpc {
   }
 
   /**
-   * Returns the error to throw for a failed call. If the deadline aborted the call, this is the abort reason. Any other
-   * failure means that the daemon is unreachable.
+   * Returns the error to throw for a failed call. Only a `TransportError` opens the circuit. Any other error is the
+   * caller's own, and must not fail the calls of others.
    */
-  #transportFailure(call: Call, err: unknown): unknown {
+  #failureOf(call: Call, err: unknown): unknown {
     if (call.deadline.signal.aborted) return call.deadline.signal.reason
-    if (err instanceof ClusterError) return err
-    return this.#circuit.failed(err)
+    return err instanceof TransportError ? this.#circuit.failed(err) : err
   }
 
   async #probe(): Promise<void> {
     using deadline = this.deadline('version', PROBE_TIMEOUT_MS)
     const request = { path: '/api/v0/version', headers: this.#headers, body: null }
-    const response = await post(this.#pools.short, request, deadline.signal)
-    await readError('version', response)
-    response.close()
+    try {
+      const response = await post(this.#pools.short, request, deadline.signal)
+      await readError('version', response)
+      response.close()
+    } catch (err) {
+      throw deadline.hasPassed ? new TransportError(err) : err
+    }
   }
 }
 
@@ -232,7 +236,7 @@ async function readError(path: string, response: KuboResponse): Promise<ErrorRes
   const text = new TextDecoder().decode(await readAll(path, response))
   const message = kuboError.safeParse(parseJson(text)).data?.Message
   if (message !== undefined || !PROXY_FAILURES.has(status)) return { text, message }
-  throw new Error(`a proxy returned status ${status}: ${text.slice(0, 200)}`)
+  throw new TransportError(new Error(`a proxy returned status ${status}: ${text.slice(0, 200)}`))
 }
 
 async function readAll(path: string, response: KuboResponse): Promise<Uint8Array> {
