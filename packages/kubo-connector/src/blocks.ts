@@ -5,16 +5,17 @@ import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
-import { carOf, type Holder, holderOf, holdersOf, RootFinder, sectionOf } from './hold.ts'
+import { dagImport, FIRST_PART, FOOT, fileBody, multipartOf, NEXT_PART } from './dag-import.ts'
+import { carOf, HeldRoots, type Holder, holderOf, holdersOf, RootFinder, sectionOf } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
+import { SmallImports } from './small-imports.ts'
 
-const PATH = 'dag/import?allow-big-block=true&fast-provide-root=false&stats=true'
 /** Without `mhtype`, Kubo would use the hash function from its `Import.HashFunction` setting. */
 const PIN_PATH = 'block/put?cid-codec=dag-cbor&mhtype=sha2-256&pin=true'
-const BOUNDARY = 'cluster-block-boundary'
-const PART_HEADER = `--${BOUNDARY}\r\nContent-Disposition: file; filename=""\r\nContent-Type: application/octet-stream\r\n\r\n`
-const HEAD = Buffer.concat([Buffer.from(PART_HEADER), carOf([])])
-const FOOT = Buffer.from(`\r\n--${BOUNDARY}--\r\n`)
+const HEAD = Buffer.concat([FIRST_PART, carOf([])])
+/** An upload within both limits is read into memory, so that it can share a request with others. */
+const SMALL_BYTES = 256 * 1024
+const SMALL_BLOCKS = 64
 /** Small blocks are copied into buffers of this size, because one write per block would dominate the cost. */
 const PACK_BYTES = 64 * 1024
 /** Sections above this size are sent on their own. */
@@ -26,7 +27,6 @@ const HIGH_WATER = 256 * 1024
  * pause, which can stall the event loop for 15 ms in a virtual machine.
  */
 const YIELD_BYTES = 256 * 1024
-const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
 const HOLD_TIMEOUT_MS = 10_000
 /**
  * Imported blocks are pinned temporarily to protect them from garbage collection. For an import smaller than this, the
@@ -36,10 +36,7 @@ const HOLD_TIMEOUT_MS = 10_000
 const REREAD_BYTES = 16 * 1024 * 1024
 /** Timeout for pinning with `block/put`. The call exceeds this time only when Kubo is about to collect garbage. */
 const PIN_TIMEOUT_MS = 1_000
-const imported = z.object({
-  Stats: z.object({ BlockCount: z.number() }).optional(),
-  Root: z.object({ PinErrorMsg: z.string().optional() }).nullish(),
-})
+const ENDED = new Error('the import has ended')
 const put = z.object({ Key: z.string() })
 
 /** Block counts for one import. Blocks with an identity CID are not sent. */
@@ -51,54 +48,95 @@ interface Counts {
   roots: RootFinder | undefined
 }
 
-/**
- * Streams blocks to Kubo as a CAR without roots, which Kubo stores in batches. Sending them with `block/put` would take
- * twice as long for small blocks.
- *
- * Kubo may collect garbage right after the import. To protect the blocks, this function pins a temporary DAG node that
- * links to them before the import ends. A small import sends that node as the root of a second CAR in the same request.
- * This always works, but Kubo then re-reads all the blocks. A large import therefore first tries to pin the node with
- * `block/put`, which reads no blocks. However, `block/put` hangs if a garbage collection is already waiting for the
- * import to end.
- */
-export async function blockPut(
-  rpc: KuboRpc,
-  blocks: AsyncIterable<Block>,
-  { signal, onHold }: BlockPutOptions,
-): Promise<void> {
-  const ended = new AbortController()
-  const request = Promise.withResolvers<void>()
-  const outer = signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])
-  using deadline = new Deadline(rpc.clock, 0, { signal: outer })
-  const counts: Counts = { given: 0, sent: 0, bytes: 0, roots: onHold && new RootFinder() }
-  const sections = sectionsOf(untilAborted(blocks, deadline.signal), counts)
-  try {
-    const first = await sections.next()
-    if (counts.given === 0)
-      throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
-    if (first.done) return
-    const hold = async function* () {
-      const holders = await holdersOf(counts.roots?.all() ?? [])
-      if (holders.length === 0) return
-      // Kubo fsyncs all blocks whenever it pins. For a large import, pin an empty node (`flusher`) to trigger that
-      // fsync without making Kubo re-read the blocks.
-      const flusher = counts.bytes < REREAD_BYTES ? undefined : await holderOf([])
-      await onHold?.(flusher === undefined ? holders : [...holders, flusher], request.promise)
-      const carRoots =
-        flusher !== undefined && (await pinWithoutReading(rpc, holders, deadline.signal)) ? [flusher] : holders
-      counts.sent += carRoots.length
-      yield NEXT_PART
-      yield carOf(carRoots)
+/** Stores blocks with `dag/import`, which takes half as long as `block/put` for small blocks. */
+export class BlockWriter {
+  /** The roots that the temporary pins of this writer protect. */
+  readonly held = new HeldRoots()
+  readonly #rpc: KuboRpc
+  /** Uploads can share a temporary pin only if they report it to the same callback. */
+  readonly #small = new WeakMap<object, SmallImports>()
+
+  constructor(rpc: KuboRpc) {
+    this.#rpc = rpc
+  }
+
+  async put(blocks: AsyncIterable<Block>, options: BlockPutOptions): Promise<void> {
+    const { signal, onHold } = options
+    signal?.throwIfAborted()
+    const reading = new AbortController()
+    const onAbort = () => reading.abort(signal?.reason)
+    signal?.addEventListener('abort', onAbort)
+    const counts: Counts = { given: 0, sent: 0, bytes: 0, roots: onHold && new RootFinder() }
+    const sections = sectionsOf(untilAborted(blocks, reading.signal), counts)
+    try {
+      const first: Uint8Array[] = []
+      for (let next = await sections.next(); !next.done; next = await sections.next()) {
+        first.push(next.value)
+        if (onHold === undefined || counts.bytes > SMALL_BYTES || counts.sent > SMALL_BLOCKS)
+          return await this.#stream(first, sections, counts, options)
+      }
+      if (counts.given === 0)
+        throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
+      if (onHold === undefined || first.length === 0) return
+      const small = this.#small.get(onHold) ?? new SmallImports(this.#rpc, this.held, onHold)
+      this.#small.set(onHold, small)
+      await small.put({ sections: first, roots: counts.roots?.all() ?? [] }, options)
+    } finally {
+      signal?.removeEventListener('abort', onAbort)
+      // Stop reading from `blocks`, which may be waiting for its next block.
+      reading.abort(ENDED)
+      await sections.return(undefined)
     }
-    const body = bodyOf(first.value, withYields(packed(sections)), hold(), (err) => ended.abort(err))
-    const stored = await importCar(rpc, body, deadline)
-    if (stored === counts.sent) return
-    throw new ClusterError('IPFS_FAILED', { why: `IPFS stored ${stored} of ${counts.sent} blocks` })
-  } finally {
-    request.resolve()
-    // Stop reading from `blocks`, which may be waiting for its next block.
-    ended.abort(new Error('the import has ended'))
-    await sections.return(undefined)
+  }
+
+  /**
+   * Streams blocks to Kubo as a CAR without roots, which Kubo stores in batches.
+   *
+   * Kubo may collect garbage right after the import. To protect the blocks, this method pins a temporary DAG node that
+   * links to them before the import ends. That node is the root of a second CAR in the same request. This always works,
+   * but Kubo then re-reads all the blocks. A large import therefore first tries to pin the node with `block/put`, which
+   * reads no blocks. However, `block/put` hangs if a garbage collection is already waiting for the import to end.
+   */
+  async #stream(
+    first: readonly Uint8Array[],
+    others: AsyncIterable<Uint8Array>,
+    counts: Counts,
+    { signal, onHold }: BlockPutOptions,
+  ): Promise<void> {
+    const rpc = this.#rpc
+    const ended = new AbortController()
+    const request = Promise.withResolvers<void>()
+    const outer = signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])
+    using deadline = new Deadline(rpc.clock, 0, { signal: outer })
+    let holders: readonly Holder[] = []
+    const body = async function* () {
+      yield HEAD
+      yield* first
+      await yieldToEventLoop()
+      yield* withYields(packed(others))
+      holders = await holdersOf(counts.roots?.all() ?? [])
+      if (holders.length > 0) {
+        // Kubo syncs its datastore whenever it pins. For a large import, pin an empty node (`flusher`) to trigger that
+        // without making Kubo re-read the blocks.
+        const flusher = counts.bytes < REREAD_BYTES ? undefined : await holderOf([])
+        await onHold?.(flusher === undefined ? holders : [...holders, flusher], request.promise)
+        const carRoots =
+          flusher !== undefined && (await pinWithoutReading(rpc, holders, deadline.signal)) ? [flusher] : holders
+        counts.sent += carRoots.length
+        yield NEXT_PART
+        yield carOf(carRoots)
+      }
+      yield FOOT
+    }
+    const stream = Readable.from(body(), { objectMode: false, highWaterMark: HIGH_WATER })
+    try {
+      const pinFailure = await dagImport(rpc, stream, () => counts.sent, deadline)
+      if (pinFailure === undefined) this.held.add(holders)
+    } finally {
+      stream.destroy()
+      request.resolve()
+      ended.abort(ENDED)
+    }
   }
 }
 
@@ -123,17 +161,13 @@ export async function holdBlocks(
   deadline: Deadline,
 ): Promise<Disposable> {
   const holders = await holdersOf(blocks.map((text) => CID.createV1(raw.code, parseCid(text).multihash)))
-  const body = async function* () {
-    yield Buffer.from(PART_HEADER)
-    yield carOf(holders)
-    yield FOOT
-  }
   const request = Promise.withResolvers<void>()
   try {
     if (holders.length > 0) {
       if (onHold === undefined) throw new ClusterError('BAD_REQUEST', { why: 'keeping blocks in Kubo needs onHold' })
       await onHold(holders, request.promise)
-      await importCar(rpc, body(), deadline, { mustPin: true })
+      const why = await dagImport(rpc, multipartOf([carOf(holders)]), () => holders.length, deadline)
+      if (why !== undefined) throw new ClusterError('IPFS_FAILED', { why })
     }
     return { [Symbol.dispose]: () => request.resolve() }
   } catch (err) {
@@ -141,12 +175,6 @@ export async function holdBlocks(
     throw err
   }
 }
-
-/** Builds a multipart request body containing one file. */
-export const fileBody = (data: Uint8Array): { type: string; stream: Readable } => ({
-  type: `multipart/form-data; boundary=${BOUNDARY}`,
-  stream: Readable.from([Buffer.concat([Buffer.from(PART_HEADER), data, FOOT])]),
-})
 
 /**
  * Pins the temporary DAG nodes without making Kubo read their descendants. Returns false if Kubo is slow to respond, or
@@ -169,50 +197,6 @@ async function pinWithoutReading(rpc: KuboRpc, holders: readonly Holder[], signa
     signal.throwIfAborted()
     return false
   }
-}
-
-/** Sends a CAR and returns the number of blocks that Kubo stored. */
-async function importCar(
-  rpc: KuboRpc,
-  car: AsyncIterable<Uint8Array>,
-  deadline: Deadline,
-  { mustPin = false } = {},
-): Promise<number> {
-  const stream = Readable.from(car, { objectMode: false, highWaterMark: HIGH_WATER })
-  const body = { type: `multipart/form-data; boundary=${BOUNDARY}`, stream }
-  let stored = 0
-  try {
-    for await (const batch of rpc.objects(imported, { path: PATH, deadline, kind: 'long', body })) {
-      for (const { Stats, Root } of batch) {
-        if (mustPin && Root?.PinErrorMsg) throw new ClusterError('IPFS_FAILED', { why: Root.PinErrorMsg })
-        stored += Stats?.BlockCount ?? 0
-      }
-    }
-  } finally {
-    stream.destroy()
-  }
-  return stored
-}
-
-async function* bodyOf(
-  first: Uint8Array,
-  others: AsyncIterable<Uint8Array>,
-  hold: AsyncIterable<Uint8Array>,
-  fail: (err: unknown) => void,
-) {
-  yield HEAD
-  yield first
-  await yieldToEventLoop()
-  try {
-    yield* others
-    yield* hold
-  } catch (err) {
-    // Reading the blocks failed. Abort the request with that error, so that the caller sees it instead of the resulting
-    // connection error.
-    fail(err)
-    throw err
-  }
-  yield FOOT
 }
 
 /** Encodes blocks as CAR sections. */

@@ -32,7 +32,7 @@ import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, locateBlocks } from './block-location.ts'
-import { blockPut, holdBlock, holdBlocks } from './blocks.ts'
+import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
@@ -113,6 +113,7 @@ export class KuboConnector implements IpfsConnector {
   #location: { readonly where: BlockLocation; readonly until: number } | undefined
   readonly #release: Release
   readonly #disk: BlockDisk
+  readonly #blocks: BlockWriter
   /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
   readonly #peered = new Set<PeerId>()
   readonly #names: PinNames
@@ -136,6 +137,7 @@ export class KuboConnector implements IpfsConnector {
     const deps = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
     this.#release = new Release(deps)
     this.#disk = diskOf(this.#rpc, this.#release, deps.timeoutMs)
+    this.#blocks = new BlockWriter(this.#rpc)
     this.#names = new PinNames({ ...deps, release: this.#release })
     this.#recursive = new PinList(deps, 'recursive')
     this.#direct = new PinList(deps, 'direct')
@@ -166,7 +168,8 @@ export class KuboConnector implements IpfsConnector {
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
-    if (options.isOffline) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
+    if (options.isOffline && !this.#blocks.held.take(cid))
+      await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
     const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
     // `pin/update` always pins recursively and copies the name of the old pin. So use it only if the new pin should be
@@ -174,7 +177,7 @@ export class KuboConnector implements IpfsConnector {
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
     // Older Kubo versions take up to a day to announce content that was pinned offline, so pin online on those
-    // versions. This fetches nothing, because `expectLocal` has just found all blocks locally.
+    // versions. This fetches nothing, because all blocks are stored locally.
     const isOffline = options.isOffline === true && (await this.#release.capabilities(options)).announcesOffline
     try {
       if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
@@ -209,6 +212,7 @@ export class KuboConnector implements IpfsConnector {
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     // Skip CIDs that are already pinned; Kubo would remove those pins and recreate them under another name.
     const all = cids.map(canonicalCid)
+    for (const cid of all) this.#blocks.held.take(cid)
     const maybe = await this.#recursive.mayHave(all, options)
     const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
     const missing = all.filter((cid) => !pinned.has(cid))
@@ -231,6 +235,7 @@ export class KuboConnector implements IpfsConnector {
     if (this.keepsPins) {
       throw new ClusterError('IPFS_FAILED', { why: 'ipfs unpinning is disallowed by configuration on this peer' })
     }
+    this.#blocks.held.release(canonicalCid(cid))
     const name = this.#names.toRestore(canonicalCid(cid))
     if (name !== undefined || options.keepsBlock) {
       await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
@@ -389,7 +394,7 @@ export class KuboConnector implements IpfsConnector {
     // Drop `onHold` if unpinning is disabled. The temporary pins that protect the blocks from garbage collection could
     // never be removed.
     const { onHold, ...others } = options
-    await blockPut(this.#rpc, blocks, this.keepsPins ? others : options)
+    await this.#blocks.put(blocks, this.keepsPins ? others : options)
     this.#changed()
   }
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
-import type { HoldNode } from '@cluster/interface'
+import type { CidText, HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
@@ -19,6 +19,8 @@ const SEEN_MAX = 30_000
  * entries to find the oldest key of a Set.
  */
 const EVICTION_BATCH = 1_000
+/** `HeldRoots` ignores further nodes while it has this many links. */
+const HELD_MAX = 10_000
 
 /**
  * Finds the roots among the blocks being added, that is, the blocks that no other block links to. Pinning the roots
@@ -77,6 +79,36 @@ export class RootFinder {
 /** A temporary DAG node. While it is pinned, the blocks that it links to are protected from garbage collection. */
 export interface Holder extends HoldNode {
   readonly data: Uint8Array
+}
+
+/** The roots that are known to be complete in Kubo, because a temporary pin has protected them since their import. */
+export class HeldRoots {
+  readonly #links = new Map<CidText, readonly CidText[]>()
+  readonly #roots = new Set<CidText>()
+  #size = 0
+
+  /** Call when Kubo has pinned the nodes. */
+  add(holders: readonly HoldNode[]): void {
+    for (const { cid, links } of holders) {
+      if (this.#size + links.length > HELD_MAX) return
+      this.#size += links.length
+      this.#links.set(cid, links)
+      for (const root of links) this.#roots.add(root)
+    }
+  }
+
+  /** Call before any CID is unpinned. */
+  release(cid: CidText): void {
+    const links = this.#links.get(cid) ?? []
+    this.#size -= links.length
+    this.#links.delete(cid)
+    for (const root of links) this.#roots.delete(root)
+  }
+
+  /** Whether the root is held. True only once, since a pin that has to be repeated may have met a lost block. */
+  take(root: CidText): boolean {
+    return this.#roots.delete(root)
+  }
 }
 
 /** Builds a temporary node that links to `links`. It includes a random ID, so that every such node has a unique CID. */

@@ -4,7 +4,8 @@ import { unlessAborted } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
-import { blockPut, fileBody } from './blocks.ts'
+import { BlockWriter } from './blocks.ts'
+import { fileBody } from './dag-import.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
 
@@ -85,7 +86,7 @@ export class Overwriter {
     const asRaw = async function* () {
       for (const { cid, data } of blocks) yield { cid: CID.createV1(raw.code, cid.multihash).toString(), data }
     }
-    await blockPut(this.#deps.rpc, asRaw(), { signal })
+    await new BlockWriter(this.#deps.rpc).put(asRaw(), { signal })
     const remaining: CidBlock[] = []
     for (const block of blocks) {
       if (!((await inspect(this.#deps, block.cid, signal)) instanceof Uint8Array)) remaining.push(block)

@@ -14,7 +14,7 @@ const JOINED_BYTES = 16 * 1024
 export interface Request {
   path: string
   headers: Readonly<Record<string, string>>
-  body: Readable | null
+  body: Uint8Array | Readable | null
 }
 
 /**
@@ -29,6 +29,7 @@ export const post = async (
   const request = await pool.post(path, headers, signal)
   const response = new KuboResponse(request, signal)
   if (body === null) request.end()
+  else if (body instanceof Uint8Array) request.end(body)
   else body.on('error', (err) => response.cancel(err)).pipe(request)
   return response.started
 }

@@ -34,6 +34,12 @@ export interface KuboRpcOptions {
   log: Logger
 }
 
+export interface Body {
+  type: string
+  /** After a stream, Kubo may close the connection: it does so unless it has read the last, empty chunk. */
+  content: Uint8Array | Readable
+}
+
 export interface Call {
   /** The path after `/api/v0/`, with the query. */
   path: string
@@ -43,7 +49,7 @@ export interface Call {
    */
   deadline: Deadline
   kind: keyof typeof POOLS
-  body?: { type: string; stream: Readable }
+  body?: Body
   /**
    * Kubo has only one error code, so expected errors such as `… is not pinned` are recognized by their message. The
    * call does not throw for those.
@@ -168,7 +174,7 @@ export class KuboRpc {
     if (!this.#circuit.closed) await this.#circuit.pass(signal)
     signal.throwIfAborted()
     const headers = call.body === undefined ? this.#headers : { ...this.#headers, 'content-type': call.body.type }
-    const request = { path: `/api/v0/${call.path}`, headers, body: call.body?.stream ?? null }
+    const request = { path: `/api/v0/${call.path}`, headers, body: call.body?.content ?? null }
     let response: KuboResponse
     let failure: ErrorResponse | undefined
     try {

@@ -54,7 +54,7 @@ describe('an error that is not one of the transport passes through, and leaves t
       throw reset
     }
     fake.fail('dag/import', { type: 'hang' })
-    const body = { type: 'text/plain', stream: Readable.from(source()) }
+    const body = { type: 'text/plain', content: Readable.from(source()) }
     await expect(rpc.bytes(call('dag/import', { body }))).rejects.toBe(reset)
     await eventually(() => fake.inFlight.get('dag/import') === 0)
     await expectClosedCircuit()

@@ -33,6 +33,8 @@ export class FakeKubo {
   readonly counts = new Map<string, number>()
   /** The number of in-flight requests per command. */
   readonly inFlight = new Map<string, number>()
+  /** How many connections have been accepted. */
+  connections = 0
   /** The response to `config/show`. */
   config: Record<string, unknown> = { Datastore: { StorageMax: '10GB' }, Gateway: { Writable: false } }
   /** The Kubo version to emulate. It determines whether pin names are stored and reported. */
@@ -103,6 +105,7 @@ export class FakeKubo {
     const serve = (request: IncomingMessage, response: ServerResponse) => this.#serve(request, response)
     const { socketPath, tls } = this.#options
     const server = tls ? createTlsServer({ ...tls, keepAlive: true }, serve) : createServer({ keepAlive: true }, serve)
+    server.on('connection', () => this.connections++)
     server.requestTimeout = 0
     server.keepAliveTimeout = 0
     if (socketPath === undefined) server.listen(this.#port, '127.0.0.1')
