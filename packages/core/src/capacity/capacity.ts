@@ -64,6 +64,7 @@ export class Capacity implements Startable {
       gauge: this.#gauge,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
+      onStored: (block) => this.sizes.stored(block),
       note: () => {
         if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
         return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)

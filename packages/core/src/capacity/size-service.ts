@@ -1,5 +1,6 @@
 import {
   type AbortOptions,
+  type Block,
   type CidText,
   type GlobalPinInfo,
   isEverywhere,
@@ -11,7 +12,7 @@ import {
 } from '@cluster/interface'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { PinSizes, sizedDepth } from './pin-sizes.ts'
-import { isDagPb } from './root-size.ts'
+import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { SizeLearner, type SizeLearnerDeps } from './size-learner.ts'
 import { SizeSources, type SizeSourcesDeps } from './size-sources.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'
@@ -23,6 +24,8 @@ import type { SizeStore, StoredSize } from './size-store.ts'
 const PEEKS_PER_SECOND = 20
 /** Maximum peers that `sizeOf` queries concurrently. */
 const QUERIED_PEERS_MAX = 3
+/** Maximum number of uploads whose sizes are kept until they are pinned. */
+const UPLOADS_MAX = 1_000
 
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
@@ -41,6 +44,8 @@ export class SizeService implements Startable {
   readonly #deps: SizeServiceDeps
   readonly #sources: SizeSources
   readonly #learner: SizeLearner
+  /** The sizes of recent uploads, oldest first. They stay out of the store, since an upload may never be pinned. */
+  readonly #uploads = new Map<CidText, number>()
   #peeks = 0
   #peeksSince = Number.NEGATIVE_INFINITY
 
@@ -63,13 +68,29 @@ export class SizeService implements Startable {
 
   apply(change: StateChange): void {
     const { store } = this.#deps
-    if (change.type === 'pin') this.#learner.prioritize(change.pin.cid)
+    if (change.type === 'pin') this.#pinned(change.pin)
     // The pinset was replaced by a snapshot, which does not say which pins were removed, so drop all cached sizes.
     else if (change.type === 'replaced') store.clear()
     else {
       this.#learner.forget(change.cid)
       if (!this.#deps.isInGracePeriod?.(change.cid)) store.delete(change.cid)
     }
+  }
+
+  /** Notes the size that the root of an upload declares, which saves reading that block back when it is pinned. */
+  stored({ cid, data }: Block): void {
+    const size = sizeFromRoot(cid, -1, data)
+    if (size === undefined) return
+    const [oldest] = this.#uploads.size < UPLOADS_MAX ? [] : this.#uploads.keys()
+    if (oldest !== undefined) this.#uploads.delete(oldest)
+    this.#uploads.set(cid, size)
+  }
+
+  #pinned(pin: Pin): void {
+    const size = this.#uploads.get(pin.cid)
+    if (size === undefined || sizedDepth(pin) >= 0) this.#learner.prioritize(pin.cid)
+    else this.known.record(pin, size)
+    this.#uploads.delete(pin.cid)
   }
 
   /** Drops the cached sizes of removed pins. Call this once their content is no longer kept for undoing the removal. */

@@ -55,6 +55,8 @@ export interface SpaceGuardDeps extends SamplerDeps {
   onNoSpace: (pin: Pin, why: string) => void
   /** Called when a pin, an add or a download has used up the space and left unpinned blocks behind. */
   onFilled: () => void
+  /** Called with the last block of each upload that IPFS has stored. That is usually its root. */
+  onStored?: (last: Block) => void
   /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
   note: () => string
 }
@@ -112,14 +114,16 @@ export class SpaceGuard {
   }
 
   async #blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions): Promise<void> {
-    const { ipfs, gauge, onFilled } = this.#deps
+    const { ipfs, gauge, onFilled, onStored } = this.#deps
     using upload = gauge.beginUpload()
+    let last: Block | undefined
     let isStopped = false
     async function* fitting(): AsyncGenerator<Block> {
       for await (const block of blocks) {
         const { length } = block.data
         isStopped = !upload.take(length) && !(await gauge.now(options).then(() => upload.take(length)))
         if (isStopped) throw new Error('the upload has reached the reserve')
+        last = block
         yield block
       }
     }
@@ -132,6 +136,7 @@ export class SpaceGuard {
       const fix = 'Fix: free space, raise the storage limit, or add a peer'
       throw this.#full(what, isStopped ? gauge.text : errorText(cause), fix, cause)
     }
+    if (last !== undefined) onStored?.(last)
   }
 
   #full(what: string, reason: string, fix: string, cause: unknown): ClusterError {

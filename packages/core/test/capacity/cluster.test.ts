@@ -48,6 +48,16 @@ describe('the size of a pin', () => {
     await expectShown(cid, Number(size))
   })
 
+  it('costs the peers that receive an upload no request to IPFS or to another peer', async () => {
+    const lookups = [...world.peers.values()].flatMap(({ ipfs, deps }) => [
+      vi.spyOn(ipfs, 'blockGet'),
+      vi.spyOn(deps.capacity.sizes, 'answer'),
+    ])
+    const { cid = '', size } = (await add(factors(-1))) ?? {}
+    await expectShown(cid, Number(size))
+    expect(lookups.flatMap(({ mock }) => mock.calls)).toEqual([])
+  })
+
   it('is read from the root block by the peer that holds it, without a log write', async () => {
     const dag = await dagOf(file('a', noise('a', 5_000)))
     store(world.peer(1), dag)
