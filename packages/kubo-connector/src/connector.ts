@@ -157,20 +157,16 @@ export class KuboConnector implements IpfsConnector {
     return { id: ID, addresses: (Addresses ?? []).filter((text) => this.#isAddress(text)), error: '' }
   }
 
-  async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
+  async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
-    const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-    // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
-    // first CID that is not pinned.
-    const status = await pinLsCid(this.#rpc, cid, pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
-    if (status === wanted) return
+    if (await this.#isPinned(cid, pin.maxDepth, options)) return
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
     if (options.isOffline && !this.#blocks.held.take(cid))
       await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
-    const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
+    const [direct] = pin.maxDepth === 0 ? [] : (await this.#usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
     // `pin/update` always pins recursively and copies the name of the old pin. So use it only if the new pin should be
     // recursive and should have the cluster's usual pin name.
@@ -183,13 +179,34 @@ export class KuboConnector implements IpfsConnector {
       if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
       else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
     } catch (cause) {
-      // A codec's message can quote the content, and so look like a failed write.
-      const isWrite = isClusterError(cause, 'IPFS_NO_SPACE') || isClusterError(cause, 'IPFS_READ_ONLY')
-      if (!isWrite && !isClusterError(cause, 'IPFS_FAILED')) throw cause
-      if (!(await this.#rejects(call, pin, isWrite ? { ...options, isOffline: true } : options))) throw cause
-      throw new ClusterError('IPFS_REJECTED', { why: cause.data.why }, { cause })
+      throw await this.#pinFailure(cause, call, pin, options)
+    } finally {
+      // Pinning the CID again would rename its pin, and so lose the name of a user's direct pin.
+      this.#recursive.requested([cid])
     }
+    if (pin.maxDepth !== 0) this.#recursive.grown(1)
     this.#changed()
+  }
+
+  async #isPinned(cid: CidText, depth: number, options: PinLocalOptions): Promise<boolean> {
+    if (depth !== 0 && (await this.#recursive.mayHave([cid], options)).length === 0) return false
+    // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
+    // first CID that is not pinned.
+    const status = await pinLsCid(this.#rpc, cid, depth, this.#config.ipfs_request_timeout, options.signal)
+    return status === (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
+  }
+
+  async #usersDirect(cids: readonly CidText[], options: PinLocalOptions): Promise<ReadonlyMap<CidText, string>> {
+    return this.#names.usersDirect(await this.#direct.mayHave(cids, options), options)
+  }
+
+  /** Returns the error to throw for a failed pin request. */
+  async #pinFailure(cause: unknown, call: PinCall, pin: Pin, options: PinCallOptions): Promise<unknown> {
+    // A codec's message can quote the content, and so look like a failed write.
+    const isWrite = isClusterError(cause, 'IPFS_NO_SPACE') || isClusterError(cause, 'IPFS_READ_ONLY')
+    if (!isWrite && !isClusterError(cause, 'IPFS_FAILED')) return cause
+    if (!(await this.#rejects(call, pin, isWrite ? { ...options, isOffline: true } : options))) return cause
+    return new ClusterError('IPFS_REJECTED', { why: cause.data.why }, { cause })
   }
 
   /** Whether a pin has failed because of its content. A corrupt block is undecodable too, but can be repaired. */
@@ -222,7 +239,7 @@ export class KuboConnector implements IpfsConnector {
       throw new ClusterError('IPFS_FAILED', {
         why: 'cannot pin offline: this Kubo version would not announce the content',
       })
-    const direct = await this.#names.usersDirect(await this.#direct.mayHave(missing, options), options)
+    const direct = await this.#usersDirect(missing, options)
     const plain = missing.filter((cid) => !direct.has(cid))
     const pinOptions = { ...options, depth: -1, isOffline: true }
     if (plain.length > 0) await pinAdd(call, plain, { ...pinOptions, name: NAME })

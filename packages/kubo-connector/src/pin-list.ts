@@ -21,6 +21,8 @@ interface List {
   readonly startedAt: number
   /** Resolves to undefined if the list is too long. */
   readonly cids: Promise<ReadonlySet<CidText> | undefined>
+  /** The CIDs that the cluster may have pinned since the list was started. */
+  readonly added: Set<CidText>
 }
 
 /**
@@ -36,6 +38,8 @@ export class PinList {
    * cluster has added since.
    */
   #length = 0
+  /** The number of CIDs that callers have asked about since the list was last read. */
+  #asked = 0
 
   constructor(deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>, kind: 'recursive' | 'direct') {
     this.#deps = deps
@@ -49,19 +53,35 @@ export class PinList {
   async mayHave(cids: readonly CidText[], options: PinLocalOptions): Promise<readonly CidText[]> {
     const { wantedAt, waiting = 0, signal } = options
     if (wantedAt === undefined) return cids
+    this.#asked += cids.length
     const now = this.#deps.rpc.clock.monotonic()
     if (this.#list === undefined || this.#list.startedAt < wantedAt || now > this.#list.startedAt + CACHE_TTL_MS) {
-      if (cids.length < MIN_CIDS || (cids.length + waiting) * ENTRIES_PER_LOOKUP < this.#length) return cids
-      this.#list = { startedAt: now, cids: this.#read() }
+      if (!this.#isWorthReading(cids.length, waiting)) return cids
+      this.#asked = 0
+      this.#list = { startedAt: now, cids: this.#read(), added: new Set() }
     }
     const list = this.#list
     try {
       const listed = await unlessAborted(list.cids, signal)
-      return listed === undefined ? cids : cids.filter((cid) => listed.has(cid))
+      return listed === undefined ? cids : cids.filter((cid) => listed.has(cid) || list.added.has(cid))
     } catch (err) {
       if (this.#list === list && !signal?.aborted) this.#list = undefined
       throw err
     }
+  }
+
+  #isWorthReading(cids: number, waiting: number): boolean {
+    // Pins that are fetched come one by one, and may be so slow that a list expires before it has served many. So a
+    // list is read for them only as often as it would have paid off for the earlier ones.
+    const served = cids < MIN_CIDS ? Math.min(cids + waiting, this.#asked) : cids + waiting
+    return served >= MIN_CIDS && served * ENTRIES_PER_LOOKUP >= this.#length
+  }
+
+  /** Call when a request to pin the CIDs has ended. Even one that failed may have pinned them. */
+  requested(cids: readonly CidText[]): void {
+    const list = this.#list
+    if (list === undefined || this.#deps.rpc.clock.monotonic() > list.startedAt + CACHE_TTL_MS) return
+    for (const cid of cids) list.added.add(cid)
   }
 
   /** Records that the cluster has added `count` pins. */

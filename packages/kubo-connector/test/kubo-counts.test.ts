@@ -15,6 +15,10 @@ const release: Work = async (kubo) => {
   if ((await kubo.ownerOf(cid)) === 'cluster') await kubo.unpin(cid)
 }
 
+const oneByOne = async (kubo: KuboConnector, wantedAt: number) => {
+  for (const [i, one] of cids.entries()) await kubo.pin(pinOf(one), { wantedAt, waiting: cids.length - 1 - i })
+}
+
 it.each<[string, { before?: Work; work: Work; lookups: number; changes: number }]>([
   ['a new pin', { work: (kubo) => kubo.pin(pinOf(cid)), lookups: 2, changes: 1 }],
   ['a new direct pin', { work: (kubo) => kubo.pin(pinOf(cid, { mode: 'direct' })), lookups: 1, changes: 1 }],
@@ -47,6 +51,10 @@ it.each<[string, { before?: Work; work: Work; lookups: number; changes: number }
       lookups: 2,
       changes: 2,
     },
+  ],
+  [
+    'a hundred queued pins that are fetched one by one',
+    { work: (kubo) => oneByOne(kubo, systemClock.monotonic()), lookups: 2 * 9 + 2, changes: 100 },
   ],
   [
     'a hundred existing pins',

@@ -8,7 +8,7 @@ import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, VirtualClock } from '@cluster/testkit'
 import fc from 'fast-check'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { burstsTo } from '../src/burst.ts'
 import { notPinnedIn } from '../src/names.ts'
 
@@ -134,4 +134,51 @@ it('applies backpressure when Kubo lists faster than the consumer reads', async 
   for await (const _ of kubo.pinLs()) if (++read === 10_000) break
   // The operating system's socket buffers can hold about 40 MB.
   expect(sent - read).toBeLessThan(6_000)
+})
+
+describe('queued pins that are fetched one by one', () => {
+  async function open() {
+    const fake = await FakeKubo.start({ everythingExists: true })
+    onTestFinished(() => fake[Symbol.asyncDispose]())
+    const clock = new VirtualClock()
+    const kubo = connectorTo(fake.api, clock)
+    const queued = { wantedAt: clock.monotonic(), waiting: 1_000 }
+    const pin = (cid: string, options = queued) => kubo.pin(pinOf(cid), options)
+    const lists = () => fake.calls.filter((call) => call === 'pin/ls?stream=true&type=recursive').length
+    const pinAsUser = (cid: string, type: 'recursive' | 'direct') => {
+      fake.repo.pins.set(cid, type)
+      fake.repo.pinNames.set(cid, 'mine')
+    }
+    return { fake, clock, pin, lists, pinAsUser }
+  }
+  const [recursive = '', direct = ''] = ['recursive', 'direct'].map((text) => rawBlock(text).cid)
+
+  it("share a listing, and keep users' pins even if they are repeated", async () => {
+    const { fake, pin, lists, pinAsUser } = await open()
+    pinAsUser(recursive, 'recursive')
+    pinAsUser(direct, 'direct')
+    for (const cid of [...cids, recursive, direct, direct]) await pin(cid)
+    expect(lists()).toBe(1)
+    expect(fake.repo.pinNames.get(recursive)).toBe('mine')
+    expect(fake.repo.pinNames.get(direct)).toBe('ipfs-cluster, over the direct pin mine')
+  })
+
+  it('do not rely on a listing that is older than their request', async () => {
+    const { fake, clock, pin, pinAsUser } = await open()
+    for (const cid of cids) await pin(cid)
+    pinAsUser(recursive, 'recursive')
+    await clock.advance(1)
+    await pin(recursive, { wantedAt: clock.monotonic(), waiting: 1_000 })
+    expect(fake.repo.pinNames.get(recursive)).toBe('mine')
+  })
+
+  it('do not keep listing many pins if they are slow', async () => {
+    const { fake, clock, pin, lists } = await open()
+    for (let i = 0; i < 500; i++) fake.repo.pins.set(rawBlock(`old ${i}`).cid, 'recursive')
+    for (let i = 0; i < 40; i++) {
+      await pin(rawBlock(`slow ${i}`).cid)
+      await clock.advance(6_000)
+    }
+    expect(lists()).toBe(1)
+  })
 })
