@@ -1,7 +1,8 @@
-import { connectorSuite, rawBlock } from '@cluster/connector-kit/testing'
+import { connectorSuite, rawBlock, stream } from '@cluster/connector-kit/testing'
+import type { Block, HoldNode } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { burstsTo } from '../src/burst.ts'
 import { notPinnedIn } from '../src/names.ts'
 
@@ -13,6 +14,25 @@ it('a real Kubo answers every lookup in a burst and names each unpinned CID', sk
   const send = burstsTo({ origin: `http://127.0.0.1:${kubo.api.split('/').at(-1)}`, socketPath: undefined }, {})
   const paths = cids.map((cid) => `/api/v0/pin/ls?stream=true&arg=${cid}&type=recursive`)
   expect([...notPinnedIn(await send(paths, new AbortController().signal))]).toEqual(cids)
+})
+
+it('a real Kubo protects concurrent small uploads, also beside one that it rejects', skipFor(missing), async () => {
+  await using daemon = await Kubo.start()
+  const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
+  onTestFinished(() => kubo.stop())
+  const nodes: HoldNode[] = []
+  const onHold = async (held: readonly HoldNode[]) => void nodes.push(...held)
+  const put = (block: Block) => kubo.blockPut(stream([block]), { onHold })
+  const blocks = Array.from({ length: 16 }, (_, i) => rawBlock(`upload ${i}`))
+  await Promise.all(blocks.slice(0, 8).map(put))
+  expect(nodes.map(({ links }) => links.length)).toEqual([1, 7])
+  const others = blocks.slice(8).map(put)
+  const wrong = { cid: rawBlock('said').cid, data: rawBlock('sent').data }
+  await Promise.all([...others, expect(put(wrong)).rejects.toMatchObject({ code: 'IPFS_FAILED' })])
+  await Array.fromAsync(kubo.repoGc())
+  for (const { cid } of blocks) expect(await kubo.blockGet(cid, { isOffline: true })).toBeDefined()
+  for (const { cid } of nodes) await kubo.unpin(cid)
+  expect(await Array.fromAsync(kubo.pinLs())).toEqual([])
 })
 
 describe('Kubo connector with a real Kubo', skipFor(missing), () => {
