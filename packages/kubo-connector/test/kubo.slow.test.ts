@@ -20,6 +20,7 @@ it('a real Kubo protects concurrent small uploads, also beside one that it rejec
   await using daemon = await Kubo.start()
   const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
   onTestFinished(() => kubo.stop())
+  const before = await Array.fromAsync(kubo.pinLs())
   const nodes: HoldNode[] = []
   const onHold = async (held: readonly HoldNode[]) => void nodes.push(...held)
   const put = (block: Block) => kubo.blockPut(stream([block]), { onHold })
@@ -32,7 +33,7 @@ it('a real Kubo protects concurrent small uploads, also beside one that it rejec
   await Array.fromAsync(kubo.repoGc())
   for (const { cid } of blocks) expect(await kubo.blockGet(cid, { isOffline: true })).toBeDefined()
   for (const { cid } of nodes) await kubo.unpin(cid)
-  expect(await Array.fromAsync(kubo.pinLs())).toEqual([])
+  expect(await Array.fromAsync(kubo.pinLs())).toEqual(before)
 })
 
 describe('Kubo connector with a real Kubo', skipFor(missing), () => {

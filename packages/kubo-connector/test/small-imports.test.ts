@@ -26,7 +26,8 @@ async function open() {
     nodes.push(...held)
     ends.push(requestEnded)
   }
-  const put = (block: Block, signal?: AbortSignal) => kubo.blockPut(stream([block]), { onHold, signal })
+  const put = (block: Block, signal?: AbortSignal) =>
+    kubo.blockPut(stream([block]), { onHold, ...(signal && { signal }) })
   /** Starts an upload that Kubo never answers, so that the next ones form a group. Returns a function that cancels it. */
   const occupy = async () => {
     const control = new AbortController()
@@ -204,7 +205,7 @@ describe('the other uploads of a group are stored and protected', () => {
     const control = new AbortController()
     const onHold = async ([node]: readonly HoldNode[]) => void (node?.links.length === 2 && control.abort())
     const puts = [{ block: one }, { block: two, signal: control.signal }, { block: three }].map(({ block, signal }) =>
-      kubo.blockPut(stream([block]), { onHold, signal }),
+      kubo.blockPut(stream([block]), { onHold, ...(signal && { signal }) }),
     )
     expect(await statusesOf(puts)).toEqual(['fulfilled', 'rejected', 'fulfilled'])
     await eventually(() => fake.inFlight.get('dag/import') === 0)

@@ -55,7 +55,7 @@ describe('the size of a pin', () => {
     ])
     const { cid = '', size } = (await add(factors(-1))) ?? {}
     await expectShown(cid, Number(size))
-    expect(lookups.flatMap(({ mock }) => mock.calls)).toEqual([])
+    for (const lookup of lookups) expect(lookup).not.toHaveBeenCalled()
   })
 
   it('is read from the root block by the peer that holds it, without a log write', async () => {
