@@ -44,6 +44,7 @@ interface Counts {
   given: number
   sent: number
   bytes: number
+  last?: Block
   /** Undefined if the blocks need no protection from garbage collection. */
   roots: RootFinder | undefined
 }
@@ -61,7 +62,7 @@ export class BlockWriter {
   }
 
   async put(blocks: AsyncIterable<Block>, options: BlockPutOptions): Promise<void> {
-    const { signal, onHold } = options
+    const { signal, onHold, pinsLast } = options
     signal?.throwIfAborted()
     const reading = new AbortController()
     const onAbort = () => reading.abort(signal?.reason)
@@ -72,7 +73,7 @@ export class BlockWriter {
       const first: Uint8Array[] = []
       for (let next = await sections.next(); !next.done; next = await sections.next()) {
         first.push(next.value)
-        if (onHold === undefined || counts.bytes > SMALL_BYTES || counts.sent > SMALL_BLOCKS)
+        if (onHold === undefined || pinsLast || counts.bytes > SMALL_BYTES || counts.sent > SMALL_BLOCKS)
           return await this.#stream(first, sections, counts, options)
       }
       if (counts.given === 0)
@@ -101,7 +102,7 @@ export class BlockWriter {
     first: readonly Uint8Array[],
     others: AsyncIterable<Uint8Array>,
     counts: Counts,
-    { signal, onHold }: BlockPutOptions,
+    { signal, onHold, pinsLast }: BlockPutOptions,
   ): Promise<void> {
     const rpc = this.#rpc
     const ended = new AbortController()
@@ -114,6 +115,10 @@ export class BlockWriter {
       yield* first
       await yieldToEventLoop()
       yield* withYields(packed(others))
+      if (pinsLast && counts.last !== undefined) {
+        counts.sent++
+        yield* [NEXT_PART, carOf([{ ...counts.last, links: [] }])]
+      }
       holders = await holdersOf(counts.roots?.all() ?? [])
       if (holders.length > 0) {
         // Kubo syncs its datastore whenever it pins. For a large import, pin an empty node (`flusher`) to trigger that
@@ -210,6 +215,7 @@ async function* sectionsOf(
     // An identity CID contains its data, so there is no block to store.
     if (isIdentity(cid)) continue
     counts.sent++
+    counts.last = { cid: text, data }
     counts.bytes += data.length
     await counts.roots?.add(cid, data)
     yield sectionOf(cid, data)
