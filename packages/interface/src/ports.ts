@@ -138,7 +138,7 @@ export interface Block {
   data: Uint8Array
 }
 
-export interface PinCallOptions extends AbortOptions {
+export interface PinCallOptions extends PinLocalOptions {
   readonly onProgress?: (progress: PinProgress) => void
   /** Pins only content that is stored locally. Throws CONTENT_NOT_HERE immediately if any block is missing. */
   readonly isOffline?: boolean

@@ -20,6 +20,7 @@ const BATCH_MAX_MS = 10_000
 
 export interface AttemptDeps extends TrackerDeps {
   readonly events: Pick<EventEmitter<TrackerEvents>, 'emit'>
+  readonly operations: { readonly queue: { readonly pins: number } }
 }
 
 export interface Running {
@@ -134,7 +135,13 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   await ledger.requested(cid)
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
-  const options = { signal, isOffline: run.isOffline, onProgress }
+  const options = {
+    signal,
+    isOffline: run.isOffline,
+    onProgress,
+    wantedAt: run.queuedAt,
+    waiting: deps.operations.queue.pins,
+  }
   if (needs.needsRoot(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
   await ipfs.pin(pin, options)
