@@ -33,7 +33,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, locateBlocks } from './block-location.ts'
 import { blockSizes } from './block-sizes.ts'
-import { blockPut, holdBlock, holdBlocks } from './blocks.ts'
+import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
@@ -114,6 +114,7 @@ export class KuboConnector implements IpfsConnector {
   #location: { readonly where: BlockLocation; readonly until: number } | undefined
   readonly #release: Release
   readonly #disk: BlockDisk
+  readonly #blocks: BlockWriter
   /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
   readonly #peered = new Set<PeerId>()
   readonly #names: PinNames
@@ -137,6 +138,7 @@ export class KuboConnector implements IpfsConnector {
     const deps = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
     this.#release = new Release(deps)
     this.#disk = diskOf(this.#rpc, this.#release, deps.timeoutMs)
+    this.#blocks = new BlockWriter(this.#rpc)
     this.#names = new PinNames({ ...deps, release: this.#release })
     this.#recursive = new PinList(deps, 'recursive')
     this.#direct = new PinList(deps, 'direct')
@@ -156,38 +158,56 @@ export class KuboConnector implements IpfsConnector {
     return { id: ID, addresses: (Addresses ?? []).filter((text) => this.#isAddress(text)), error: '' }
   }
 
-  async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
+  async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
-    const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-    // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
-    // first CID that is not pinned.
-    const status = await pinLsCid(this.#rpc, cid, pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
-    if (status === wanted) return
+    if (await this.#isPinned(cid, pin.maxDepth, options)) return
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
-    if (options.isOffline) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
-    const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
+    if (options.isOffline && !this.#blocks.held.take(cid))
+      await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
+    const [direct] = pin.maxDepth === 0 ? [] : (await this.#usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
     // `pin/update` always pins recursively and copies the name of the old pin. So use it only if the new pin should be
     // recursive and should have the cluster's usual pin name.
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
     // Older Kubo versions take up to a day to announce content that was pinned offline, so pin online on those
-    // versions. This fetches nothing, because `expectLocal` has just found all blocks locally.
+    // versions. This fetches nothing, because all blocks are stored locally.
     const isOffline = options.isOffline === true && (await this.#release.capabilities(options)).announcesOffline
     try {
       if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
       else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
     } catch (cause) {
-      // A codec's message can quote the content, and so look like a failed write.
-      const isWrite = isClusterError(cause, 'IPFS_NO_SPACE') || isClusterError(cause, 'IPFS_READ_ONLY')
-      if (!isWrite && !isClusterError(cause, 'IPFS_FAILED')) throw cause
-      if (!(await this.#rejects(call, pin, isWrite ? { ...options, isOffline: true } : options))) throw cause
-      throw new ClusterError('IPFS_REJECTED', { why: cause.data.why }, { cause })
+      throw await this.#pinFailure(cause, call, pin, options)
+    } finally {
+      // Pinning the CID again would rename its pin, and so lose the name of a user's direct pin.
+      this.#recursive.requested([cid])
     }
+    if (pin.maxDepth !== 0) this.#recursive.grown(1)
     this.#changed()
+  }
+
+  async #isPinned(cid: CidText, depth: number, options: PinLocalOptions): Promise<boolean> {
+    if (depth !== 0 && (await this.#recursive.mayHave([cid], options)).length === 0) return false
+    // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
+    // first CID that is not pinned.
+    const status = await pinLsCid(this.#rpc, cid, depth, this.#config.ipfs_request_timeout, options.signal)
+    return status === (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
+  }
+
+  async #usersDirect(cids: readonly CidText[], options: PinLocalOptions): Promise<ReadonlyMap<CidText, string>> {
+    return this.#names.usersDirect(await this.#direct.mayHave(cids, options), options)
+  }
+
+  /** Returns the error to throw for a failed pin request. */
+  async #pinFailure(cause: unknown, call: PinCall, pin: Pin, options: PinCallOptions): Promise<unknown> {
+    // A codec's message can quote the content, and so look like a failed write.
+    const isWrite = isClusterError(cause, 'IPFS_NO_SPACE') || isClusterError(cause, 'IPFS_READ_ONLY')
+    if (!isWrite && !isClusterError(cause, 'IPFS_FAILED')) return cause
+    if (!(await this.#rejects(call, pin, isWrite ? { ...options, isOffline: true } : options))) return cause
+    return new ClusterError('IPFS_REJECTED', { why: cause.data.why }, { cause })
   }
 
   /** Whether a pin has failed because of its content. A corrupt block is undecodable too, but can be repaired. */
@@ -210,6 +230,7 @@ export class KuboConnector implements IpfsConnector {
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     // Skip CIDs that are already pinned; Kubo would remove those pins and recreate them under another name.
     const all = cids.map(canonicalCid)
+    for (const cid of all) this.#blocks.held.take(cid)
     const maybe = await this.#recursive.mayHave(all, options)
     const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
     const missing = all.filter((cid) => !pinned.has(cid))
@@ -219,7 +240,7 @@ export class KuboConnector implements IpfsConnector {
       throw new ClusterError('IPFS_FAILED', {
         why: 'cannot pin offline: this Kubo version would not announce the content',
       })
-    const direct = await this.#names.usersDirect(await this.#direct.mayHave(missing, options), options)
+    const direct = await this.#usersDirect(missing, options)
     const plain = missing.filter((cid) => !direct.has(cid))
     const pinOptions = { ...options, depth: -1, isOffline: true }
     if (plain.length > 0) await pinAdd(call, plain, { ...pinOptions, name: NAME })
@@ -232,6 +253,7 @@ export class KuboConnector implements IpfsConnector {
     if (this.keepsPins) {
       throw new ClusterError('IPFS_FAILED', { why: 'ipfs unpinning is disallowed by configuration on this peer' })
     }
+    this.#blocks.held.release(canonicalCid(cid))
     const name = this.#names.toRestore(canonicalCid(cid))
     if (name !== undefined || options.keepsBlock) {
       await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
@@ -390,7 +412,7 @@ export class KuboConnector implements IpfsConnector {
     // Drop `onHold` if unpinning is disabled. The temporary pins that protect the blocks from garbage collection could
     // never be removed.
     const { onHold, ...others } = options
-    await blockPut(this.#rpc, blocks, this.keepsPins ? others : options)
+    await this.#blocks.put(blocks, this.keepsPins ? others : options)
     this.#changed()
   }
 
