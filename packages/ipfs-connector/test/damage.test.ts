@@ -1,4 +1,4 @@
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
@@ -9,13 +9,15 @@ import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import type { StoredBlock } from '../src/embedded/sizes.ts'
-import { startNode, tempFolder } from './nodes.ts'
+import { collect, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {
   const { cid, data } = rawBlock(text)
   return { key: keyOf(CID.parse(cid)), data }
 }
 const blocks = Array.from({ length: 100 }, (_, i) => blockOf(`${i} `.repeat(1_000)))
+const TOTAL = blocks.reduce((sum, { data }) => sum + data.length, 0)
+const FIRST_PACK = 'packs/00000001.pack'
 
 /** A closed repository with blocks and a pin. With `inTables`, everything has been flushed from the log to tables. */
 const closedRepo = async ({ inTables = false } = {}): Promise<string> => {
@@ -66,7 +68,9 @@ it.each([
   await damage(folder)
   const { repo, damages } = await opened(folder)
   expect(damages).toEqual([expect.stringContaining(why)])
-  await repo.putPin('older', -1, undefined, 0)
+  for (const { key } of blocks) expect(await repo.get(key), 'the packs restore the index').toBeDefined()
+  expect(repo.size).toBe(TOTAL)
+  await repo.putPin('older', -1, undefined, { epoch: 0 })
   await repo.putPin('newer', -1)
   const suspect: Record<string, boolean> = {}
   for await (const pins of repo.pins()) for (const { cid, isSuspect } of pins) suspect[cid] = isSuspect
@@ -82,7 +86,7 @@ it.each([
 it('treats a corrupt block as missing until it is stored again', async () => {
   const folder = await closedRepo({ inTables: true })
   const [changed = blockOf('')] = blocks
-  await flipBit(await fileOf(folder, /\.ldb$/), (bytes) => bytes.indexOf(changed.data.subarray(0, 100)) + 50)
+  await flipBit(join(folder, FIRST_PACK), (bytes) => bytes.indexOf(changed.data.subarray(0, 100)) + 50)
   const { repo, damages } = await opened(folder)
   const { size } = repo
   expect(await repo.get(changed.key)).toBeUndefined()
@@ -92,6 +96,62 @@ it('treats a corrupt block as missing until it is stored again', async () => {
   expect(await repo.has(changed.key)).toBe(true)
   expect(Buffer.compare((await repo.get(changed.key)) ?? Buffer.alloc(0), changed.data)).toBe(0)
   expect(repo.size).toBe(size)
+})
+
+it('replaces a corrupt block that is put again, even if it has not been read', async () => {
+  const folder = await closedRepo()
+  const [changed = blockOf('')] = blocks
+  await flipBit(join(folder, FIRST_PACK), (bytes) => bytes.indexOf(changed.data) + 50)
+  const { repo, damages } = await opened(folder)
+  await repo.put([changed])
+  expect(await repo.get(changed.key)).toBeDefined()
+  expect([repo.size, damages]).toEqual([TOTAL, [expect.stringContaining('does not match its hash')]])
+})
+
+it.each([
+  ['a pack', (file: string) => rm(file), 0],
+  ['the end of a pack', (file: string) => truncate(file, 10_000), 4],
+])('reports a repository that lost %s, and stops counting those blocks', async (_, damage, left) => {
+  const folder = await closedRepo()
+  await damage(join(folder, FIRST_PACK))
+  const { repo, damages } = await opened(folder)
+  expect(damages).toEqual([expect.stringContaining('pack 1 has')])
+  expect(await repo.pin('pinned')).toMatchObject({ isSuspect: true })
+  expect(await repo.sizes(blocks.map(({ key }) => key))).toEqual(blocks.map((_, i) => (i < left ? 2_000 : undefined)))
+  expect(repo.size).toBe(left * 2_000)
+  await repo.put(blocks)
+  expect(repo.size).toBe(TOTAL)
+})
+
+it('keeps its blocks when the whole database is lost', async () => {
+  const folder = await closedRepo()
+  for (const name of await readdir(folder)) if (name !== 'packs') await rm(join(folder, name))
+  const { repo, damages } = await opened(folder)
+  expect([repo.size, damages]).toEqual([TOTAL, ['the index is missing']])
+  for (const { key } of blocks) expect(await repo.get(key)).toBeDefined()
+})
+
+it.each<[string, (folder: string, key: string) => Promise<void>]>([
+  ['header in the pack', (folder, key) => flipBit(join(folder, FIRST_PACK), (bytes) => bytes.indexOf(key) + 9)],
+  [
+    'key in the index',
+    async (folder, key) => {
+      const level = new ClassicLevel(folder)
+      await level.put(`!at!${blockOf('other').key}`, (await level.get(`!at!${key}`)) ?? '')
+      await level.del(`!at!${key}`)
+      await level.close()
+    },
+  ],
+])('garbage collection keeps an intact block with a corrupt %s', async (_, damage) => {
+  const folder = await closedRepo()
+  const { key } = blocks[50] ?? blockOf('')
+  await damage(folder, key)
+  const { repo } = await opened(folder)
+  await repo.removePin('pinned')
+  await repo.putPin(cidOfKey(key).toString(), 0)
+  expect(await collect(repo)).toBe(99)
+  expect(await readdir(join(folder, 'packs'))).toEqual(['00000002.pack'])
+  expect((await repo.get(key))?.length).toBe(repo.size)
 })
 
 it('repairs an unreadable table, so that its contents can be stored again', async () => {
@@ -121,6 +181,7 @@ it('never silently returns a wrong pin or block, whichever bit is flipped', asyn
     for (const cid of some) await repo.putPin(cid, 0)
     await repo.close()
   }
+  await rm(join(folder, 'ballast'))
   const all = new Set(['pinned -1', ...cids.map((cid) => `${cid} 0`)])
   let noticed = 0
   for await (const flip of flips(folder, new SeededRandom(Number(process.env.SEED ?? 1)), 5)) {
@@ -206,10 +267,9 @@ it('refetches a corrupt block on read, and does not report unverified pins as pi
     await connector.pin(pinOf(root))
   }
   await before.stop()
-  await (await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)).close()
   const [leaf] = content
   if (leaf === undefined) throw new Error('a tree has leaves')
-  await flipBit(await fileOf(join(folder, 'repo'), /\.ldb$/), (bytes) => bytes.indexOf(leaf.data) + 1)
+  await flipBit(join(folder, 'repo', FIRST_PACK), (bytes) => bytes.indexOf(leaf.data) + 1)
 
   const node = await startNode(folder)
   await node.connectSwarms((await other.id()).addresses)
@@ -232,8 +292,7 @@ it('refetches a corrupt block that only another node has requested', async () =>
     await connector.pin(pinOf(root))
   }
   await before.stop()
-  await (await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)).close()
-  await flipBit(await fileOf(join(folder, 'repo'), /\.ldb$/), (bytes) => bytes.indexOf(leaf.data) + 1)
+  await flipBit(join(folder, 'repo', FIRST_PACK), (bytes) => bytes.indexOf(leaf.data) + 1)
 
   const doubts: string[] = []
   const node = await startNode(folder, {}, systemClock, () => doubts.push('in doubt'))

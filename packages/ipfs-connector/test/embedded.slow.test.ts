@@ -2,8 +2,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
+import { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import { startNode, tempFolder } from './nodes.ts'
@@ -30,8 +32,9 @@ describe('a node that is killed', () => {
 
     const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)
     let bytes = 0
-    for await (const keys of repo.keys()) {
-      for (const key of keys) bytes += (await repo.get(key))?.length ?? 0
+    // The writer may have got further than its last line.
+    for (let i = 0; i <= pinned + 5; i++) {
+      for (const { cid } of tree(`crash ${i}`, 20).blocks) bytes += (await repo.get(keyOf(CID.parse(cid))))?.length ?? 0
     }
     expect(repo.size).toBe(bytes)
     await repo.close()

@@ -1,39 +1,104 @@
+import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { keyOf } from '@cluster/connector-kit'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
-import { ClassicLevel } from 'classic-level'
-import { CID } from 'multiformats/cid'
+import { node, rawBlock } from '@cluster/ipfs-connector/testing'
+import { NEEDS_ROOT } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
-import { Repo } from '../src/embedded/repo.ts'
-import { tempFolder } from './nodes.ts'
+import { KeySet } from '../src/embedded/key-set.ts'
+import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
+import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
+import { freeBytesIn, MIB } from '../src/embedded/store/space.ts'
+import { collect, fillDisk, packBytes, smallDisk, spyOnFiles, stored, tempFolder } from './nodes.ts'
 
-it.each(['while marking', 'while sweeping'])(
-  'a collection that ends %s releases its repository snapshot',
-  async (when) => {
-    const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
-    onTestFinished(() => repo.close())
-    await repo.put(['a', 'b'].map(rawBlock).map(({ cid, data }) => ({ key: keyOf(CID.parse(cid)), data })))
-    const keys = repo.keys()
-    const closed = vi.spyOn(keys, 'return')
-    vi.spyOn(repo, 'keys').mockReturnValue(keys)
-    if (when === 'while marking') vi.spyOn(repo, 'pins').mockThrow(new Error('damaged'))
-    const collecting = new GarbageCollector(repo).collect(new AbortController().signal)
-    if (when === 'while marking') await expect(collecting.next()).rejects.toThrow('damaged')
-    else for await (const _ of collecting) break
-    expect(closed).toHaveBeenCalledOnce()
-  },
-)
-
-it('a collection loads only a few of the removed blocks into memory at a time', async () => {
-  const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
+const open = async (folder: string, options?: RepoOptions) => {
+  const damages: string[] = []
+  const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER, (why) => damages.push(why), options)
   onTestFinished(() => repo.close())
-  const blocks = Array.from({ length: 300 }, (_, i) => rawBlock(`${i}`))
-  await repo.put(blocks.map(({ cid, data }) => ({ key: keyOf(CID.parse(cid)), data })))
-  const read = vi.spyOn(ClassicLevel.prototype, 'getMany')
-  onTestFinished(() => read.mockRestore())
-  const removed = await Array.fromAsync(new GarbageCollector(repo).collect(new AbortController().signal))
-  expect(removed).toHaveLength(300)
-  expect(repo.size).toBe(0)
-  expect(Math.max(...read.mock.calls.map(([keys]) => keys.length))).toBeLessThanOrEqual(8)
+  return { repo, damages }
+}
+
+/** Stores blocks of which every other one is pinned, and returns those with their root. */
+async function interleave(repo: Repo, count: number, bytes: number) {
+  const blocks = Array.from({ length: count }, (_, i) => rawBlock(`${i}`.padEnd(bytes)))
+  const live = blocks.filter((_, i) => i % 2 === 0)
+  const root = node(Object.fromEntries(live.map((leaf, i) => [`${i}`, leaf])))
+  for (let i = 0; i < count; i += 16) await repo.put(blocks.slice(i, i + 16).map(stored))
+  await repo.put([stored(root)])
+  await repo.putPin(root.cid, -1)
+  return [...live, root].map(stored)
+}
+
+it('frees the space of removed blocks that lie between pinned ones', async () => {
+  const folder = await tempFolder()
+  const { repo } = await open(folder, { packBytes: 50_000 })
+  const live = await interleave(repo, 200, 1_000)
+  expect(await collect(repo)).toBe(100)
+  expect(await packBytes(folder)).toBe(live.reduce((sum, { key, data }) => sum + headerBytesOf(key) + data.length, 0))
+  for (const { key } of live) expect(await repo.get(key)).toBeDefined()
+})
+
+it('does not rewrite a pack for a few bytes while there is space', async () => {
+  const folder = await tempFolder()
+  const { repo } = await open(folder)
+  const large = rawBlock('x'.repeat(100_000))
+  await repo.put([large, rawBlock('small')].map(stored))
+  await repo.putPin(large.cid, -1)
+  const writev = await spyOnFiles('writev')
+  expect(await collect(repo)).toBe(1)
+  expect(writev).not.toHaveBeenCalled()
+})
+
+it.for([
+  { count: 128, bytes: 262_144, isRestarted: false },
+  { count: 128, bytes: 262_144, isRestarted: true },
+  { count: 8_192, bytes: 1_000, isRestarted: false },
+])('frees interleaved blocks on a disk with 0 bytes free: %j', NEEDS_ROOT, async (kind, context) => {
+  const disk = await smallDisk(48, context)
+  const before = await open(join(disk, 'repo'))
+  const live = await interleave(before.repo, kind.count, kind.bytes)
+  if (kind.isRestarted) await before.repo.close()
+  fillDisk(disk)
+  const { repo, damages } = kind.isRestarted ? await open(join(disk, 'repo')) : before
+  const extra = stored(rawBlock('y'.repeat(2 * MIB)))
+  await expect(repo.put([extra])).rejects.toMatchObject({ code: 'IPFS_NO_SPACE' })
+  await repo.removePin('any')
+  expect(await collect(repo)).toBe(kind.count / 2)
+  expect(await freeBytesIn(disk)).toBeGreaterThan(0.8 * kind.bytes * (kind.count / 2))
+  await repo.put([extra])
+  expect(await Promise.all(live.map(async ({ key }) => (await repo.get(key))?.length))).not.toContain(undefined)
+  expect(damages).toEqual([])
+})
+
+it('a read finds a block that is moved while it is being read', async () => {
+  const { repo, damages } = await open(await tempFolder())
+  const [first] = await interleave(repo, 20, 1_000)
+  const read = await spyOnFiles('read')
+  // The read finds the file cut off.
+  read.mockImplementationOnce(() => collect(repo).then(() => ({ bytesRead: 0 })))
+  expect((await repo.get(first?.key ?? ''))?.length).toBe(1_000)
+  expect(damages).toEqual([])
+})
+
+it('keeps a block that is stored again, or for the first time, during a collection', async () => {
+  const { repo } = await open(await tempFolder())
+  const [old, young] = [stored(rawBlock('old')), stored(rawBlock('young'))]
+  await repo.put([old])
+  const pins = repo.pins.bind(repo)
+  vi.spyOn(repo, 'pins').mockImplementation(async function* () {
+    await repo.put([young])
+    yield* pins()
+  })
+  for await (const _ of new GarbageCollector(repo).collect(new AbortController().signal)) await repo.put([old])
+  await repo.sweeper.compact()
+  for (const { key } of [old, young]) expect(await repo.get(key)).toBeDefined()
+  expect(repo.size).toBe(8)
+})
+
+it('the marks of a large collection miss no key, and claim hardly any other', () => {
+  const keyOf = (i: number) => hash('sha256', `${i}`, 'base64url')
+  const keys = Array.from({ length: 100_000 }, (_, i) => keyOf(i))
+  const marked = new KeySet()
+  for (const key of keys) marked.add(key)
+  expect(keys.filter((key) => !marked.has(key))).toEqual([])
+  expect(Array.from({ length: 20_000 }, (_, i) => keyOf(-1 - i)).filter((key) => marked.has(key))).toEqual([])
 })

@@ -1,12 +1,18 @@
-import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { appendFileSync } from 'node:fs'
+import { mkdtemp, open, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Clock } from '@cluster/interface'
+import { keyOf } from '@cluster/connector-kit'
+import type { Block, Clock } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
-import { onTestFinished } from 'vitest'
+import { CID } from 'multiformats/cid'
+import { onTestFinished, type TestContext, vi } from 'vitest'
+import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
+import type { Repo } from '../src/embedded/repo.ts'
+import type { StoredBlock } from '../src/embedded/sizes.ts'
 
 /** Creates a directory that is removed after the test. */
 export const tempFolder = async (): Promise<string> => {
@@ -18,6 +24,47 @@ export const tempFolder = async (): Promise<string> => {
 /** Limits the size of the files that this process can write. */
 export const limitFiles = (bytes: string) =>
   promisify(execFile)('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:unlimited`])
+
+/** Mounts a small file system for the test, or skips the test. */
+export const smallDisk = async (mebibytes: number, { skip }: Pick<TestContext, 'skip'>): Promise<string> => {
+  const folder = await tempFolder()
+  const { status, error, stderr } = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${mebibytes}m`, 'tmpfs', folder])
+  if (status !== 0) skip(`cannot mount a tmpfs: ${error?.message ?? String(stderr).trim()}`)
+  onTestFinished(() => void execFileSync('umount', ['--lazy', folder]))
+  return folder
+}
+
+/** Takes all free space of a small disk, with the file `other`. */
+export const fillDisk = (disk: string): void => {
+  try {
+    for (;;) appendFileSync(join(disk, 'other'), Buffer.alloc(2 ** 20))
+  } catch (err) {
+    if (!(err instanceof Error && 'code' in err && err.code === 'ENOSPC')) throw err
+  }
+}
+
+/** Spies on a method of all file handles until the test ends. */
+export const spyOnFiles = async (method: 'read' | 'writev' | 'datasync') => {
+  await using handle = await open(import.meta.filename)
+  const spy = vi.spyOn(Object.getPrototypeOf(handle), method)
+  onTestFinished(() => spy.mockRestore())
+  return spy
+}
+
+export const packBytes = async (repoFolder: string): Promise<number> => {
+  const packs = join(repoFolder, 'packs')
+  const stats = await Promise.all((await readdir(packs)).map((name) => stat(join(packs, name))))
+  return stats.reduce((sum, { size }) => sum + size, 0)
+}
+
+export const stored = ({ cid, data }: Block): StoredBlock => ({ key: keyOf(CID.parse(cid)), data })
+
+/** Collects garbage, frees its space, and returns the number of removed blocks. */
+export const collect = async (repo: Repo): Promise<number> => {
+  const { length } = await Array.fromAsync(new GarbageCollector(repo).collect(new AbortController().signal))
+  await repo.sweeper.compact()
+  return length
+}
 
 /** Starts an embedded node that is stopped after the test. */
 export const startNode = async (

@@ -1,4 +1,5 @@
-import { hasKnownHash, isDataOf, keyOf, linksOf, multihashOf } from '@cluster/connector-kit'
+import { readFile, writeFile } from 'node:fs/promises'
+import { hasKnownHash, isDataOf, linksOf, multihashOf } from '@cluster/connector-kit'
 import { type Block, IpfsPinStatus, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
@@ -7,7 +8,6 @@ import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import { blake2b } from '@noble/hashes/blake2.js'
 import { blake3 } from '@noble/hashes/blake3.js'
-import { ClassicLevel } from 'classic-level'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
@@ -175,11 +175,10 @@ describe('the embedded node', () => {
     await before.blockPut(stream([leaf, root]))
     await before.pin(pinOf(root.cid))
     await before.stop()
-    const level = new ClassicLevel(`${folder}/repo`)
-    const stored = level.sublevel<string, Uint8Array>('blocks', { valueEncoding: 'view' })
-    await stored.put(keyOf(CID.parse(root.cid)), root.data.subarray(0, 10))
-    await stored.put(keyOf(CID.parse(leaf.cid)), new Uint8Array(leaf.data.length))
-    await level.close()
+    const pack = `${folder}/repo/packs/00000001.pack`
+    const bytes = await readFile(pack)
+    const at = bytes.indexOf(leaf.data)
+    await writeFile(pack, bytes.fill(0, at, at + leaf.data.length).subarray(0, -10))
 
     const after = await startNode(folder, config)
     const found = await after.readBack(pinOf(root.cid), { ...whole, copiesOf: copiesFrom([leaf, root]) })

@@ -1,14 +1,19 @@
-import { cp, readdir, stat } from 'node:fs/promises'
+import { readdirSync } from 'node:fs'
+import { cp, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { keyOf } from '@cluster/connector-kit'
-import { isClusterError } from '@cluster/interface'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
-import { NEEDS_LINUX } from '@cluster/testkit'
+import { isClusterError, pinOf } from '@cluster/interface'
+import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
+import { NEEDS_LINUX, VirtualClock } from '@cluster/testkit'
+import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
-import { expect, it, onTestFinished } from 'vitest'
+import { sha256 } from 'multiformats/hashes/sha2'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import type { StoredBlock } from '../src/embedded/sizes.ts'
-import { limitFiles, tempFolder } from './nodes.ts'
+import { Database } from '../src/embedded/store/database.ts'
+import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
+import { limitFiles, packBytes, spyOnFiles, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {
   const { cid, data } = rawBlock(text)
@@ -41,8 +46,7 @@ it('blocks stored after a full disk survive a crash', NEEDS_LINUX, async () => {
   const [before, during, after] = ['before', 'during', 'after'].map(blockOf)
   if (!before || !during || !after) throw new Error('three blocks')
   await repo.put([before])
-  const log = (await readdir(join(folder, 'repo'))).find((name) => name.endsWith('.log')) ?? ''
-  const { size } = await stat(join(folder, 'repo', log))
+  const { size } = await stat(join(folder, 'repo/packs/00000001.pack'))
   // Let the next write succeed partially, as on a disk that fills up.
   await limitFiles(String(size + 10))
   try {
@@ -62,30 +66,92 @@ it('blocks stored after a full disk survive a crash', NEEDS_LINUX, async () => {
 })
 
 it(
-  'writes succeed once space is freed, even if a table could not be written in the meantime',
+  'pins succeed and survive a crash once space is freed, after the database could not be written',
   NEEDS_LINUX,
   async () => {
-    const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
+    const folder = await tempFolder()
+    const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)
     onTestFinished(() => repo.close())
-    // Write more data than fits in LevelDB's memtable, so that the next write flushes the memtable to a table.
-    const before = Array.from({ length: 5 }, (_, i) => blockOf(`${i}`.repeat(1_000_000)))
-    for (const block of before) await repo.put([block])
-    let stored = 0
-    await limitFiles('1000000')
+    const blocks = Array.from({ length: 100 }, (_, i) => blockOf(`${i}`))
+    await repo.put(blocks)
+    await repo.sync()
+    await limitFiles('1000')
     try {
-      const fill = async () => {
-        for (;;) await repo.put([blockOf(`while it is full ${stored}`)]).then(() => stored++)
-      }
-      await expect(fill()).rejects.toSatisfy((err) => isClusterError(err, 'IPFS_READ_ONLY'))
-      for (const { key } of before) expect(await repo.has(key)).toBe(true)
+      // The first attempt tears the log, and the second fails to replace it with a table.
+      for (const cid of ['a', 'b']) await expect(repo.putPin(cid, -1)).rejects.toMatchObject({ code: 'IPFS_READ_ONLY' })
+      for (const { key } of blocks) expect(await repo.has(key)).toBe(true)
     } finally {
       await limitFiles('unlimited')
     }
-    const after = blockOf('after')
-    const { size } = repo
-    await Promise.all([repo.put([after]), repo.putPin('a', -1), repo.putPin('b', -1)])
-    expect(repo.size).toBe(size + after.data.length)
-    expect(await repo.pin('b')).toMatchObject({ cid: 'b', depth: -1, isSuspect: false })
-    for (const { key } of [...before, after]) expect(await repo.has(key)).toBe(true)
+    await Promise.all([repo.put([blockOf('after')]), repo.putPin('a', -1), repo.putPin('b', -1)])
+    await cp(join(folder, 'repo'), join(folder, 'killed'), { recursive: true })
+    const killed = await Repo.open(join(folder, 'killed'), Number.MAX_SAFE_INTEGER)
+    onTestFinished(() => killed.close())
+    expect(await killed.pin('b')).toMatchObject({ cid: 'b', depth: -1, isSuspect: false })
+    expect(killed.size).toBe(repo.size)
   },
 )
+
+it('does not write a block again that it has', async () => {
+  const folder = await tempFolder()
+  const block = blockOf('a')
+  for (let run = 0; run < 2; run++) {
+    const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
+    await Promise.all([repo.put([block, block]), repo.put([block])])
+    await repo.put([block])
+    await repo.close()
+  }
+  expect(await packBytes(folder)).toBe(headerBytesOf(block.key) + 1)
+})
+
+it('stores concurrent puts with one write, and refuses only those that do not fit', async () => {
+  const repo = await Repo.open(await tempFolder(), 100)
+  onTestFinished(() => repo.close())
+  const writev = await spyOnFiles('writev')
+  const texts = Array.from({ length: 32 }, (_, i) => (i === 5 ? 'x'.repeat(100) : `${i}`))
+  const results = await Promise.allSettled(texts.map((text) => repo.put([blockOf(text)])))
+  expect(results.map(({ status }) => status)).toEqual(texts.map((_, i) => (i === 5 ? 'rejected' : 'fulfilled')))
+  expect(writev).toHaveBeenCalledOnce()
+})
+
+it('keeps few files open, however many packs are read at once', NEEDS_LINUX, async () => {
+  const repo = await Repo.open(await tempFolder(), Number.MAX_SAFE_INTEGER, undefined, { packBytes: 1 })
+  onTestFinished(() => repo.close())
+  const blocks = Array.from({ length: 200 }, (_, i) => blockOf(`${i}`))
+  for (const block of blocks) await repo.put([block])
+  const before = readdirSync('/proc/self/fd').length
+  let most = 0
+  const read = async ({ key, data }: StoredBlock) => {
+    expect((await repo.get(key))?.length).toBe(data.length)
+    most = Math.max(most, readdirSync('/proc/self/fd').length - before)
+  }
+  await Promise.all(blocks.map(read))
+  expect(most).toBeLessThan(70)
+})
+
+it('writes the index as it grows, so that it does not pile up in memory', async () => {
+  const repo = await Repo.open(await tempFolder(), Number.MAX_SAFE_INTEGER)
+  onTestFinished(() => repo.close())
+  const write = vi.spyOn(Database.prototype, 'write')
+  onTestFinished(() => write.mockRestore())
+  for (let i = 0; i < 20; i++) await repo.put(Array.from({ length: 1_000 }, (_, j) => blockOf(`${i} ${j}`)))
+  expect(write.mock.calls.map(([changes]) => Math.round([...changes].length / 1_000))).toEqual([9, 9])
+})
+
+it('tells the sizes of blocks, and pins fresh leaves, without reading them', async () => {
+  const clock = new VirtualClock()
+  const connector = await startNode(await tempFolder(), {}, clock)
+  const data = dagPb.encode({ Data: new Uint8Array(1_000), Links: [] })
+  const leaf = { cid: CID.createV0(await sha256.digest(data)).toString(), data }
+  const [first, second] = [node({ first: leaf }), node({ second: leaf })]
+  await connector.blockPut(stream([leaf, first, second]))
+  const read = await spyOnFiles('read')
+  const sizes = await connector.blockSizes([leaf.cid, rawBlock('missing').cid, 'bafkqabtimvwgy3yk'])
+  expect(sizes).toEqual([data.length, undefined, 6])
+  await connector.pin(pinOf(first.cid))
+  expect(read).toHaveBeenCalledTimes(1)
+  // A block that has been on the disk for some time is verified again.
+  await clock.advance(2 * 60 * 60 * 1_000)
+  await connector.pin(pinOf(second.cid))
+  expect(read).toHaveBeenCalledTimes(3)
+})

@@ -40,7 +40,7 @@ export async function expectRebalanceToRelieve(cluster: TestCluster, disk: strin
   const files = await Promise.all(Array.from({ length: FILES }, (_, i) => noiseFile(cluster, `file ${i}`, 2 * MB)))
   const onSmall = ['--rmin', '1', '--rmax', '1', '--allocations', small.id]
   const cids = await Promise.all(files.map(async (file) => (await small.ctlOk('add', '-Q', ...onSmall, file)).trim()))
-  // A compaction of the embedded node's store frees space again, so the disk is filled at each look.
+  // The peer may release a ballast, so the disk is filled at each look.
   await within(40_000, peers, async () => {
     const { bavail, bsize } = await statfs(disk)
     await appendFile(join(disk, 'other data'), Buffer.alloc(Math.max(0, bavail * bsize - 3 * MB)))

@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
@@ -46,6 +46,10 @@ it('an embedded node reports a corrupt repository and refetches the missing bloc
   const middle = bytes.length >> 1
   bytes[middle] = (bytes[middle] ?? 0) ^ 1
   await writeFile(join(repo, log), bytes)
+
+  // The packs restore the index, so only the loss of a part of them costs blocks.
+  const pack = join(repo, 'packs/00000001.pack')
+  await truncate(pack, (await stat(pack)).size >> 1)
 
   const before = damaged.log.length
   damaged.start()

@@ -51,16 +51,14 @@ it('a corrupt leaf and a lost blocks directory are found and repaired without an
   }
 
   const refs = (await kubo.ipfs('refs', '-r', large.cid)).trim().split('\n')
-  // A restart also moves the embedded node's blocks from LevelDB's log, which has checksums, to a table.
-  await Promise.all([restart(withKubo, () => kubo.damage(refs[100] ?? '')), restart(embedded, async () => {})])
+  await restart(withKubo, () => kubo.damage(refs[100] ?? ''))
   await repaired(withKubo, 1)
 
   await restart(embedded, async () => {
-    const repo = join(embedded.setup.folder, 'ipfs', 'repo')
-    const [table = ''] = (await readdir(repo)).filter((name) => name.endsWith('.ldb'))
-    const bytes = await readFile(join(repo, table))
+    const pack = join(embedded.setup.folder, 'ipfs/repo/packs/00000001.pack')
+    const bytes = await readFile(pack)
     const at = bytes.indexOf(large.bytes.subarray(100 * 4_096, 100 * 4_096 + 64))
-    await writeFile(join(repo, table), bytes.fill(0, at + 8, at + 16))
+    await writeFile(pack, bytes.fill(0, at + 8, at + 16))
   })
   await repaired(embedded, 1)
 

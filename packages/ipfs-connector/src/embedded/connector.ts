@@ -1,14 +1,4 @@
-import {
-  type BlockKey,
-  cidOfKey,
-  configValue,
-  isDataOf,
-  keyOf,
-  plainPath,
-  readBack,
-  type Walk,
-  walkDag,
-} from '@cluster/connector-kit'
+import { cidOfKey, configValue, isDataOf, keyOf, plainPath, readBack, type Walk, walkDag } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -39,14 +29,16 @@ import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
-import { freeBytesIn } from './logs.ts'
-import { Repo } from './repo.ts'
+import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
 import type { StoredBlock } from './sizes.ts'
+import { freeBytesIn } from './store/space.ts'
 
 const MAX_ORIGINS = 10
 /** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
+/** A pin does not read the leaves that were verified and stored this recently. */
+const FRESH_MS = 60 * 60 * 1_000
 const DIAL_TIMEOUT_MS = 10_000
 /** How often the nodes in `peering` are dialed. libp2p's own reconnection gives up after a few attempts. */
 const PEERING_INTERVAL_MS = 15_000
@@ -112,9 +104,10 @@ export class EmbeddedConnector implements IpfsConnector {
   async start(): Promise<void> {
     const { folder, listen_multiaddresses: listen, announce_multiaddresses: announce, storage_max } = this.#config
     const privateKey = await loadKey(folder)
-    const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, (why, cid) =>
-      this.#onCorruption(why, cid),
-    )
+    const onDamage = (why: string, cid?: CID) => this.#onCorruption(why, cid)
+    const onReindexed = () => this.#node && this.#onDoubt()
+    const repoOptions = { clock: this.#clock, log: this.#logger, onReindexed }
+    const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, onDamage, repoOptions)
     try {
       const onServe = () => {
         this.#lastServedAt = this.#clock.monotonic()
@@ -163,7 +156,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const { repo, gc } = this.#running
     const root = parseCid(pin.cid)
     const cid = root.toString()
-    const { epoch } = repo
+    const { outset } = repo
     const held = await repo.pin(cid)
     const isSuspect = held?.isSuspect ?? false
     if (held !== undefined && !isSuspect && covers(held.depth, pin.maxDepth)) return
@@ -182,15 +175,16 @@ export class EmbeddedConnector implements IpfsConnector {
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
-      const data = isLeaf && !isSuspect && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, signal)
+      const unread = isSuspect ? undefined : await this.#leafBytes(cid, key, isLeaf)
+      const data = unread === undefined ? await get(cid, signal) : undefined
       deadline.restart()
       progress.blocks++
-      progress.bytes += data?.length ?? 0
+      progress.bytes += data?.length ?? unread ?? 0
       options.onProgress?.({ ...progress })
       return data
     }
     await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit })
-    await repo.putPin(cid, pin.maxDepth, deadline.signal, epoch)
+    await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
     this.#changed()
   }
 
@@ -273,10 +267,8 @@ export class EmbeddedConnector implements IpfsConnector {
     using kept = gc.begin()
     // No collection is running, so there is nothing to wait for, and waiting would let a second one start.
     for (const cid of options.keep ?? []) void kept.hold(keyOf(parseCid(cid)))
-    const bounds: BlockKey[] = []
-    for await (const key of gc.collect(deadline.signal, (bound) => bounds.push(bound)))
-      yield { key: cidOfKey(key).toString(), error: '' }
-    const compacted = repo.compact(bounds)
+    for await (const key of gc.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
+    const compacted = repo.sweeper.compact()
     compacted.catch((err: unknown) => this.#logger.warn('cannot free the disk space of removed blocks', { err }))
     using wait = new Deadline(this.#clock, COMPACTION_WAIT_MS, deadline)
     await unlessAborted(compacted, wait.signal).catch((err: unknown) => {
@@ -293,6 +285,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async blockPut(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     const { repo, gc, exchange } = this.#running
+    const { outset } = repo
     using work = gc.begin()
     let buffered: StoredBlock[] = []
     let bytes = 0
@@ -301,7 +294,7 @@ export class EmbeddedConnector implements IpfsConnector {
       const stored = buffered
       buffered = []
       bytes = 0
-      await repo.put(stored)
+      if (stored.length > 0) await repo.put(stored)
       exchange.announce(stored)
     }
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
@@ -322,8 +315,15 @@ export class EmbeddedConnector implements IpfsConnector {
     await store()
     // Call fsync before acknowledging the added blocks. Pinning calls fsync too, but pinning may happen much later, and
     // the power could fail before then.
-    await repo.sync()
+    await repo.sync(outset)
     this.#changed()
+  }
+
+  async blockSizes(cids: readonly CidText[], { signal }: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
+    signal?.throwIfAborted()
+    const parsed = cids.map((cid) => parseCid(cid))
+    const sizes = await this.#running.repo.sizes(parsed.map(keyOf))
+    return parsed.map((cid, i) => (isIdentity(cid) ? cid.multihash.size : sizes[i]))
   }
 
   async blockGet(text: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
@@ -396,8 +396,11 @@ export class EmbeddedConnector implements IpfsConnector {
     throw new ClusterError('IPFS_UNREACHABLE', { address: 'this process', why: 'the embedded IPFS is not running' })
   }
 
-  async #hasLocally(cid: CID, key: string): Promise<boolean> {
-    return isIdentity(cid) || (await this.#running.repo.has(key))
+  /** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
+  async #leafBytes(cid: CID, key: string, isLeaf: boolean): Promise<number | undefined> {
+    const { repo } = this.#running
+    if (isLeaf) return isIdentity(cid) || (await repo.has(key)) ? 0 : undefined
+    return cid.code === DAG_PB ? await repo.leafSize(key, FRESH_MS) : undefined
   }
 
   /** Reads a block locally, or fetches it from another node. */

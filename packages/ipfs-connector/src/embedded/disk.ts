@@ -11,8 +11,9 @@ export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk 
   clock,
   read: async (cid) => (await repo.get(keyOf(cid))) ?? 'missing',
   async replace(blocks) {
+    const { outset } = repo
     await repo.put(blocks.map(({ cid, data }) => ({ key: keyOf(cid), data })))
-    await repo.sync()
+    await repo.sync(outset)
     return undefined
   },
   fetch: (cid, signal) => exchange.fetch(cid, signal),

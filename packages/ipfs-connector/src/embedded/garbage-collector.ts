@@ -1,11 +1,12 @@
-import { type BlockKey, keyOf, type Walk, walkDag } from '@cluster/connector-kit'
+import { type BlockKey, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
 import { ClusterError } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import type { Repo } from './repo.ts'
+import { KeySet } from './key-set.ts'
+import { DAG_PB, type Repo } from './repo.ts'
 
-/** Number of blocks removed per write. */
-const CHUNK = 256
+/** Up to this many blocks without links are remembered, so that pins which share them do not look them up again. */
+const REMEMBERED_LEAVES = 65_536
 
 /**
  * The garbage collector. Besides pinned blocks, it must keep blocks needed by operations in progress, such as an add or
@@ -46,32 +47,25 @@ export class GarbageCollector {
 
   /**
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
-   * collection may run at a time. `onProgress` is called with ascending keys, a few hundred blocks apart.
+   * collection may run at a time.
    */
-  async *collect(signal: AbortSignal, onProgress?: (key: BlockKey) => void): AsyncGenerator<BlockKey> {
+  async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
     this.#collecting = true
-    // Take a snapshot of the block keys, so that blocks stored after this point are never removed.
-    const keys = this.#repo.keys()
     try {
-      const first = await keys.next()
+      using sweep = await this.#repo.sweeper.begin(signal)
       const pinned = await this.#pinned(signal)
-      for (let chunk = first; !chunk.done; chunk = await keys.next()) {
-        onProgress?.(chunk.value[0] ?? '')
-        for (let i = 0; i < chunk.value.length; i += CHUNK) {
-          signal.throwIfAborted()
-          const removed = chunk.value.slice(i, i + CHUNK).filter((key) => !pinned.has(key) && !this.#isHeld(key))
-          if (removed.length === 0) continue
-          this.#removing = this.#repo.remove(removed)
-          await this.#removing
-          yield* removed
-        }
+      for await (const keys of sweep.candidates((key) => !pinned.has(key))) {
+        signal.throwIfAborted()
+        const removed = keys.filter((key) => !this.#isHeld(key))
+        if (removed.length === 0) continue
+        this.#removing = this.#repo.remove(removed)
+        await this.#removing
+        yield* removed
       }
     } finally {
       this.#removing = undefined
       this.#collecting = false
       this.#ended = []
-      // LevelDB does not free the space of removed blocks while an iterator is open.
-      await keys.return(undefined)
     }
   }
 
@@ -84,45 +78,40 @@ export class GarbageCollector {
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #pinned(signal: AbortSignal): Promise<{ has: (key: BlockKey) => boolean }> {
-    const some = new Set<BlockKey>()
-    const recursive = new Map<number, Set<BlockKey>>()
+  async #pinned(signal: AbortSignal): Promise<KeySet> {
+    const marked = new KeySet()
+    const walked = new Set<string>()
     for await (const pins of this.#repo.pins()) {
       for (const { cid, depth } of pins) {
-        const root = parseCid(cid)
-        if (depth === 0) some.add(keyOf(root))
-        else if (depth > 0) await this.#markToDepth(root, depth, some, signal)
-        else await this.#markRecursive(root, recursive, signal)
+        // The descendants of a block that a depth-limited pin has visited are not necessarily marked.
+        await this.#mark({ root: parseCid(cid), depth, signal }, marked, depth < 0 ? walked : new Set())
       }
     }
-    const marked = [some, ...recursive.values()]
-    return { has: (key) => marked.some((keys) => keys.has(key)) }
+    return marked
   }
 
   /**
-   * Marks the blocks of a depth-limited pin as reachable. Unlike in `#markRecursive`, the descendants of a marked block
-   * are not necessarily marked.
+   * Marks the blocks of a pin as reachable. `walked` has the blocks whose descendants are marked, with their codec,
+   * because the same bytes have different links under different codecs.
    */
-  async #markToDepth(root: CID, depth: number, marked: Set<BlockKey>, signal: AbortSignal): Promise<void> {
+  async #mark(pin: Pick<Walk, 'root' | 'depth' | 'signal'>, marked: KeySet, walked: Set<string>): Promise<void> {
+    const remember = (cid: CID, key: BlockKey, hasLinks: boolean): void => {
+      if (pin.depth < 0 && (hasLinks || walked.size < REMEMBERED_LEAVES)) walked.add(`${cid.code} ${key}`)
+    }
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {
       marked.add(key)
-      return isLeaf ? undefined : await this.#read(cid, key, root)
+      if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
+      if (cid.code !== DAG_PB || (await this.#repo.leafSize(key)) === undefined)
+        return await this.#read(cid, key, pin.root)
+      remember(cid, key, false)
+      return undefined
     }
-    await walkDag({ root, depth, signal, visit })
-  }
-
-  /**
-   * Marks the blocks of a recursive pin as reachable. An already marked block is skipped along with its descendants.
-   * There is one set of marked blocks per codec, because the same bytes have different links under different codecs.
-   */
-  async #markRecursive(root: CID, marked: Map<number, Set<BlockKey>>, signal: AbortSignal): Promise<void> {
-    const visit: Walk['visit'] = async (cid, key, isLeaf) => {
-      const keys = marked.get(cid.code) ?? new Set<BlockKey>()
-      if (keys.has(key)) return undefined
-      marked.set(cid.code, keys.add(key))
-      return isLeaf ? undefined : await this.#read(cid, key, root)
+    const links: Walk['links'] = (cid, data) => {
+      const found = linksOf(cid, data)
+      remember(cid, keyOf(cid), found.length > 0)
+      return found
     }
-    await walkDag({ root, depth: -1, signal, visit })
+    await walkDag({ ...pin, visit, links })
   }
 
   /**

@@ -1,2 +1,3 @@
 export { bytesOf, type EmbeddedConfig, embeddedConfig } from './config.ts'
 export { EmbeddedConnector, type EmbeddedConnectorOptions } from './connector.ts'
+export { downgradeRepo } from './downgrade.ts'

@@ -8,12 +8,6 @@ import { ClassicLevel, type DatabaseOptions } from 'classic-level'
  */
 const DROPPED = /: dropping \d+ bytes; .*/
 
-/** `isIntact` is true if no corruption was found. */
-interface Opened<V> {
-  readonly db: ClassicLevel<string, V>
-  readonly isIntact: boolean
-}
-
 /**
  * Opens a LevelDB, repairing it first if files are missing or corrupt. Unreadable records are lost; LevelDB does not
  * report that, so this function detects it. `onDamage` is called before the repair, which can be slow.
@@ -22,7 +16,7 @@ export async function openAndRepair<V>(
   folder: string,
   options: DatabaseOptions<string, V>,
   onDamage: (why: string) => void,
-): Promise<Opened<V>> {
+): Promise<ClassicLevel<string, V>> {
   const missing = await findMissingFile(folder)
   if (missing !== undefined) {
     onDamage(missing)
@@ -38,13 +32,13 @@ export async function openAndRepair<V>(
     onDamage(cause.message)
     await ClassicLevel.repair(folder)
     await db.open()
-    return { db, isIntact: false }
+    return db
   }
-  if (missing !== undefined) return { db, isIntact: false }
+  if (missing !== undefined) return db
   const log = await readFile(join(folder, 'LOG'), 'utf8')
   const [dropped] = DROPPED.exec(log) ?? []
   if (dropped !== undefined) onDamage(dropped.slice(2))
-  return { db, isIntact: dropped === undefined }
+  return db
 }
 
 export const isCorruption = (err: unknown): err is Error =>

@@ -1,0 +1,282 @@
+import { join } from 'node:path'
+import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
+import { type Clock, ClusterError } from '@cluster/interface'
+import type { CID } from 'multiformats/cid'
+import type { StoredBlock } from '../sizes.ts'
+import { BlockIndex, type Location } from './block-index.ts'
+import type { Change, Database } from './database.ts'
+import { endOf } from './pack-format.ts'
+import { Packs } from './packs.ts'
+import type { Ballast } from './space.ts'
+import { Turns } from './turns.ts'
+
+/** The most changes that wait in memory for the index to be written. */
+const MAX_BACKLOG = 8_192
+/** How many blocks of an earlier release are read at a time for their sizes. Each can have several megabytes. */
+const LEGACY_READS = 8
+
+/** `cid` identifies the corrupt or missing block, if known. */
+export type OnDamage = (why: string, cid?: CID) => void
+
+export interface BlockStoreDeps {
+  readonly folder: string
+  readonly db: Database
+  readonly ballast: Ballast
+  readonly clock: Clock
+  readonly maxSize: number
+  readonly packBytes?: number | undefined
+  readonly onDamage: OnDamage
+  readonly onIndexDamage: (why: string) => void
+}
+
+export interface NewRecord extends StoredBlock {
+  readonly leafSince: number
+  /** 0 if the block is counted already, because this record replaces another copy. */
+  readonly addedBytes: number
+}
+
+interface Put {
+  readonly blocks: readonly StoredBlock[]
+  refusal?: ClusterError
+}
+
+/** A block's place in a pack, or its data if it has not been migrated. */
+type Found = Location | Uint8Array | undefined
+
+/**
+ * Stores blocks in packs, and their locations in an index (docs/decisions/0002-embedded-ipfs.md#the-block-store). Two
+ * rules make that safe at any crash: the index only gets records that are durable, and a pack only shrinks once the
+ * stored index no longer needs that part.
+ *
+ * All writes take turns. `append`, `syncPack` and the flushes are steps for a caller whose turn it is.
+ */
+export class BlockStore {
+  readonly deps: BlockStoreDeps
+  readonly turns = new Turns()
+  readonly index: BlockIndex
+  readonly packs: Packs
+  /** Two recounts at a time would each correct the same error. */
+  readonly recounts = new Turns()
+  /** The running sweep, with the blocks that have been stored since it began. */
+  sweep: { readonly newKeys: Set<BlockKey>; readonly ended: Promise<void> } | undefined
+  /** The records that are not durable, and so not in the index. */
+  readonly #unsynced = new Map<BlockKey, Location>()
+  #unsyncedBytes = 0
+  #lastLoss: unknown
+  /** Corrupt blocks that have not been replaced yet. */
+  readonly #corrupt = new Set<BlockKey>()
+  readonly #put = this.turns.batched<Put>((puts) => this.#store(puts))
+
+  constructor(deps: BlockStoreDeps) {
+    this.deps = deps
+    this.index = new BlockIndex(deps.db, deps.onIndexDamage)
+    this.packs = new Packs(join(deps.folder, 'packs'), deps.packBytes)
+  }
+
+  get size(): number {
+    return this.index.size + this.#unsyncedBytes
+  }
+
+  /** The error of the last failed fsync. It lost the blocks that were not durable, although their puts had succeeded. */
+  get lastLoss(): unknown {
+    return this.#lastLoss
+  }
+
+  /** Reads no pack. A block that is known to be corrupt counts as missing. */
+  async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+    const lengths = await this.#lengths(keys)
+    return keys.map((key, i) => (this.#corrupt.has(key) ? undefined : lengths[i]))
+  }
+
+  /** The location of a block that has no links as dag-pb, and is not known to be corrupt. */
+  async leaf(key: BlockKey): Promise<Location | undefined> {
+    const [location] = await this.locate([key])
+    return location?.leafSince && !this.#corrupt.has(key) && !this.#isLost(key, location) ? location : undefined
+  }
+
+  /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */
+  async get(key: BlockKey): Promise<Uint8Array | undefined> {
+    const cid = cidOfKey(key)
+    for (let [found] = await this.#find([key]); found !== undefined; ) {
+      const data = await this.#read(found)
+      if (isDataOf(cid, data)) {
+        this.#corrupt.delete(key)
+        return data
+      }
+      // The block may have been moved, replaced or removed during the read.
+      const [now] = await this.#find([key])
+      if (now !== undefined && isSamePlace(now, found)) {
+        this.#corrupt.add(key)
+        this.deps.onDamage(`block ${cid} does not match its hash`, cid)
+        break
+      }
+      found = now
+    }
+    return undefined
+  }
+
+  /** The data must match the keys. Puts that wait for the same turn share one lookup and one write. */
+  async put(blocks: readonly StoredBlock[]): Promise<void> {
+    const put: Put = { blocks }
+    await this.#put(put)
+    if (put.refusal !== undefined) throw put.refusal
+  }
+
+  /** The blocks keep their space until their pack is compacted. */
+  remove(keys: readonly BlockKey[]): Promise<void> {
+    return this.turns.run(async () => {
+      await this.syncPack()
+      const lengths = await this.#lengths(keys)
+      for (const [i, key] of keys.entries()) {
+        this.index.set(key, undefined, -(lengths[i] ?? 0))
+        this.#corrupt.delete(key)
+      }
+      if (this.index.backlog >= MAX_BACKLOG) await this.flushToFree()
+    })
+  }
+
+  async locate(keys: readonly BlockKey[]): Promise<(Location | undefined)[]> {
+    const unsynced = keys.map((key) => this.#unsynced.get(key))
+    if (unsynced.every((location) => location !== undefined)) return unsynced
+    return (await this.index.locate(keys)).map((location, i) => unsynced[i] ?? location)
+  }
+
+  async append(records: readonly NewRecord[]): Promise<void> {
+    if (records.length === 0) return
+    if (this.packs.isFull || this.#unsynced.size + this.index.backlog >= MAX_BACKLOG) await this.flush()
+    if (this.packs.isFull) await this.packs.seal()
+    for (const [{ key, leafSince, addedBytes }, { pack, offset, length }] of await this.packs.append(records)) {
+      this.#unsynced.set(key, { pack, offset, length, leafSince })
+      this.#unsyncedBytes += addedBytes
+    }
+  }
+
+  /** Makes all blocks durable. Those that the stored index lacks are found at the end of their pack after a crash. */
+  async syncPack(): Promise<void> {
+    if (this.#unsynced.size === 0) return
+    try {
+      const synced = await this.packs.sync()
+      if (synced !== undefined) this.index.setLength(synced.pack, synced.length)
+      for (const [key, location] of this.#unsynced) this.index.set(key, location, 0)
+      this.index.size += this.#unsyncedBytes
+    } catch (err) {
+      this.#lastLoss = err
+      throw err
+    } finally {
+      this.#unsynced.clear()
+      this.#unsyncedBytes = 0
+    }
+  }
+
+  /** Makes all blocks durable, and then writes the index together with `others`. */
+  async flush(others?: readonly Change[]): Promise<void> {
+    await this.syncPack()
+    await this.index.write(others)
+  }
+
+  /** Like `flush`, for work that must succeed on a full disk. */
+  flushToFree(others?: readonly Change[]): Promise<void> {
+    return this.deps.ballast.makeRoomFor(() => this.flush(others))
+  }
+
+  /** Call when a block has an intact copy again. */
+  trust(key: BlockKey): void {
+    this.#corrupt.delete(key)
+  }
+
+  async #store(puts: readonly Put[]): Promise<void> {
+    const { clock, maxSize, ballast } = this.deps
+    const needed = await this.#needed(puts.flatMap(({ blocks }) => blocks))
+    const records = new Map<BlockKey, NewRecord>()
+    const now = Math.max(Math.floor(clock.now() / 1_000), 1)
+    let { size } = this
+    for (const put of puts) {
+      const own = new Map<BlockKey, NewRecord>()
+      for (const { key, data } of put.blocks) {
+        const addedBytes = needed.get(key)
+        if (addedBytes === undefined || records.has(key)) continue
+        own.set(key, { key, data, addedBytes, leafSince: isDagPbLeaf(data) ? now : 0 })
+      }
+      const bytes = own.values().reduce((sum, { addedBytes }) => sum + addedBytes, 0)
+      // Accept a write that adds no bytes even if the repository is over its limit, as after the limit was lowered.
+      if (bytes > 0 && size + bytes > maxSize) {
+        const why = `the embedded IPFS repository is full: ${size} of ${maxSize} bytes (storage_max) are in use`
+        put.refusal = new ClusterError('IPFS_NO_SPACE', { cid: '', why })
+        continue
+      }
+      size += bytes
+      for (const [key, record] of own) records.set(key, record)
+    }
+    if (size > this.size) await ballast.restore(size)
+    await this.append([...records.values()])
+    for (const key of records.keys()) {
+      this.#corrupt.delete(key)
+      this.sweep?.newKeys.add(key)
+    }
+  }
+
+  /** Finds the blocks that have no intact copy, and the bytes that each adds to the total size. */
+  async #needed(blocks: readonly StoredBlock[]): Promise<Map<BlockKey, number>> {
+    const found = await this.#find(blocks.map(({ key }) => key))
+    const needed = new Map<BlockKey, number>()
+    const compare = async ({ key, data }: StoredBlock, stored: Location | Uint8Array): Promise<void> => {
+      // Comparing is much cheaper than hashing.
+      if (Buffer.compare(await this.#read(stored), data) === 0) return this.trust(key)
+      needed.set(key, 0)
+      if (!this.#corrupt.has(key)) this.deps.onDamage(`block ${cidOfKey(key)} does not match its hash`)
+      this.#corrupt.add(key)
+    }
+    const comparisons: Promise<void>[] = []
+    for (const [i, block] of blocks.entries()) {
+      if (found[i] === undefined) needed.set(block.key, block.data.length)
+      else comparisons.push(compare(block, found[i]))
+    }
+    await Promise.all(comparisons)
+    return needed
+  }
+
+  async #lengths(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+    const step = this.index.hasLegacy ? LEGACY_READS : keys.length
+    const lengths: (number | undefined)[] = []
+    for (let i = 0; i < keys.length; i += step) {
+      const some = keys.slice(i, i + step)
+      for (const [j, found] of (await this.#find(some)).entries()) {
+        const key = some[j] ?? ''
+        if (found !== undefined && 'pack' in found && this.#isLost(key, found)) this.#corrupt.add(key)
+        lengths.push(found?.length)
+      }
+    }
+    return lengths
+  }
+
+  /** Whether the block was in the lost part of a pack. The index has such entries only until it is rebuilt. */
+  #isLost(key: BlockKey, location: Location): boolean {
+    if (this.index.reindexFrom === undefined || this.#unsynced.has(key)) return false
+    return endOf(location) > (this.index.lengths.get(location.pack) ?? 0)
+  }
+
+  async #find(keys: readonly BlockKey[]): Promise<Found[]> {
+    // The migration moves blocks to the packs at any time, so the packs are searched last.
+    const legacy = this.index.hasLegacy ? await Promise.all(keys.map((key) => this.index.legacy(key))) : []
+    return (await this.locate(keys)).map((location, i) => location ?? legacy[i])
+  }
+
+  async #read(found: Location | Uint8Array): Promise<Uint8Array> {
+    return 'pack' in found ? await this.packs.read(found) : found
+  }
+}
+
+export const isSamePlace = (a: Pick<Location, 'pack' | 'offset'> | Uint8Array, b: typeof a): boolean =>
+  'pack' in a && 'pack' in b ? a.pack === b.pack && a.offset === b.offset : 'pack' in a === 'pack' in b
+
+/** Whether the bytes are a dag-pb node that consists of its field `Data`. */
+export function isDagPbLeaf(data: Uint8Array): boolean {
+  if (data[0] !== 0x0a) return false
+  let length = 0
+  for (let i = 1; i <= 4 && i < data.length; i++) {
+    const byte = data[i] ?? 0
+    length += (byte & 0x7f) * 128 ** (i - 1)
+    if (byte < 0x80) return i + 1 + length === data.length
+  }
+  return false
+}

@@ -1,0 +1,229 @@
+import { type FileHandle, open, readdir, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ClusterError } from '@cluster/interface'
+import { makeFolder, syncPath } from '@cluster/runtime/files'
+import type { StoredBlock } from '../sizes.ts'
+import { type Extent, endOf, headerBytesOf, headerOf, listRecords, type PackRecord } from './pack-format.ts'
+import { MIB } from './space.ts'
+import { codeOf, writeFailureOf } from './write-failure.ts'
+
+/** A pack is full at either limit. The second one bounds the memory for a list of its records. */
+const PACK_BYTES = 64 * MIB
+const PACK_RECORDS = 65_536
+const MAX_READERS = 32
+/** More reads at a time would keep more files open, and make the peer's other disk work queue behind them. */
+const MAX_READS = 16
+/** After these errors, the bytes are lost. Others, such as EMFILE, say nothing about them. */
+const LOST: ReadonlySet<unknown> = new Set(['ENOENT', 'EIO', 'EBADMSG'])
+
+interface Active {
+  readonly pack: number
+  readonly file: FileHandle
+  length: number
+  syncedLength: number
+  records: number
+}
+
+/**
+ * The pack files. Only the active pack grows. Once it is sealed, a pack can only shrink, so an extent never comes to
+ * hold other data. Reads may run at any time, but the caller runs one write at a time. Writes throw IPFS_NO_SPACE,
+ * IPFS_READ_ONLY or DISK_FAILED.
+ */
+export class Packs {
+  readonly #folder: string
+  readonly #packBytes: number
+  /** The least recently used comes first. */
+  readonly #readers = new Map<number, Promise<FileHandle>>()
+  readonly #waitingReads: (() => void)[] = []
+  #reads = 0
+  #isClosed = false
+  #active: Active | undefined
+  #lastPack = 0
+
+  constructor(folder: string, packBytes = PACK_BYTES) {
+    this.#folder = folder
+    this.#packBytes = packBytes
+  }
+
+  /** Returns the size of each file. New packs get higher numbers than these and than those in `known`. */
+  async load(known: Iterable<number>): Promise<Map<number, number>> {
+    await this.#onDisk(() => makeFolder(this.#folder))
+    const sizes = new Map<number, number>()
+    const names = (await readdir(this.#folder)).filter((name) => /^\d{8,}\.pack$/.test(name)).sort()
+    for (let i = 0; i < names.length; i += MAX_READERS) {
+      const some = names.slice(i, i + MAX_READERS).map((name) => Number.parseInt(name, 10))
+      const found = await Promise.all(some.map(async (pack) => [pack, (await stat(this.#pathOf(pack))).size] as const))
+      for (const [pack, size] of found) sizes.set(pack, size)
+    }
+    for (const pack of [...known, ...sizes.keys()]) this.#lastPack = Math.max(this.#lastPack, pack)
+    return sizes
+  }
+
+  get active(): number | undefined {
+    return this.#active?.pack
+  }
+
+  get isFull(): boolean {
+    return (
+      this.#active !== undefined && (this.#active.length >= this.#packBytes || this.#active.records >= PACK_RECORDS)
+    )
+  }
+
+  /** Appends all blocks or none, with one system call. They can be read at once, but are not durable before `sync`. */
+  append<Block extends StoredBlock>(blocks: readonly Block[]): Promise<(readonly [Block, Extent])[]> {
+    return this.#onDisk(async () => {
+      this.#active ??= await this.#create()
+      const active = this.#active
+      const buffers: Uint8Array[] = []
+      let end = active.length
+      const placed = blocks.map((block) => {
+        const { key, data } = block
+        const record = { key, pack: active.pack, offset: end + headerBytesOf(key), length: data.length }
+        buffers.push(headerOf(record), data)
+        end = endOf(record)
+        return [block, record] as const
+      })
+      await writeAll(active.file, buffers, active.length, end).catch(async (err: unknown) => {
+        // This only returns the space. If it fails, the next append overwrites the rest, or the next start cuts it off.
+        await active.file.truncate(active.length).catch(() => {})
+        throw err
+      })
+      active.length = end
+      active.records += blocks.length
+      return placed
+    })
+  }
+
+  /**
+   * Makes the active pack durable, and returns its extent. If this throws, all that was appended since the last success
+   * is lost: the kernel has dropped it, and a second fsync would succeed all the same.
+   */
+  async sync(): Promise<Extent | undefined> {
+    const active = this.#active
+    if (active === undefined) return undefined
+    try {
+      await active.file.datasync()
+      if (active.syncedLength === 0) await this.#syncFolders()
+    } catch (cause) {
+      await active.file.truncate(active.syncedLength).catch(() => {})
+      await this.seal()
+      throw writeFailureOf(this.#folder, cause)
+    }
+    active.syncedLength = active.length
+    return { pack: active.pack, offset: 0, length: active.length }
+  }
+
+  /** Makes a pack durable that an earlier process may have left in the page cache. */
+  syncOld(pack: number): Promise<void> {
+    return this.#onDisk(async () => {
+      await using file = await open(this.#pathOf(pack), 'r+')
+      await file.datasync()
+      await this.#syncFolders()
+    })
+  }
+
+  /** Ends the active pack. Call `sync` first. */
+  async seal(): Promise<void> {
+    const active = this.#active
+    this.#active = undefined
+    // Only `sync` decides what is durable.
+    await active?.file.close().catch(() => {})
+  }
+
+  /** Shortens a sealed pack, or deletes it if `length` is 0. */
+  shrink(pack: number, length: number): Promise<void> {
+    return this.#onDisk(async () => {
+      if (length === 0) {
+        // An open file would keep its space.
+        await this.#closeReader(pack)
+        return await rm(this.#pathOf(pack), { force: true })
+      }
+      await using file = await open(this.#pathOf(pack), 'r+')
+      await file.truncate(length)
+    })
+  }
+
+  /** Call when the index refers to no pack. */
+  removeFolder(): Promise<void> {
+    return this.#onDisk(async () => {
+      await rm(this.#folder, { recursive: true, force: true })
+      await syncPath(join(this.#folder, '..'))
+    })
+  }
+
+  /** Returns fewer bytes than asked for if the file is too short, missing or unreadable. */
+  readonly read = async ({ pack, offset, length }: Extent): Promise<Buffer> => {
+    if (this.#reads < MAX_READS) this.#reads++
+    else await new Promise<void>((resolve) => this.#waitingReads.push(resolve))
+    try {
+      if (this.#isClosed) throw new ClusterError('STOPPED', {})
+      const buffer = Buffer.allocUnsafeSlow(length)
+      const { bytesRead } = await this.#readerOf(pack).then((file) => file.read(buffer, 0, length, offset))
+      return bytesRead === length ? buffer : buffer.subarray(0, bytesRead)
+    } catch (err) {
+      await this.#closeReader(pack)
+      if (LOST.has(codeOf(err))) return Buffer.alloc(0)
+      throw err
+    } finally {
+      const next = this.#waitingReads.shift()
+      if (next === undefined) this.#reads--
+      else next()
+    }
+  }
+
+  records(pack: number, from: number, to: number): Promise<{ records: PackRecord[]; isWhole: boolean }> {
+    return listRecords(this.read, { pack, offset: from, length: to - from })
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.seal()
+    await Promise.all([...this.#readers.keys()].map((pack) => this.#closeReader(pack)))
+  }
+
+  #readerOf(pack: number): Promise<FileHandle> {
+    const reader = this.#readers.get(pack) ?? open(this.#pathOf(pack), 'r')
+    this.#readers.delete(pack)
+    this.#readers.set(pack, reader)
+    const [oldest = pack] = this.#readers.keys()
+    if (this.#readers.size > MAX_READERS) void this.#closeReader(oldest)
+    return reader
+  }
+
+  /** The reads that already wait for the file start first, and `close` waits for them. */
+  async #closeReader(pack: number): Promise<void> {
+    const reader = this.#readers.get(pack)
+    this.#readers.delete(pack)
+    await reader?.then((file) => file.close()).catch(() => {})
+  }
+
+  async #create(): Promise<Active> {
+    const pack = ++this.#lastPack
+    return { pack, file: await open(this.#pathOf(pack), 'wx'), length: 0, syncedLength: 0, records: 0 }
+  }
+
+  /** The directory of the packs may be as new as the pack. */
+  async #syncFolders(): Promise<void> {
+    await Promise.all([syncPath(this.#folder), syncPath(join(this.#folder, '..'))])
+  }
+
+  #pathOf(pack: number): string {
+    return join(this.#folder, `${String(pack).padStart(8, '0')}.pack`)
+  }
+
+  async #onDisk<T>(write: () => Promise<T>): Promise<T> {
+    try {
+      return await write()
+    } catch (cause) {
+      throw writeFailureOf(this.#folder, cause)
+    }
+  }
+}
+
+async function writeAll(file: FileHandle, buffers: Uint8Array[], start: number, end: number): Promise<void> {
+  let at = start + (await file.writev(buffers, start)).bytesWritten
+  if (at === end) return
+  // A partial write reports no error. Writing the rest does.
+  const all = Buffer.concat(buffers)
+  while (at < end) at += (await file.write(all, at - start, end - at, at)).bytesWritten
+}

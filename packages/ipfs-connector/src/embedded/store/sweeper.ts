@@ -1,0 +1,121 @@
+import type { BlockKey } from '@cluster/connector-kit'
+import { ClusterError } from '@cluster/interface'
+import { type BlockStore, isSamePlace } from './block-store.ts'
+import { compact, isShortOfSpace, type PackUsage, recordsOf, survey } from './compaction.ts'
+import { TABLE } from './database.ts'
+import { headerBytesOf } from './pack-format.ts'
+
+/** Number of blocks that are offered for removal at a time. */
+const CHUNK = 512
+
+export interface Sweep extends Disposable {
+  /**
+   * Yields the blocks that `isGarbage` accepts, pack by pack, except those that were stored after the sweep began. The
+   * caller may remove them before it asks for more.
+   */
+  candidates(isGarbage: (key: BlockKey) => boolean): AsyncGenerator<BlockKey[]>
+}
+
+/** The store's side of garbage collection. One sweep runs at a time. */
+export class Sweeper {
+  readonly #store: BlockStore
+  readonly #hasIntactIndex: () => Promise<boolean>
+  /** The packs that the last sweep has left for `compact`. */
+  #left: PackUsage[] = []
+  #compaction: { readonly control: AbortController; readonly done: Promise<void> } | undefined
+
+  constructor(store: BlockStore, hasIntactIndex: () => Promise<boolean>) {
+    this.#store = store
+    this.#hasIntactIndex = hasIntactIndex
+  }
+
+  /** Throws IPFS_FAILED while the index is being rebuilt. */
+  async begin(signal: AbortSignal): Promise<Sweep> {
+    const store = this.#store
+    // A compaction would move garbage to packs that the sweep has passed. The sweep finds its remaining work again.
+    await this.stop()
+    await this.#assertIntactIndex()
+    const newKeys = new Set<BlockKey>()
+    const end = Promise.withResolvers<void>()
+    store.sweep = { newKeys, ended: end.promise }
+    return {
+      candidates: (isGarbage) => this.#candidates((key) => !newKeys.has(key) && isGarbage(key), signal),
+      [Symbol.dispose]: () => {
+        store.sweep = undefined
+        end.resolve()
+      },
+    }
+  }
+
+  /** Frees the space that the last sweep has not freed itself. Resolves early at the next sweep, or at `stop`. */
+  compact(): Promise<void> {
+    const control = new AbortController()
+    const done = this.#compactAll(this.#left.splice(0), control.signal).catch((err: unknown) => {
+      if (!control.signal.aborted) throw err
+    })
+    this.#compaction = { control, done }
+    return done
+  }
+
+  async stop(): Promise<void> {
+    this.#left = []
+    this.#compaction?.control.abort()
+    // The caller of `compact` gets the error.
+    await this.#compaction?.done.catch(() => {})
+  }
+
+  async #compactAll(usages: readonly PackUsage[], signal: AbortSignal): Promise<void> {
+    const store = this.#store
+    for (const usage of usages) await compact(store, usage, signal)
+    // A migration needs the space itself.
+    if (store.size === 0 || store.index.hasLegacy) return
+    // If the space is still short, the next put reports that.
+    await store.turns.run(() => store.deps.ballast.restore(store.size)).catch(() => {})
+  }
+
+  async *#candidates(isGarbage: (key: BlockKey) => boolean, signal: AbortSignal): AsyncGenerator<BlockKey[]> {
+    const store = this.#store
+    if (store.index.hasLegacy) {
+      await store.turns.run(() => store.flushToFree())
+      // Their space is freed as the migration passes them.
+      for await (const keys of store.deps.db.keys(TABLE.blocks)) yield keys.filter(isGarbage)
+    }
+    for (const usage of await this.#survey(isGarbage, signal)) {
+      if (usage.garbage > 0) yield* this.#candidatesIn(usage, isGarbage)
+      if (usage.used === usage.length) continue
+      // Deleting a whole pack is quick. Moving blocks is not, and a collection holds up pins and adds.
+      if (usage.used === 0 || (await isShortOfSpace(store))) await compact(store, usage, signal)
+      else this.#left.push(usage)
+    }
+    await store.turns.run(() => store.flushToFree())
+  }
+
+  async *#candidatesIn(usage: PackUsage, isGarbage: (key: BlockKey) => boolean): AsyncGenerator<BlockKey[]> {
+    const store = this.#store
+    const records = await recordsOf(store, usage.pack)
+    for (let i = 0; i < records.length; i += CHUNK) {
+      const some = records.slice(i, i + CHUNK).filter(({ key }) => isGarbage(key))
+      const locations = await store.locate(some.map(({ key }) => key))
+      const indexed = some.filter((record, j) => locations[j] !== undefined && isSamePlace(locations[j], record))
+      // This is an estimate, since the caller may keep a block. A compaction asks the index for each one.
+      for (const { key, length } of indexed) usage.used = Math.max(usage.used - headerBytesOf(key) - length, 0)
+      yield indexed.map(({ key }) => key)
+    }
+  }
+
+  async #survey(isGarbage: (key: BlockKey) => boolean, signal: AbortSignal): Promise<PackUsage[]> {
+    const first = await survey(this.#store, isGarbage, signal)
+    if (first.isIntact) return first.usages
+    // The block of a corrupt entry would look unused.
+    this.#store.deps.onIndexDamage('an entry of the index is corrupt')
+    await this.#assertIntactIndex()
+    return (await survey(this.#store, isGarbage, signal)).usages
+  }
+
+  async #assertIntactIndex(): Promise<void> {
+    if (await this.#hasIntactIndex()) return
+    const why =
+      'garbage collection aborted: the index of the repository is being rebuilt. Try again when the log says that it is done'
+    throw new ClusterError('IPFS_FAILED', { why })
+  }
+}

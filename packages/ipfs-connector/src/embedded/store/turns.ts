@@ -1,0 +1,28 @@
+/** Runs tasks one at a time, in the order of their arrival. */
+export class Turns {
+  #last: Promise<unknown> = Promise.resolve()
+
+  run<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(task)
+    // The task's caller gets its error.
+    this.#last = result.catch(() => {})
+    return result
+  }
+
+  /** Returns a function whose calls share one task for as long as that task waits for its turn. */
+  batched<Item>(task: (items: readonly Item[]) => Promise<void>): (item: Item) => Promise<void> {
+    let waiting: { items: Item[]; done: Promise<void> } | undefined
+    return (item) => {
+      if (waiting === undefined) {
+        const items: Item[] = []
+        const done = this.run(() => {
+          waiting = undefined
+          return task(items)
+        })
+        waiting = { items, done }
+      }
+      waiting.items.push(item)
+      return waiting.done
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import { existsSync } from 'node:fs'
+import { readdir, stat, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+import { downgradeRepo } from '@cluster/ipfs-connector/embedded'
+import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { eventually, MemoryLogger, NEEDS_ROOT, VirtualClock } from '@cluster/testkit'
+import { ClassicLevel } from 'classic-level'
+import { expect, it, onTestFinished } from 'vitest'
+import { Repo } from '../src/embedded/repo.ts'
+import { MIB } from '../src/embedded/store/space.ts'
+import { ALL, format1Folder, LARGE, SMALL, UNPINNED } from './format-1.ts'
+import { collect, fillDisk, packBytes, smallDisk, stored } from './nodes.ts'
+
+const bytesOf = (blocks: typeof ALL): number => blocks.reduce((sum, { data }) => sum + data.length, 0)
+
+async function open(folder: string) {
+  const [log, clock] = [new MemoryLogger(), new VirtualClock()]
+  const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER, (why) => log.error(why), { log, clock })
+  onTestFinished(() => repo.close())
+  const logged = (start: string) => eventually(() => log.lines.some(({ text }) => text.startsWith(start)))
+  return { repo, log, clock, logged }
+}
+
+async function expectContent(repo: Repo, blocks = ALL): Promise<void> {
+  for (const { key, data } of blocks.map(stored)) expect((await repo.get(key))?.length).toBe(data.length)
+  expect(await repo.sizes(blocks.map((block) => stored(block).key))).toEqual(blocks.map(({ data }) => data.length))
+  for (const { root } of [LARGE, SMALL]) expect(await repo.pin(root)).toMatchObject({ depth: -1, isSuspect: false })
+  expect(repo.size).toBe(bytesOf(blocks))
+}
+
+/** Reads the repository as the releases with format 1 do, which begin with the size. */
+async function readAsFormat1(folder: string) {
+  const level = new ClassicLevel(join(folder, 'repo'))
+  try {
+    const size = await level.sublevel<string, number>('meta', { valueEncoding: 'json' }).get('size')
+    const blocks = await level.sublevel<string, Buffer>('blocks', { valueEncoding: 'buffer' }).iterator().all()
+    const pins = await level.sublevel('pins').iterator().all()
+    return { size, pins, blocks: blocks.map(([key, data]) => `${key} ${data.length} ${data.subarray(0, 20)}`) }
+  } finally {
+    await level.close()
+  }
+}
+
+it('moves the blocks of format 1 to packs while they are in use, and frees their old space', async () => {
+  const folder = await format1Folder()
+  const { repo, log, logged } = await open(folder)
+  const added = rawBlock('added meanwhile')
+  await Promise.all([
+    repo.put([added, ...SMALL.blocks].map(stored)).then(() => expectContent(repo, [...ALL, added])),
+    logged('migrated'),
+  ])
+  await expectContent(repo, [...ALL, added])
+  await repo.close()
+  expect(log.lines.map(({ level }) => level)).toEqual(['info', 'info'])
+  expect(await packBytes(join(folder, 'repo'))).toBeLessThan(1.01 * bytesOf(ALL))
+  const tables = (await readdir(join(folder, 'repo'))).filter((name) => /\.(ldb|log)$/.test(name))
+  for (const name of tables) expect((await stat(join(folder, 'repo', name))).size).toBeLessThan(100_000)
+  expect((await open(folder)).log.lines).toEqual([])
+})
+
+it('collects garbage during the migration', async () => {
+  const { repo, logged } = await open(await format1Folder())
+  expect(await collect(repo)).toBe(UNPINNED.length)
+  await logged('migrated')
+  await expectContent(repo, [...LARGE.blocks, ...SMALL.blocks])
+})
+
+it(
+  'on a nearly full disk, serves every block, says what to do, and goes on when there is room',
+  NEEDS_ROOT,
+  async (context) => {
+    const disk = await format1Folder(await smallDisk(64, context))
+    fillDisk(disk)
+    const other = join(disk, 'other')
+    await truncate(other, (await stat(other)).size - 8 * MIB)
+    const { repo, log, clock, logged } = await open(disk)
+    await logged('cannot migrate')
+    expect(log.lines.at(-1)?.text).toMatch(/No block is lost.*Free 100 MB/)
+    await expectContent(repo)
+
+    expect(await collect(repo)).toBe(UNPINNED.length)
+    await truncate(other, (await stat(other)).size - 16 * MIB)
+    await clock.advance(60_000)
+    await logged('migrated')
+    await expectContent(repo, [...LARGE.blocks, ...SMALL.blocks])
+  },
+)
+
+it('earlier releases cannot open the repository until it is downgraded, and then find it as they left it', async () => {
+  const folder = await format1Folder()
+  const before = await readAsFormat1(folder)
+  for (const isMigrated of [false, true]) {
+    const { repo, logged } = await open(folder)
+    if (isMigrated) await logged('migrated')
+    await repo.close()
+    await expect(readAsFormat1(folder)).rejects.toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
+    await downgradeRepo(folder, new MemoryLogger())
+    expect(await readAsFormat1(folder)).toEqual(before)
+    expect(existsSync(join(folder, 'repo/packs'))).toBe(false)
+  }
+})
