@@ -6,7 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { type Programs, runCommand } from '../src/command.ts'
 import { pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
-import { cidOf, expectPins, pin } from '../src/pins.ts'
+import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
 import { hasCommit, releaseAt } from '../src/releases.ts'
 
 const SAME_FORMAT = '8824fb13'
@@ -97,6 +97,15 @@ async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> 
   return /^(\w+) {2}data:/m.exec((await peer.service(upgradeCheck)).stdout)?.[1]
 }
 
+/** Converts the repository of a stopped peer with the new release. */
+async function convert(cluster: TestCluster, peer: Peer): Promise<void> {
+  const old = peer.setup.programs
+  peer.setup.programs = undefined
+  const [lines] = await blocksUnder('With an embedded node')
+  await follow(cluster, peer, lines)
+  peer.setup.programs = old
+}
+
 async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
   for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
 }
@@ -104,16 +113,24 @@ async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promi
 it('a rolling downgrade within a data format keeps every acknowledged pin', inHistory(SAME_FORMAT), async () => {
   const old = await releaseAt(SAME_FORMAT)
   await using cluster = await TestCluster.create()
-  const { peers, pins } = await upgraded(cluster, old)
+  const { peers, first, pins } = await upgraded(cluster, old)
+  const content = await addText(first, 'file', 'stored in a pack')
+  await pinnedEverywhere(first, content, peers)
+  pins.push(content)
   const [restart] = await blocksUnder('With the same data format')
   await underWrites(peers, pins, async () => {
     for (const peer of peers) {
       expect(await switchTo(old, peer)).toBe('PASS')
       expect(await peer.stop()).toBe(0)
+      // Without the conversion, the old release must not start and report pins whose blocks it cannot find.
+      expect((await peer.service(['daemon'])).code).not.toBe(0)
+      await convert(cluster, peer)
       await follow(cluster, peer, restart)
     }
   })
   await expectAll(peers, pins)
+  for (const peer of peers) expect(await peer.ctl('verify', '--full')).toMatchObject({ code: 0 })
+  for (const peer of peers) expect(peer.log).not.toContain('is corrupt')
 })
 
 it('a downgrade across a format change keeps every acknowledged pin', inHistory(EARLIER_FORMAT), async () => {
@@ -125,6 +142,7 @@ it('a downgrade across a format change keeps every acknowledged pin', inHistory(
   await underWrites(peers, pins, async () => {
     expect(await switchTo(old, last)).toBe('FAIL')
     expect(await last.stop()).toBe(0)
+    await convert(cluster, last)
     await follow(cluster, last, rejoin, first)
   })
   await expectAll(peers, pins)
@@ -135,6 +153,7 @@ it('a downgrade across a format change keeps every acknowledged pin', inHistory(
   await Promise.all(peers.map((peer) => peer.stop()))
   for (const peer of peers) {
     await peer.configure({ 'consensus.raft.init_peerset': [] })
+    if (peer !== last) await convert(cluster, peer)
     await follow(cluster, peer, cleanUp)
   }
   await follow(cluster, first, rebuild)
