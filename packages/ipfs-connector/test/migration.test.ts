@@ -5,8 +5,10 @@ import { downgradeRepo } from '@cluster/ipfs-connector/embedded'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually, MemoryLogger, NEEDS_ROOT, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
+import fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
+import { keyBetween } from '../src/embedded/store/database.ts'
 import { MIB } from '../src/embedded/store/space.ts'
 import { ALL, format1Folder, LARGE, SMALL, UNPINNED } from './format-1.ts'
 import { collect, fillDisk, packBytes, smallDisk, stored } from './nodes.ts'
@@ -98,4 +100,15 @@ it('earlier releases cannot open the repository until it is downgraded, and then
     expect(await readAsFormat1(folder)).toEqual(before)
     expect(existsSync(join(folder, 'repo/packs'))).toBe(false)
   }
+})
+
+it('a large compaction is divided at a key within its range', () => {
+  expect(keyBetween('!blocks!EiA', '!blocks!EiC')).toMatch(/^!blocks!EiB/)
+  fc.assert(
+    fc.property(fc.string(), fc.string(), (a, b) => {
+      const [low = '', high = ''] = [a, b].sort()
+      const key = keyBetween(low, high)
+      return key === low || (low < key && key < high)
+    }),
+  )
 })

@@ -113,7 +113,7 @@ export class Repo {
       // The first attempt may come upon a corrupt table, which a write repairs.
       await load(store).catch(async (err: unknown) => {
         if (isIntact) throw err
-        await db.write([])
+        await db.probe()
         await load(repo.#store)
       })
       repo.#epoch = Number((await db.get(EPOCH)) ?? 0) || 0

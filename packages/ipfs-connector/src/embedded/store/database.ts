@@ -5,6 +5,8 @@ import { bytesToOpen, freeBytesIn, MIB } from './space.ts'
 import { assertWritable, codeOf, writeFailureOf } from './write-failure.ts'
 
 const CHUNK = 512
+/** A compaction cannot be interrupted, so a large one is done in steps. */
+const COMPACTION_STEP_BYTES = 256 * MIB
 /** Every key sorts between `BEFORE_ALL` and `AFTER_ALL`. */
 const BEFORE_ALL = ' '
 const AFTER_ALL = '~'
@@ -23,6 +25,16 @@ export type Change = readonly [key: string, value?: string | Uint8Array | undefi
 
 const endOf = (table: string): string => `${table.slice(0, -1)}"`
 
+/** The key halfway between two ASCII keys, judging by their first 16 characters. */
+export function keyBetween(low: string, high: string): string {
+  const places = Array.from({ length: 16 }, (_, i) => BigInt(7 * (15 - i)))
+  const numberOf = (key: string) =>
+    places.reduce((sum, bits, i) => sum + (BigInt(Math.min(key.charCodeAt(i) || 0, 127)) << bits), 0n)
+  const middle = (numberOf(low) + numberOf(high)) / 2n
+  const key = String.fromCharCode(...places.map((bits) => Number((middle >> bits) & 127n)))
+  return low < key && key < high ? key : low
+}
+
 interface Chunks<T> {
   nextv(size: number): Promise<T[]>
   close(): Promise<void>
@@ -30,7 +42,7 @@ interface Chunks<T> {
 
 /**
  * A LevelDB that recovers from failed writes and from corruption. What is corrupt reads as missing. Every write is
- * atomic and durable, and the caller runs one write or compaction at a time.
+ * atomic and durable, and the caller runs one write at a time.
  */
 export class Database {
   readonly #db: ClassicLevel<string, string>
@@ -120,13 +132,29 @@ export class Database {
     })
   }
 
-  /** Returns the space of the deleted entries of a table, up to the key `last`, to the file system. */
-  compact(table: string, last?: string): Promise<void> {
-    return this.#onDisk(() => this.#compact(table, last === undefined ? endOf(table) : table + last))
+  /**
+   * Returns the space of the deleted entries of a table, up to the key `last`, to the file system. Writes may run
+   * meanwhile. If it fails, the next write does too.
+   */
+  async compact(table: string, last: string | undefined, signal: AbortSignal): Promise<void> {
+    const end = last === undefined ? endOf(table) : table + last
+    for (let from = table, to = end; from < end; from = to, to = end) {
+      signal.throwIfAborted()
+      await this.#readable()
+      while (keyBetween(from, to) > from && (await this.#db.approximateSize(from, to)) > COMPACTION_STEP_BYTES) {
+        to = keyBetween(from, to)
+      }
+      await this.#db.compactRange(from, to)
+    }
   }
 
-  async #compact(from: string, to: string): Promise<void> {
-    await this.#db.compactRange(from, to)
+  /** Throws like `write` if the database cannot be written. */
+  probe(): Promise<void> {
+    return this.#onDisk(() => this.#db.del(BEFORE_ALL, { sync: true }))
+  }
+
+  async #rotateLog(): Promise<void> {
+    await this.#db.compactRange(BEFORE_ALL, BEFORE_ALL)
     // `compactRange` does not report errors, but if it failed, the next write fails too.
     await this.#db.del(BEFORE_ALL, { sync: true })
   }
@@ -179,7 +207,7 @@ export class Database {
    */
   async #restore(): Promise<void> {
     if (this.#needsRepair) await this.#reopen()
-    else await this.#compact(BEFORE_ALL, BEFORE_ALL).catch(() => this.#reopen())
+    else await this.#rotateLog().catch(() => this.#reopen())
     this.#hasFailed = false
   }
 

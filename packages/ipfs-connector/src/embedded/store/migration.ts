@@ -23,14 +23,13 @@ export async function migrate(store: BlockStore, signal: AbortSignal, onProgress
   let last = ''
   for (;;) {
     const [first] = (await Array.fromAsync(db.keys(TABLE.blocks, last, 1))).flat()
-    const room = await turns.run(async () => {
-      // A compaction that runs out of space leaves the disk full, and the database unwritable.
-      await assertRoom(store, await db.bytesOf(TABLE.blocks))
-      await db.compact(TABLE.blocks, first)
-      return ((await freeBytesIn(deps.folder)) - COMPACTION_BYTES) / 2
-    })
+    // A compaction that runs out of space leaves the disk full, and the database unwritable.
+    await turns.run(async () => assertRoom(store, await db.bytesOf(TABLE.blocks)))
+    await db.compact(TABLE.blocks, first, signal)
+    await turns.run(() => db.probe())
     if (first === undefined) break
     onProgress(await db.bytesOf(TABLE.blocks))
+    const room = ((await freeBytesIn(deps.folder)) - COMPACTION_BYTES) / 2
     for (let moved = 0; moved === 0 || moved + STEP_BYTES <= Math.min(room, ROUND_BYTES); moved += STEP_BYTES) {
       // LevelDB frees no space while a collection has an iterator open.
       await unlessAborted(store.sweep?.ended ?? Promise.resolve(), signal)
