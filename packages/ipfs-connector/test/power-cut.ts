@@ -22,8 +22,7 @@ let watched: { folder: string; after(step: string, path: string): void } | undef
 /** Wraps `node:fs/promises` for `vi.mock`, so that `watch` sees each step that changes a pack. */
 export function observed(fs: typeof FsPromises): typeof FsPromises {
   const report = (step: string, path: unknown) => {
-    if (watched !== undefined && String(path).startsWith(join(watched.folder, 'packs')))
-      watched.after(step, String(path))
+    if (watched !== undefined && String(path).startsWith(watched.folder)) watched.after(step, String(path))
   }
   const open: typeof fs.open = async (path, flags, mode) => {
     const file = await fs.open(path, flags, mode)
@@ -76,6 +75,7 @@ export function watch(folder: string, onMoment: (moment: Moment) => void): Dispo
     const cached = filesIn(packs, /./)
     if (step === 'database') database = filesIn(folder, DATABASE)
     else if (step.endsWith('sync') && path === packs) listed = new Set(cached.keys())
+    else if (step.endsWith('sync') && path === folder && !existsSync(packs)) listed = new Set()
     else if (step.endsWith('sync') && dirname(path) === packs) durable.set(basename(path), readFileSync(path))
     onMoment({ step: `${step} ${basename(path)}`, database, cached, durable: new Map(durable), listed })
   }
@@ -102,11 +102,10 @@ export function watch(folder: string, onMoment: (moment: Moment) => void): Dispo
 /** `kill` keeps the page cache, `drop` loses all of it, and `tear` loses some of its pages and file lengths. */
 export const CRASHES = ['kill', 'drop', 'tear'] as const
 
-/** Writes the repository into `folder` as a crash at this moment leaves it. */
-export function crash(moment: Moment, kind: (typeof CRASHES)[number], folder: string, random: SeededRandom): void {
+/** The files of the repository, by path, as a crash at this moment leaves them. */
+export function crash(moment: Moment, kind: (typeof CRASHES)[number], random: SeededRandom): Files {
   const { database, cached, durable, listed } = moment
-  mkdirSync(join(folder, 'packs'), { recursive: true })
-  for (const [name, bytes] of database) writeFileSync(join(folder, name), bytes)
+  const files = new Map(database)
   for (const name of new Set([...cached.keys(), ...listed])) {
     const [now, synced = Buffer.alloc(0)] = [cached.get(name), durable.get(name)]
     let bytes = kind === 'drop' ? (listed.has(name) ? synced : undefined) : now
@@ -116,6 +115,12 @@ export function crash(moment: Moment, kind: (typeof CRASHES)[number], folder: st
         if (random.int(0, 3) === 0) bytes.fill(0, at, Math.min(at + 512, bytes.length))
       }
     }
-    if (bytes !== undefined) writeFileSync(join(folder, 'packs', name), bytes)
+    if (bytes !== undefined) files.set(join('packs', name), bytes)
   }
+  return files
+}
+
+export function writeFiles(files: Files, folder: string): void {
+  mkdirSync(join(folder, 'packs'), { recursive: true })
+  for (const [path, bytes] of files) writeFileSync(join(folder, path), bytes)
 }
