@@ -1,72 +1,12 @@
-import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
-import { crc32 } from 'node:zlib'
-import type { Block } from '@cluster/interface'
 import { node, rawBlock } from '@cluster/ipfs-connector/testing'
-import { eventually, MemoryLogger, SeededRandom } from '@cluster/testkit'
+import { SeededRandom } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
-import { ALL, format1Folder, LARGE, SMALL } from './format-1.ts'
 import { collect, packBytes, stored, tempFolder } from './nodes.ts'
-import { CRASHES, crash, type Moment, watch, writeFiles } from './power-cut.ts'
+import { crash, type Moment, watch, writeFiles } from './power-cut.ts'
+import { type Dag, expectToSurvive, NO_LIMIT, type Promised } from './survival.ts'
 
 vi.mock('node:fs/promises', async (original) => (await import('./power-cut.ts')).observed(await original()))
-
-const NO_LIMIT = Number.MAX_SAFE_INTEGER
-
-interface Dag {
-  readonly root: string
-  readonly blocks: readonly Block[]
-}
-
-/** What had been acknowledged at a moment. */
-interface Promised {
-  readonly blocks: readonly Block[]
-  readonly pins: readonly Dag[]
-}
-
-/** Opens the repository after each kind of crash at each moment. `all` and `dags` are all that it can have. */
-async function expectToSurvive(
-  moments: readonly (readonly [Moment, Promised])[],
-  { all, dags }: { all: readonly Block[]; dags: readonly Dag[] },
-  then: (repo: Repo, log: MemoryLogger, folder: string) => Promise<void>,
-): Promise<void> {
-  const folder = join(await tempFolder(), 'repo')
-  const random = new SeededRandom(1)
-  const tried = new Map<string, Promised>()
-  for (const [i, [moment, promised]] of moments.entries()) {
-    for (const kind of CRASHES) {
-      const where = `${kind} after step ${i}, ${moment.step}`
-      const files = crash(moment, kind, random)
-      const state = [...files].map(([path, bytes]) => `${path} ${crc32(bytes)}`).join()
-      if (tried.get(state) === promised) continue
-      tried.set(state, promised)
-      writeFiles(files, folder)
-      const damages: string[] = []
-      const log = new MemoryLogger()
-      const repo = await Repo.open(folder, NO_LIMIT, (why) => damages.push(why), { log })
-      const present = new Set<string>()
-      let size = 0
-      for (const block of all) {
-        if (!(await repo.has(stored(block).key))) continue
-        expect((await repo.get(stored(block).key))?.length, where).toBe(block.data.length)
-        present.add(block.cid)
-        size += block.data.length
-      }
-      const needed = [...promised.blocks]
-      for (const dag of dags) {
-        const pin = await repo.pin(dag.root)
-        if (promised.pins.includes(dag)) expect(pin, where).toMatchObject({ isSuspect: false })
-        if (pin !== undefined) needed.push(...dag.blocks)
-      }
-      const lost = needed.map(({ cid }) => cid).filter((cid) => !present.has(cid))
-      expect({ lost, damages, size: repo.size }, where).toEqual({ lost: [], damages: [], size })
-      await then(repo, log, folder)
-      await repo.close()
-      await rm(folder, { recursive: true })
-    }
-  }
-}
 
 it('a crash at any step of storing, pinning and collecting loses nothing that was acknowledged', async () => {
   const dagOf = (name: string): Dag => {
@@ -130,26 +70,4 @@ it('a block that survived a kill in the page cache is made durable before a pin 
   expect(await repo.has(stored(block).key)).toBe(true)
   await repo.close()
   expect(steps).toEqual(['datasync', 'sync', 'sync', 'database'])
-})
-
-it('a crash at any step of the migration, or of the way back, loses nothing, and the migration resumes', async () => {
-  const folder = join(await format1Folder(), 'repo')
-  const moments: [Moment, Promised][] = []
-  const dags = [LARGE, SMALL]
-  const promised = { blocks: ALL, pins: dags }
-  const migrated = (log: MemoryLogger) =>
-    eventually(() => log.lines.some(({ text }) => text.startsWith('migrated')) || log.lines.length === 0)
-  {
-    using _ = watch(folder, (moment) => moments.push([moment, promised]))
-    const log = new MemoryLogger()
-    const repo = await Repo.open(folder, NO_LIMIT, undefined, { log })
-    await migrated(log)
-    await repo.close()
-    await Repo.downgrade(folder, () => {})
-  }
-  expect(moments.map(([{ step }]) => step)).toContain('truncate 00000001.pack')
-  await expectToSurvive(moments, { all: ALL, dags }, async (repo, log, copy) => {
-    await migrated(log)
-    expect(await packBytes(copy)).toBeGreaterThan(repo.size)
-  })
 })
