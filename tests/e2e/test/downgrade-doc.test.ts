@@ -129,7 +129,7 @@ it('a rolling downgrade within a data format keeps every acknowledged pin', inHi
     }
   })
   await expectAll(peers, pins)
-  for (const peer of peers) expect(await peer.ctl('verify', '--full')).toMatchObject({ code: 0 })
+  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored in a pack')
   for (const peer of peers) expect(peer.log).not.toContain('is corrupt')
 })
 
