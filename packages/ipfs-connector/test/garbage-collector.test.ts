@@ -61,7 +61,8 @@ it.for([
   const { repo, damages } = kind.isRestarted ? await open(join(disk, 'repo')) : before
   const extra = stored(rawBlock('y'.repeat(2 * MIB)))
   await expect(repo.put([extra])).rejects.toMatchObject({ code: 'IPFS_NO_SPACE' })
-  await repo.removePin('any')
+  // This is more than the last page of the database's log can take.
+  await Promise.all(Array.from({ length: 1_000 }, (_, i) => repo.removePin(`pin ${i}`)))
   expect(await collect(repo)).toBe(kind.count / 2)
   expect(await freeBytesIn(disk)).toBeGreaterThan(0.8 * kind.bytes * (kind.count / 2))
   await repo.put([extra])

@@ -273,8 +273,9 @@ export class Repo {
         write.refusal = { err }
       }
     }
+    const flush = () => store.flush(changes)
     // On a full disk, unpinning is the first step to free space.
-    await (writes.some(({ record }) => record === undefined) ? store.flushToFree(changes) : store.flush(changes))
+    await (writes.some(({ record }) => record === undefined) ? store.deps.ballast.retryWithRoom(flush) : flush())
   }
 
   #assertNoLoss(outset: Outset): void {

@@ -175,8 +175,8 @@ export class BlockStore {
   }
 
   /** Like `flush`, for work that must succeed on a full disk. */
-  flushToFree(others?: readonly Change[]): Promise<void> {
-    return this.deps.ballast.makeRoomFor(() => this.flush(others))
+  flushToFree(): Promise<void> {
+    return this.deps.ballast.makeRoomFor(() => this.flush())
   }
 
   /** Call when a block has an intact copy again. */

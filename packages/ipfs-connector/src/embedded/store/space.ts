@@ -70,10 +70,15 @@ export class Ballast {
     this.#size = 0
   }
 
-  /** Runs a write that frees space. If it finds the disk full, it runs again without the ballast. */
+  /** Runs a step of a larger task that frees space. */
   async makeRoomFor<T>(write: () => Promise<T>): Promise<T> {
-    // A failed write makes LevelDB reopen, which takes more space than the write. So do not wait for the failure.
+    // A failed write makes LevelDB reopen, which ends its iterators. So do not wait for the failure.
     if (this.#size > 0 && (await freeBytesIn(this.#folder)) < this.#size) await this.release()
+    return await this.retryWithRoom(write)
+  }
+
+  /** Runs a write. If it finds the disk full, it runs again without the ballast. */
+  async retryWithRoom<T>(write: () => Promise<T>): Promise<T> {
     try {
       return await write()
     } catch (err) {
