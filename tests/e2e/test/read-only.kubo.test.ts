@@ -53,7 +53,13 @@ it.for(['Kubo', 'the embedded node'])(
       )
     ).trim()
     await pinnedOn(old, broken)
-    // Larger than the write buffer of LevelDB, which then needs a new file.
+    if (kubo === undefined) {
+      // A file that is open stays writable under the mount below. After a start, the node needs a new pack.
+      await broken.stop()
+      broken.start()
+      await broken.ready()
+      await pinnedOn(old, broken)
+    }
     const large = await store('large', 6 * MB)
     const later = await store('later', 1_000)
 
