@@ -15,6 +15,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   scale: ['tests/e2e/bench/scale.ts'],
   crdt: ['tests/e2e/bench/crdt.ts'],
   large: ['tests/e2e/bench/large-state.ts'],
+  fill: ['tests/e2e/bench/fill.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [
     'tests/e2e/bench/pinning.ts',

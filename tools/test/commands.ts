@@ -40,6 +40,7 @@ export const LONG_FILES: readonly string[] = [
   'packages/consensus-raft/test/session/chaos.sim.test.ts',
   'packages/consensus-raft/test/start/every-start.sim.test.ts',
   'packages/core/test/sim/mutants.sim.test.ts',
+  'packages/ipfs-connector/test/migration-crash.slow.test.ts',
   'packages/raft/test/node/chaos.sim.test.ts',
   'packages/raft/test/sim/planted-bugs.sim.test.ts',
   'tests/e2e/test/chaos.timed.test.ts',
