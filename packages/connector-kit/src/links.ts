@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'
@@ -26,7 +26,28 @@ const READERS = new Map<number, (data: Uint8Array) => CID[]>([
 /** Whether `linksOf` can read blocks of this codec. */
 export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || READERS.has(cid.code)
 
-/** Returns the links in a block. Throws IPFS_REJECTED for corrupt blocks and unknown codecs. */
+/**
+ * An inline block contains all the inline blocks below it, so walking a chain of them takes quadratic time and memory.
+ */
+const INLINE_DEPTH_MAX = 32
+/** The level of each inline link that `linksOf` has found inside another inline block. The outermost has level 1. */
+const inlineDepths = new WeakMap<CID, number>()
+
+function limitNesting(parent: CID, links: readonly CID[]): void {
+  const depth = (inlineDepths.get(parent) ?? 1) + 1
+  for (const link of links.filter(isIdentity)) {
+    if (depth > INLINE_DEPTH_MAX) {
+      const why = `inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep: only direct pins are possible`
+      throw new ClusterError('IPFS_REJECTED', { why })
+    }
+    inlineDepths.set(link, depth)
+  }
+}
+
+/**
+ * Returns the links in a block. Throws IPFS_REJECTED for corrupt blocks and unknown codecs, and when a walk that passes
+ * on the returned CIDs reaches inline blocks that are nested more than 32 levels deep.
+ */
 export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   if (isLeaf(cid)) return []
   const read = READERS.get(cid.code)
@@ -35,11 +56,14 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
       why: `block ${cid} has the unknown codec 0x${cid.code.toString(16)}: only direct pins are possible`,
     })
   }
+  let links: CID[]
   try {
-    return read(data)
+    links = read(data)
   } catch (cause) {
     throw new ClusterError('IPFS_REJECTED', { why: `block ${cid} cannot be decoded` }, { cause })
   }
+  if (isIdentity(cid)) limitNesting(cid, links)
+  return links
 }
 
 /** @deprecated Compare the error's code with IPFS_REJECTED. */

@@ -33,7 +33,6 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
    * because the same bytes may have links under one codec and none under another.
    */
   const reached = new Map<number, Map<BlockKey, number>>()
-  const running = new Set<Promise<void>>()
 
   const step = async (cid: CID, left: number): Promise<void> => {
     const key = keyOf(cid)
@@ -47,23 +46,28 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
     for (const link of links(cid, data)) pending.push({ cid: link, left: left - 1 })
   }
 
-  try {
-    while (pending.length > 0 || running.size > 0) {
-      for (
-        let next = pending.pop();
-        next !== undefined;
-        next = running.size < concurrency ? pending.pop() : undefined
-      ) {
-        const run: Promise<void> = step(next.cid, next.left).finally(() => running.delete(run))
-        running.add(run)
-      }
-      await Promise.race(running)
-      signal.throwIfAborted()
+  const idle = Promise.withResolvers<void>()
+  let running = 0
+  const startSteps = (): void => {
+    while (running < concurrency) {
+      const next = pending.pop()
+      if (next === undefined) break
+      running++
+      step(next.cid, next.left).then(onEnded, onFailed)
     }
-  } catch (err) {
-    failed.abort(err)
-    throw err
-  } finally {
-    await Promise.allSettled(running)
   }
+  const onEnded = (): void => {
+    running--
+    if (signal.aborted) failed.abort(signal.reason)
+    else startSteps()
+    if (running === 0) idle.resolve()
+  }
+  const onFailed = (err: unknown): void => {
+    failed.abort(err)
+    onEnded()
+  }
+
+  startSteps()
+  await idle.promise
+  failed.signal.throwIfAborted()
 }
