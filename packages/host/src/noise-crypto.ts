@@ -12,6 +12,7 @@ import {
 import { ChaCha20Poly1305, newInstance } from '@chainsafe/as-chacha20poly1305'
 import { type ICryptoInterface, noise, pureJsCrypto } from '@chainsafe/libp2p-noise'
 import { Uint8ArrayList } from 'uint8arraylist'
+import { inPlaceDecryption } from './chacha-in-place.ts'
 
 type Bytes = Uint8Array | Uint8ArrayList
 
@@ -24,6 +25,8 @@ const OPTIONS = { authTagLength: TAG_BYTES }
  * because OpenSSL needs a new cipher object per message.
  */
 const NATIVE_FROM_BYTES = 1_200
+/** Only messages of at least this size are decrypted in place, so that a peer without bulk traffic need not load it. */
+const IN_PLACE_FROM_BYTES = 32 * 1024
 const wasmCipher = new ChaCha20Poly1305(newInstance())
 
 /**
@@ -54,7 +57,7 @@ const keyPairOf = (privateKey: Uint8Array) => {
 }
 
 /**
- * Crypto primitives for noise, using OpenSSL where it is faster. libp2p-noise also has a native implementation, but it
+ * Crypto primitives for noise, using OpenSSL or libsodium where they are faster. libp2p-noise also has a native implementation, but it
  * imports the key again for every message.
  */
 export const noiseCrypto: ICryptoInterface = {
@@ -83,13 +86,22 @@ export const noiseCrypto: ICryptoInterface = {
       return opened
     }
     const end = text.byteLength - TAG_BYTES
+    const parts = partsOf(text instanceof Uint8Array ? text.subarray(0, end) : text.sublist(0, end))
+    const decrypt = end >= IN_PLACE_FROM_BYTES ? inPlaceDecryption() : undefined
+    if (decrypt !== undefined && into?.length === end) {
+      let at = 0
+      for (const part of parts) {
+        into.set(part, at)
+        at += part.length
+      }
+      decrypt(into, text.subarray(end), nonce, aad, key)
+      return into
+    }
     const decipher = createDecipheriv(ALGORITHM, keyOf(key), nonce, OPTIONS)
     decipher.setAAD(aad, { plaintextLength: end })
     decipher.setAuthTag(text.subarray(end))
     const out = new Uint8ArrayList()
-    for (const part of partsOf(text instanceof Uint8Array ? text.subarray(0, end) : text.sublist(0, end))) {
-      out.append(decipher.update(part))
-    }
+    for (const part of parts) out.append(decipher.update(part))
     decipher.final()
     return out
   },

@@ -1,5 +1,6 @@
 import { pureJsCrypto } from '@chainsafe/libp2p-noise'
 import { SeededRandom } from '@cluster/testkit'
+import { Uint8ArrayList } from 'uint8arraylist'
 import { expect, it } from 'vitest'
 import { noiseCrypto } from '../src/noise-crypto.ts'
 
@@ -25,6 +26,29 @@ it.each([20, 4_000])('%i bytes are rejected if one was modified', (size) => {
     damaged[at] = (damaged[at] ?? 0) ^ 1
     expect(() => decrypt(damaged, nonce, extra, key)).toThrow()
   }
+})
+
+it.each([0, 1, 40_000, 65_519, 65_530])(
+  'a large message that arrives split at byte %i is decrypted and verified',
+  (at) => {
+    const text = random.bytes(65_519)
+    const open = (sealed: Uint8Array) => {
+      const list = new Uint8ArrayList(Buffer.from(sealed.subarray(0, at)), Buffer.from(sealed.subarray(at)))
+      // libp2p-noise passes this destination, which is a view of the message if that is in one piece.
+      return flat(decrypt(list, nonce, extra, key, list.subarray(0, text.length)))
+    }
+    const sealed = flat(encrypt(text, nonce, extra, key))
+    expect(open(sealed).equals(text)).toBe(true)
+    for (const changed of [0, sealed.length - 1])
+      expect(() => open(sealed.with(changed, (sealed[changed] ?? 0) ^ 1))).toThrow()
+  },
+)
+
+it('decrypts a large message into the given buffer on x64', () => {
+  const into = new Uint8Array(65_519)
+  const text = random.bytes(into.length)
+  const opened = decrypt(encrypt(text, nonce, extra, key), nonce, extra, key, into)
+  expect([opened === into, flat(opened).equals(text)]).toEqual([process.arch === 'x64', true])
 })
 
 it('derives the same keys as libp2p-noise', () => {

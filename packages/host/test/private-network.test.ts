@@ -4,6 +4,7 @@ import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddrConnectionPair, streamPair } from '@libp2p/utils'
 import { describe, expect, it } from 'vitest'
+import { batchedWrites } from '../src/batched-connection.ts'
 import { fingerprintIn, fingerprintNonce, secretFingerprint } from '../src/fingerprint-nonce.ts'
 import { privateNetwork } from '../src/private-network.ts'
 import { loadSodium, nativeXsalsa20, portableXsalsa20 } from '../src/xsalsa20.ts'
@@ -25,6 +26,16 @@ const received = (stream: MessageStream): Promise<Buffer> =>
     stream.addEventListener('message', ({ data }) => void parts.push(Buffer.from(data.subarray())))
     stream.addEventListener('close', ({ error }) => (error ? reject(error) : resolve(Buffer.concat(parts))))
   })
+
+it('outside a private network, writes are coalesced and otherwise unchanged', async () => {
+  const [a, b] = multiaddrConnectionPair()
+  const pieces: number[][] = []
+  b.addEventListener('message', ({ data }) => void pieces.push([...data.subarray()]))
+  const sender = await batchedWrites()().protect(a)
+  for (const byte of [1, 2, 3]) sender.send(Uint8Array.of(byte))
+  await sender.close()
+  expect(pieces).toEqual([[1, 2, 3]])
+})
 
 describe('a private network', () => {
   it.each([
