@@ -59,7 +59,16 @@ export class Bitswap {
 
   /** Waits until a node sends the block. Only one call per block may be in flight. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
-    return this.#fetcher.fetch(cid, signal)
+    return this.fetchWith(cid, signal, async (data) => data)
+  }
+
+  /**
+   * Like `fetch`, but passes the block to `use` and resolves with its result. Prefer it for many large blocks. A promise
+   * that has waited for the network is in V8's old generation, so a block that it resolves with is freed only by a
+   * major garbage collection.
+   */
+  fetchWith<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>): Promise<T> {
+    return this.#fetcher.fetch(cid, signal, use)
   }
 
   /** Delivers a newly stored block to everything that is waiting for it: local `fetch` calls and remote nodes. */

@@ -42,9 +42,9 @@ export class Fetcher {
   }
 
   /** Waits until a node sends the block. Only one call per block may be in flight. */
-  fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
+  fetch<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>): Promise<T> {
     signal.throwIfAborted()
-    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
     const abort = () => {
       this.#end(pending)
       reject(signal.reason)
@@ -52,7 +52,7 @@ export class Fetcher {
     const found = (data: Uint8Array) => {
       signal.removeEventListener('abort', abort)
       this.#end(pending)
-      resolve(data)
+      resolve(Promise.resolve(data).then(use))
     }
     signal.addEventListener('abort', abort, { once: true })
     // Request the block directly from the fastest node that probably has it. This saves a want-have round trip.

@@ -1,6 +1,7 @@
 import { type CidBlock, multihashOf } from '@cluster/connector-kit'
 import { CID } from 'multiformats/cid'
 import { reader, writer } from 'protons-runtime'
+import { Uint8ArrayList } from 'uint8arraylist'
 
 /** A wantlist entry: a want-block, a want-have, or the cancellation of either. */
 export interface Want {
@@ -51,12 +52,13 @@ const WANT = {
 const BLOCK = { prefix: tag(1, BYTES), data: tag(2, BYTES) }
 const PRESENCE = { cid: tag(1, BYTES), isMissing: tag(2, VARINT) }
 
+/** The result refers to the blocks' bytes instead of copying them. */
 export function encodeMessage({
   wants = [],
   isFull = false,
   blocks = [],
   presences = [],
-}: Partial<Message>): Uint8Array {
+}: Partial<Message>): Uint8ArrayList {
   const out = writer()
   out.uint32(MESSAGE.wantlist).fork()
   for (const { cid, kind, sendDontHave } of wants) {
@@ -66,16 +68,25 @@ export function encodeMessage({
     out.uint32(WANT.sendDontHave).bool(sendDontHave).ldelim()
   }
   out.uint32(WANTLIST.isFull).bool(isFull).ldelim()
-  for (const { cid, data } of blocks) {
-    out.uint32(MESSAGE.block).fork().uint32(BLOCK.prefix).fork()
-    for (const number of [cid.version, cid.code, cid.multihash.code, cid.multihash.size]) out.uint64Number(number)
-    out.ldelim().uint32(BLOCK.data).bytes(data).ldelim()
-  }
   for (const { cid, has } of presences) {
     out.uint32(MESSAGE.presence).fork().uint32(PRESENCE.cid).bytes(cid.bytes)
     out.uint32(PRESENCE.isMissing).bool(!has).ldelim()
   }
-  return out.finish()
+  return new Uint8ArrayList(out.finish(), ...blocks.flatMap((block) => [blockHeader(block), block.data]))
+}
+
+/** Encodes all of a block's field up to its data. */
+function blockHeader({ cid, data }: CidBlock): Uint8Array {
+  const out = writer().uint32(BLOCK.prefix).fork()
+  for (const number of [cid.version, cid.code, cid.multihash.code, cid.multihash.size]) out.uint64Number(number)
+  const head = out.ldelim().uint32(BLOCK.data).uint32(data.length).finish()
+  return Buffer.concat([
+    writer()
+      .uint32(MESSAGE.block)
+      .uint32(head.length + data.length)
+      .finish(),
+    head,
+  ])
 }
 
 /**

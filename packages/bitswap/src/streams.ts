@@ -3,6 +3,7 @@ import type { Clock } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
 import * as lengthPrefixed from 'it-length-prefixed'
+import type { Uint8ArrayList } from 'uint8arraylist'
 import { decodeMessage, encodeMessage, MESSAGE_BYTES, type Message } from './message.ts'
 
 export const PROTOCOL = '/ipfs/bitswap/1.2.0'
@@ -45,7 +46,7 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
   }
 }
 
-async function write(stream: Stream, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+async function write(stream: Stream, bytes: Uint8ArrayList, signal: AbortSignal): Promise<void> {
   stream.send(lengthPrefixed.encode.single(bytes, { maxDataLength: MESSAGE_BYTES }))
   if (stream.writeBufferLength === 0) return
   // Wait for `idle`, which fires once the whole message is written. `onDrain` would resolve as soon as there is room

@@ -26,7 +26,7 @@ async function startFetch() {
   const reports = (source: Source, has: boolean) => fetcher.receive(source, { blocks: [], presences: [{ cid, has }] })
   const [a, b, c] = [connect('a'), connect('b'), connect('c')]
   const caller = new AbortController()
-  const block = fetcher.fetch(cid, caller.signal)
+  const block = fetcher.fetch(cid, caller.signal, async (data) => data)
   expect(await asked()).toEqual(['a block', 'b have', 'c have'])
   return { clock, fetcher, connect, asked, reports, a, b, c, caller, block }
 }
@@ -54,7 +54,7 @@ it('abandons an unresponsive node after a second, and does not pick it first nex
   reports(b, true)
   await clock.advance(1_000)
   expect(await asked()).toEqual(['a cancel', 'b block', 'c have'])
-  void fetcher.fetch(CID.parse(rawBlock('next').cid), caller.signal)
+  void fetcher.fetch(CID.parse(rawBlock('next').cid), caller.signal, async (data) => data)
   expect(await asked()).toContain('a have')
 })
 
@@ -92,4 +92,15 @@ it('resolves when the block is added locally', async () => {
   const { fetcher, block } = await startFetch()
   fetcher.offer(keyOf(cid), data)
   expect(await block).toBe(data)
+})
+
+it('fails a fetch whose block cannot be used, and not the stream that delivered it', async () => {
+  const { fetcher, a, caller } = await startFetch()
+  const other = rawBlock('other')
+  const block = { cid: CID.parse(other.cid), data: other.data }
+  const fetched = fetcher.fetch(block.cid, caller.signal, () => {
+    throw new Error('the disk is full')
+  })
+  fetcher.receive(a, { blocks: [block], presences: [] })
+  await expect(fetched).rejects.toThrow('the disk is full')
 })

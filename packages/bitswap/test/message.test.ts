@@ -6,6 +6,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { expect, it } from 'vitest'
 import { decodeMessage, encodeMessage, LIST_MAX, type Message } from '../src/message.ts'
 
+const encoded = (message: Partial<Message>): Uint8Array => encodeMessage(message).subarray()
 const digest = (data: Uint8Array, size = 32) => Digest.create(0x12, hash('sha256', data, 'buffer').subarray(0, size))
 const block = fc
   .uint8Array({ maxLength: 300 })
@@ -32,13 +33,13 @@ it('round-trips a message and ignores unknown fields', () => {
   const unknown = [0x28, 0x80, 0x01, 0x32, 1, 7, 0x3d, 1, 2, 3, 4]
   fc.assert(
     fc.property(message, (sent) => {
-      expect(plain(decodeMessage(Uint8Array.of(...unknown, ...encodeMessage(sent))))).toEqual(plain(sent))
+      expect(plain(decodeMessage(Uint8Array.of(...unknown, ...encoded(sent))))).toEqual(plain(sent))
     }),
   )
 })
 
 it('rejects arbitrary bytes or returns only blocks that match their CIDs', () => {
-  const changed = fc.tuple(message.map(encodeMessage), fc.nat(), fc.nat(255))
+  const changed = fc.tuple(message.map(encoded), fc.nat(), fc.nat(255))
   const damaged = changed.map(([bytes, at, byte]) => bytes.with(at % bytes.length, byte))
   fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
@@ -58,12 +59,19 @@ it('skips blocks with a short digest or an unknown hash function', () => {
   const data = Uint8Array.of(1)
   const hashes = [digest(data, 19), Digest.create(0x99, new Uint8Array(32))]
   const blocks = hashes.map((each) => ({ cid: CID.createV1(0x55, each), data }))
-  expect(decodeMessage(encodeMessage({ blocks })).blocks).toEqual([])
+  expect(decodeMessage(encoded({ blocks })).blocks).toEqual([])
 })
 
 it('truncates long lists and skips oversized CIDs', () => {
   const want = (size: number) =>
     ({ cid: CID.createV1(0x55, Digest.create(0, new Uint8Array(size))), kind: 'block', sendDontHave: false }) as const
-  expect(decodeMessage(encodeMessage({ wants: Array(LIST_MAX + 1).fill(want(1)) })).wants).toHaveLength(LIST_MAX)
-  expect(decodeMessage(encodeMessage({ wants: [want(1_000)] })).wants).toEqual([])
+  expect(decodeMessage(encoded({ wants: Array(LIST_MAX + 1).fill(want(1)) })).wants).toHaveLength(LIST_MAX)
+  expect(decodeMessage(encoded({ wants: [want(1_000)] })).wants).toEqual([])
+})
+
+it("refers to a block's bytes instead of copying them", () => {
+  const data = new Uint8Array(300_000)
+  const list = encodeMessage({ blocks: [{ cid: CID.createV0(digest(data)), data }] })
+  expect([...list].at(-1)).toBe(data)
+  expect(decodeMessage(list.subarray()).blocks.map((block) => block.data.length)).toEqual([data.length])
 })

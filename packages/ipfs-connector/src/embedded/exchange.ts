@@ -1,6 +1,6 @@
-import { noise } from '@chainsafe/libp2p-noise'
 import { Bitswap, type BitswapOptions } from '@cluster/bitswap'
-import { type BlockKey, keyOf } from '@cluster/connector-kit'
+import { type BlockKey, keyOf, linksOf } from '@cluster/connector-kit'
+import { batchedWrites, fastNoise } from '@cluster/host/transport'
 import { pacedYamux } from '@cluster/host/yamux'
 import {
   announceListenAddresses,
@@ -28,8 +28,17 @@ export interface ExchangeOptions extends BitswapOptions {
   announce: readonly MultiaddrText[]
 }
 
+export interface WalkedBlock {
+  readonly size: number
+  readonly data?: Uint8Array
+}
+
+const NO_DATA = new Uint8Array()
+
 interface Want {
-  block: Promise<Uint8Array>
+  stored: Promise<void>
+  /** The block, from when it is stored until the last waiter has it. */
+  data: Uint8Array
   waiters: number
   controller: AbortController
 }
@@ -54,7 +63,8 @@ export class Exchange {
       privateKey: options.privateKey,
       addresses: { listen: [...options.listen], announce: [...options.announce] },
       transports: [tcp()],
-      connectionEncrypters: [noise()],
+      connectionProtector: batchedWrites(),
+      connectionEncrypters: [fastNoise()],
       streamMuxers: [pacedYamux()],
       connectionGater: selfDialGater(() => libp2p.getMultiaddrs()),
       services: { identify: identify(), announceListenAddresses },
@@ -117,37 +127,50 @@ export class Exchange {
   }
 
   /** Fetches a block from any node that has it, and stores it. Waits until such a node is found. */
-  async fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
+  fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#whenStored(cid, signal, (data) => data)
+  }
+
+  /**
+   * Like `fetch`, but returns the bytes only if they have links to follow, so that a leaf's memory is freed sooner (see
+   * `Bitswap.fetchWith`). Throws IPFS_REJECTED if the links cannot be read.
+   */
+  fetchForWalk(cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<WalkedBlock> {
+    return this.#whenStored(cid, signal, (data) =>
+      isLeaf || linksOf(cid, data).length === 0 ? { size: data.length } : { size: data.length, data },
+    )
+  }
+
+  async #whenStored<T>(cid: CID, signal: AbortSignal, resultOf: (data: Uint8Array) => T): Promise<T> {
     signal.throwIfAborted()
     const key = keyOf(cid)
     const want = this.#wants.get(key) ?? this.#want(cid, key)
     want.waiters++
     try {
-      return await unlessAborted(want.block, signal)
+      await unlessAborted(want.stored, signal)
+      return resultOf(want.data)
     } finally {
       if (--want.waiters === 0) {
         this.#wants.delete(key)
-        want.controller.abort(signal.reason)
+        want.data = NO_DATA
+        if (signal.aborted) want.controller.abort(signal.reason)
       }
     }
   }
 
   #want(cid: CID, key: BlockKey): Want {
     const controller = new AbortController()
-    const block = this.#retrieve(cid, key, controller.signal)
+    const stored = this.#bitswap.fetchWith(cid, controller.signal, async (data) => {
+      await this.#options.repo.put([{ key, data }])
+      this.#bitswap.announce({ key, data })
+      want.data = data
+    })
     // Callers that wait for the block receive any error themselves. This handler only prevents an unhandled rejection
     // when no caller is waiting any more.
-    block.catch(() => {})
-    const want = { block, waiters: 0, controller }
+    stored.catch(() => {})
+    const want: Want = { stored, data: NO_DATA, waiters: 0, controller }
     this.#wants.set(key, want)
     return want
-  }
-
-  async #retrieve(cid: CID, key: BlockKey, signal: AbortSignal): Promise<Uint8Array> {
-    const data = await this.#bitswap.fetch(cid, signal)
-    await this.#options.repo.put([{ key, data }])
-    this.#bitswap.announce({ key, data })
-    return data
   }
 }
 
