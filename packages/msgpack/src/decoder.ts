@@ -8,6 +8,15 @@ export interface DecoderOptions {
   maxValueBytes?: number
 }
 
+/** Bytes in several arrays, such as a `Uint8ArrayList`. */
+interface ByteList extends Iterable<Uint8Array> {
+  readonly byteLength: number
+  subarray(): Uint8Array
+}
+
+/** The buffer is at most this many times larger than what has arrived, whatever size a sender declares. */
+const GROWTH_MAX = 8
+
 /**
  * Incremental decoder for input that arrives in chunks. The scan for the end of an incomplete value resumes where it
  * stopped, so no byte is scanned twice.
@@ -22,6 +31,10 @@ export class Decoder {
    */
   #scanned = 0
   #pending = 1
+  /** The least size of the next value, according to its headers so far. */
+  #declared = 0
+  /** Whether the decoder has allocated the buffer, and so may append to it. */
+  #own = false
   readonly #maxValueBytes: number
   readonly #shape: TokenShape = { head: 0, body: 0, children: 0 }
 
@@ -40,30 +53,37 @@ export class Decoder {
   }
 
   /** Appends received bytes. Do not modify them afterwards: the decoder may keep them without copying. */
-  push(chunk: Uint8Array): void {
+  push(chunk: Uint8Array | ByteList): void {
     if (this.#start === this.#end) {
-      this.#buffer = chunk
+      this.#buffer = chunk instanceof Uint8Array ? chunk : chunk.subarray()
       this.#start = 0
-      this.#end = chunk.length
+      this.#end = chunk.byteLength
       this.#scanned = 0
       return
     }
-    const held = this.#end - this.#start
-    if (!this.#own || this.#end + chunk.length > this.#buffer.length) {
-      // Grow by an extra 50%, so that small chunks do not each cause a copy.
-      const grown = new Uint8Array(Math.ceil((held + chunk.length) * 1.5))
-      grown.set(this.#buffer.subarray(this.#start, this.#end))
-      this.#buffer = grown
-      this.#scanned -= this.#start
-      this.#start = 0
-      this.#end = held
-      this.#own = true
+    if (!this.#own || this.#end + chunk.byteLength > this.#buffer.length) this.#grow(chunk.byteLength)
+    for (const part of chunk instanceof Uint8Array ? [chunk] : chunk) {
+      this.#buffer.set(part, this.#end)
+      this.#end += part.length
     }
-    this.#buffer.set(chunk, this.#end)
-    this.#end += chunk.length
   }
 
-  #own = false
+  /**
+   * Grows by at least an extra 50%, so that small chunks do not each cause a copy. If the value is known to be larger,
+   * it makes room for all of it and for the rest of its last chunk.
+   */
+  #grow(chunkBytes: number): void {
+    const held = this.#end - this.#start
+    const size = held + chunkBytes
+    const expected = Math.min(this.#declared + chunkBytes, GROWTH_MAX * size)
+    const grown = new Uint8Array(Math.max(Math.ceil(size * 1.5), expected))
+    grown.set(this.#buffer.subarray(this.#start, this.#end))
+    this.#buffer = grown
+    this.#scanned -= this.#start
+    this.#start = 0
+    this.#end = held
+    this.#own = true
+  }
 
   /** Whether a complete value is buffered. Throws if the value is larger than `maxBytes`. */
   hasValue(maxBytes = this.#maxValueBytes): boolean {
@@ -76,7 +96,10 @@ export class Decoder {
       if (!readShape(this.#buffer, this.#scanned, this.#end, shape)) return false
       const size = shape.head + shape.body
       if (size > room) throw tooLarge(maxBytes)
-      if (this.#scanned + size > this.#end) return false
+      if (this.#scanned + size > this.#end) {
+        this.#declared = this.#scanned + size - this.#start
+        return false
+      }
       this.#scanned += size
       this.#pending += shape.children - 1
     }
@@ -106,6 +129,7 @@ export class Decoder {
     this.#start = to
     this.#scanned = to
     this.#pending = 1
+    this.#declared = 0
     if (this.#start === this.#end) {
       this.#buffer = new Uint8Array(0)
       this.#start = 0

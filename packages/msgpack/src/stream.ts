@@ -60,6 +60,12 @@ function chunksOf(data: Bytes): Bytes[] {
   })
 }
 
+/**
+ * Small chunks are pushed to the decoder on arrival, since each may keep a much larger buffer in memory. Large ones wait
+ * for a read, by when the decoder knows how much room their value needs.
+ */
+const isSmall = (chunk: Bytes | undefined): boolean => chunk !== undefined && chunk.byteLength < 16 * 1024
+
 export interface StreamReaderOptions {
   /** Maximum size of one value in bytes. Default 4 MiB. */
   maxValueBytes?: number
@@ -162,7 +168,7 @@ export class StreamReader {
   /** Pushes the next chunk to the decoder. Returns false if there is none. */
   #feed(): boolean {
     const chunk = this.#chunks.shift()
-    if (chunk !== undefined) this.#decoder.push(chunk.subarray())
+    if (chunk !== undefined) this.#decoder.push(chunk)
     return chunk !== undefined
   }
 
@@ -189,7 +195,7 @@ export class StreamReader {
 
   #arrived(data: Bytes): void {
     this.#chunks.push(...chunksOf(data))
-    while (this.#decoder.buffered < CHUNK_BYTES && this.#feed());
+    while (this.#decoder.buffered < CHUNK_BYTES && isSmall(this.#chunks[0])) this.#feed()
     if (this.#waiting !== undefined) this.#wakeUp()
     else if (this.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
   }

@@ -1,6 +1,18 @@
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import { array, bytes, Decoder, field, int, MsgpackError, optional, record, struct, text } from '../src/index.ts'
+import {
+  array,
+  bytes,
+  bytesView,
+  Decoder,
+  field,
+  int,
+  MsgpackError,
+  optional,
+  record,
+  struct,
+  text,
+} from '../src/index.ts'
 
 const person = struct('ugorji', {
   name: field('n', text()),
@@ -22,6 +34,31 @@ describe('incremental decoding', () => {
       expect(decoder.read(person)).toEqual(alice)
       expect(decoder.buffered).toBe(0)
     }
+  })
+
+  test('views of large values stay intact while later chunks and lists of chunks arrive', () => {
+    const random = new SeededRandom(1)
+    const values = Array.from({ length: 20 }, () => Buffer.from(random.bytes(random.int(0, 100_000))))
+    const all = Buffer.concat(values.map((value) => bytes().encode(value)))
+    const decoder = new Decoder()
+    const seen: Uint8Array[] = []
+    for (let at = 0, size = 0; at < all.length; at += size) {
+      size = random.int(1, 30_000)
+      const chunk = all.subarray(at, at + size)
+      const parts = [chunk.subarray(0, 100), chunk.subarray(100)]
+      const list = Object.assign(parts, { byteLength: chunk.length, subarray: () => chunk })
+      decoder.push(random.chance(0.5) ? chunk : list)
+      while (decoder.hasValue()) seen.push(decoder.read(bytesView()))
+    }
+    expect(values.map((value, i) => value.equals(seen[i] ?? new Uint8Array()))).toEqual(values.map(() => true))
+  })
+
+  test('does not allocate the size that a sender merely declares', () => {
+    const decoder = new Decoder()
+    decoder.push(Uint8Array.of(0xdb, 0, 0x30, 0, 0))
+    expect(decoder.hasValue()).toBe(false)
+    decoder.push(Uint8Array.of(1))
+    expect(decoder.take(6).buffer.byteLength).toBeLessThan(100)
   })
 
   test('decodes several values and the raw bytes between them, one byte at a time', () => {

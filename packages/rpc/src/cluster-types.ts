@@ -19,7 +19,7 @@ import {
 import {
   array,
   bool,
-  bytes,
+  bytesView,
   type Codec,
   deltaList,
   type Field,
@@ -169,8 +169,14 @@ export interface SentBlock extends Block {
   /** The size in bytes of the block and of all blocks that it links to. */
   readonly cumulativeSize: bigint
 }
+/** A large block is not copied out of its message. A small one is, or it would keep a much larger buffer in memory. */
+const blockData = mapped(
+  bytesView(),
+  (view) => (2 * view.length > view.buffer.byteLength ? view : view.slice()),
+  (data) => data,
+)
 const blockFields: FieldsFor<SentBlock> = {
-  data: optional('d', bytes()),
+  data: optional('d', blockData),
   cid: optional('c', cid()),
   cumulativeSize: optional('s', uint64()),
 }
