@@ -86,7 +86,11 @@ it("a peer's identify response matches Go's, except as listed in docs/compatibil
   const missing = GO.protocols.filter((protocol) => !protocols.includes(protocol))
   const more = protocols.filter((protocol) => !GO.protocols.includes(protocol))
   expect(missing).toEqual(['/libp2p/autonat/1.0.0', '/libp2p/circuit/relay/0.2.0/stop', '/meshsub/1.3.0'])
-  expect(more.toSorted()).toEqual(['/ipfs-cluster-typescript/twin/1.0.0', '/ipfscluster/1.0/rpc/kept'])
+  expect(more.toSorted()).toEqual([
+    '/ipfs-cluster-typescript/twin/1.0.0',
+    '/ipfscluster/1.0/rpc/kept',
+    '/ipfscluster/1.0/rpc/kept-streaming',
+  ])
   expect([GO.protocolVersion, protocolVersion]).toEqual(['', 'ipfs/0.1.0'])
   expect(GO.agentVersion).toBe('github.com/ipfs-cluster/ipfs-cluster@')
   expect(agentVersion).toMatch(/^ipfs-cluster-typescript\/\d+\.\d+\.\d+\/[0-9a-f]{16}$/)

@@ -2,7 +2,7 @@ import type { Clock, PeerId } from '@cluster/interface'
 import type { OpenStream } from '@cluster/msgpack/stream'
 import { systemClock } from '@cluster/runtime'
 import { BatchSender } from './batch-sender.ts'
-import { keptProtocol } from './header.ts'
+import { keptProtocol, keptStreamingProtocol } from './header.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingMethod, StreamingName, UnaryMethod, UnaryName } from './methods.ts'
 import { type CallDeps, type CallOptions, OutgoingCall } from './outgoing-call.ts'
 import { GO_CONCURRENCY, Slots } from './slots.ts'
@@ -15,7 +15,7 @@ export interface RpcClientDeps<M extends Methods> {
   readonly openStream: OpenStream
   /**
    * Whether a peer is known to support a protocol. The client reuses streams for consecutive calls if the peer supports
-   * `keptProtocol(protocol)`, as all TypeScript peers do. Default: always false.
+   * `keptProtocol(protocol)`, as all TypeScript peers do, or `keptStreamingProtocol(protocol)`. Default: always false.
    */
   readonly speaks?: (peer: PeerId, protocol: string) => boolean
   readonly clock?: Clock
@@ -45,13 +45,16 @@ export class RpcClient<M extends Methods> {
     upload: new Slots(GO_CONCURRENCY.upload, this.isOurs),
   }
   readonly #unary: CallDeps
+  readonly #streamingPool: StreamPool
   readonly #batches: BatchSender
 
   constructor(deps: RpcClientDeps<M>, timeouts: Partial<StreamTimeouts> = {}) {
     this.#deps = { clock: systemClock, ...deps }
     this.#timeouts = withDefaultTimeouts(timeouts)
-    this.#unary = { ...this.#callDeps(this.#slots.unary), pool: new StreamPool(this.#deps.clock) }
-    this.#batches = new BatchSender(this.#deps.clock, this.#openUnary)
+    const { protocol, clock } = this.#deps
+    this.#unary = this.#callDeps(this.#slots.unary, new StreamPool(keptProtocol(protocol), clock))
+    this.#streamingPool = new StreamPool(keptStreamingProtocol(protocol), clock)
+    this.#batches = new BatchSender(clock, this.#openUnary)
   }
 
   async call<K extends UnaryName<M>>(
@@ -78,15 +81,16 @@ export class RpcClient<M extends Methods> {
     // A call whose arguments are an async iterable counts against the upload concurrency limit. Other streaming calls
     // count against the list limit.
     const slots = Symbol.asyncIterator in args ? this.#slots.upload : this.#slots.list
-    const open = () => OutgoingCall.open(this.#callDeps(slots), peer, name, options)
+    const open = () => OutgoingCall.open(this.#callDeps(slots, this.#streamingPool), peer, name, options)
     return OutgoingCall.streaming(open, method, args)
   }
 
   readonly #openUnary = (peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> =>
     OutgoingCall.open(this.#unary, peer, name, options)
 
-  #callDeps(slots: Slots): CallDeps {
+  #callDeps(slots: Slots, pool: StreamPool): CallDeps {
     const { protocol, openStream, clock } = this.#deps
-    return { protocol, openStream, isOurs: this.isOurs, clock, slots, timeouts: this.#timeouts, pool: undefined }
+    const canReuse = (peer: PeerId) => this.#deps.speaks?.(peer, pool.protocol) ?? false
+    return { protocol, openStream, canReuse, clock, slots, timeouts: this.#timeouts, pool }
   }
 }

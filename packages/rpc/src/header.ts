@@ -9,6 +9,12 @@ export const serviceIdCodec = struct('ugorji', { service: field('Name', text()),
  */
 export const keptProtocol = (protocol: string): string => `${protocol}/kept`
 
+/**
+ * Like `keptProtocol`, but a stream also stays open after a streaming call. Since closing the stream cannot mark the
+ * end, `true` precedes each argument, `false` follows the last one, and `END_OF_REPLIES` follows the last reply.
+ */
+export const keptStreamingProtocol = (protocol: string): string => `${protocol}/kept-streaming`
+
 /** Maximum combined length of the service and method names, as in Go. */
 export const SERVICE_ID_BYTES_MAX = 256
 
@@ -30,3 +36,7 @@ export const responseCodec: Codec<ResponseHeader> = struct('ugorji', {
   code: optional('Code', text()),
   data: optional('Data', text()),
 })
+
+/** A header that names no method and no error. */
+export const END_OF_REPLIES = responseCodec.zero()
+export const isEndOfReplies = ({ service, error }: ResponseHeader): boolean => service.method === '' && error === ''

@@ -11,7 +11,7 @@ import { type Codec, ignored } from '@cluster/msgpack'
 import type { FrameWriter, OpenStream, StreamReader } from '@cluster/msgpack/stream'
 import { asError, withinOrAbort } from '@cluster/runtime'
 import type { Stream } from '@libp2p/interface'
-import { keptProtocol, type ResponseHeader, responseCodec, serviceIdCodec } from './header.ts'
+import { isEndOfReplies, type ResponseHeader, responseCodec, serviceIdCodec } from './header.ts'
 import type { StreamingMethod, UnaryMethod } from './methods.ts'
 import { remoteError } from './remote-error.ts'
 import type { Slots } from './slots.ts'
@@ -27,13 +27,12 @@ export interface CallOptions extends AbortOptions {
 export interface CallDeps {
   readonly protocol: string
   readonly openStream: OpenStream
-  /** Whether a peer supports stream reuse. */
-  readonly isOurs: (peer: PeerId) => boolean
+  /** Whether a peer supports the protocol of `pool`. */
+  readonly canReuse: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly slots: Slots
   readonly timeouts: StreamTimeouts
-  /** The stream pool. Only set for unary calls, whose streams can be reused. */
-  readonly pool: StreamPool | undefined
+  readonly pool: StreamPool
 }
 
 /** One outgoing call on its stream, from the request header to the last reply. */
@@ -49,12 +48,12 @@ export class OutgoingCall {
   #header: ResponseHeader | undefined
 
   static async open(deps: CallDeps, peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> {
-    const { slots, isOurs, pool } = deps
+    const { slots, canReuse, pool } = deps
     options.signal?.throwIfAborted()
-    const isReusable = pool !== undefined && isOurs(peer)
+    const isReusable = canReuse(peer)
     const free = slots.takeFree(peer)
     // Fast path: an idle stream from an earlier call is usually available, so nothing needs to be awaited.
-    const idle = free === undefined ? undefined : pool?.take(peer)
+    const idle = free === undefined ? undefined : pool.take(peer)
     if (free !== undefined && idle !== undefined) return new OutgoingCall(idle, deps, peer, name, options, free)
     return OutgoingCall.#connect(deps, peer, name, options, isReusable, free)
   }
@@ -83,8 +82,8 @@ export class OutgoingCall {
       if (free === undefined) release = await slots.take(peer, combined)
       // The default timeout only starts here, so that time spent queuing behind other calls does not count.
       timer ??= abortAfter(timeouts.stallMs)
-      const open = () => deps.openStream(peer, isReusable ? keptProtocol(protocol) : protocol, { signal: combined })
-      const channel = pool?.take(peer) ?? new Channel(await open())
+      const open = () => deps.openStream(peer, isReusable ? pool.protocol : protocol, { signal: combined })
+      const channel = pool.take(peer) ?? new Channel(await open())
       return new OutgoingCall(channel, deps, peer, name, options, release)
     } catch (err) {
       release()
@@ -132,6 +131,10 @@ export class OutgoingCall {
 
   get #writer(): FrameWriter {
     return this.#channel.writer
+  }
+
+  get #isKept(): boolean {
+    return this.#stream.protocol === this.#deps.pool.protocol
   }
 
   readonly #cancel = (): void => this.#stream.abort(new Error('the call was cancelled'))
@@ -182,7 +185,7 @@ export class OutgoingCall {
       }
       isComplete = true
       await call.#guarded(() => sending)
-      call.#done()
+      if (!call.#keep()) call.#done()
     } finally {
       if (!isComplete) call.#stream.abort(new Error('the call was cancelled'))
     }
@@ -195,7 +198,7 @@ export class OutgoingCall {
   async #nextReplies<A, R>(method: StreamingMethod<A, R>): Promise<readonly R[]> {
     const reader = this.#reader
     const read = async (): Promise<R[]> => {
-      if (this.#header === undefined && (await reader.ended())) return []
+      if (await this.#repliesEnded(method.replyBytesMax)) return []
       return [await this.#reply(method.reply, method.replyBytesMax, false)]
     }
     const { timeoutMs } = this.#options
@@ -203,13 +206,19 @@ export class OutgoingCall {
     if (replies.length === 0) return replies
     while (reader.isReady(method.replyBytesMax)) {
       const header = reader.readNow(responseCodec)
-      if (header.error !== '' || !reader.isReady(method.replyBytesMax)) {
+      if (header.error !== '' || (this.#isKept && isEndOfReplies(header)) || !reader.isReady(method.replyBytesMax)) {
         this.#header = header
         break
       }
       replies.push(reader.readNow(method.reply))
     }
     return replies
+  }
+
+  async #repliesEnded(maxBytes: number): Promise<boolean> {
+    if (!this.#isKept) return this.#header === undefined && this.#reader.ended()
+    this.#header ??= await this.#reader.read(responseCodec, maxBytes)
+    return isEndOfReplies(this.#header)
   }
 
   async #reply<R>(codec: Codec<R>, maxBytes: number, hasBodyOnError = true): Promise<R> {
@@ -235,13 +244,21 @@ export class OutgoingCall {
       this.#writer.send((writer) => serviceIdCodec.write(writer, this.#service()))
       for await (const arg of args) {
         if (this.#stream.writeStatus !== 'writable') return
-        if (this.#writer.send((writer) => method.arg.write(writer, arg))) continue
+        const hasRoom = this.#writer.send((writer) => {
+          if (this.#isKept) writer.bool(true)
+          method.arg.write(writer, arg)
+        })
+        if (hasRoom) continue
         // Wait for the remote peer to read the arguments. There is no timeout, because that peer may be waiting for its
         // IPFS daemon to finish garbage collection. If the peer is down, libp2p closes the connection after a failed
         // ping.
         await this.#writer.drained()
       }
-      await this.#writer.close()
+      if (!this.#isKept) await this.#writer.close()
+      else if (this.#stream.writeStatus === 'writable') {
+        this.#writer.send((writer) => writer.bool(false))
+        this.#writer.flush()
+      }
     } catch (err) {
       // If the stream is still open, the error came from `args`, and is rethrown to the caller.
       if (this.#stream.status === 'open') this.#sourceFailure = err
@@ -273,10 +290,9 @@ export class OutgoingCall {
 
   /** Puts the stream back into the pool. Returns false if the stream cannot be reused. */
   #keep(): boolean {
-    const { pool, protocol } = this.#deps
-    if (pool === undefined || this.#stream.protocol !== keptProtocol(protocol)) return false
+    if (!this.#isKept) return false
     this.#detach()
-    return pool.put(this.#peer, this.#channel)
+    return this.#deps.pool.put(this.#peer, this.#channel)
   }
 
   /** Closes the stream in the background. */

@@ -3,8 +3,17 @@ import { type Codec, ignored, MsgpackError } from '@cluster/msgpack'
 import { FrameWriter, STREAM_LIMITS, StreamReader } from '@cluster/msgpack/stream'
 import { asError, silentLogger, systemClock, withinOrAbort } from '@cluster/runtime'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
+import { Arguments } from './arguments.ts'
 import { BATCH_MARK, batchMethod, outcomesOf } from './batch.ts'
-import { keptProtocol, type ResponseHeader, responseCodec, SERVICE_ID_BYTES_MAX, serviceIdCodec } from './header.ts'
+import {
+  END_OF_REPLIES,
+  keptProtocol,
+  keptStreamingProtocol,
+  type ResponseHeader,
+  responseCodec,
+  SERVICE_ID_BYTES_MAX,
+  serviceIdCodec,
+} from './header.ts'
 import type { CallContext, Handlers, Method, Methods, StreamingMethod, UnaryMethod } from './methods.ts'
 import { type Failure, failureOf, NOT_FOUND, notAuthorized, serverFailure } from './remote-error.ts'
 import { finish, type StreamTimeouts, withDefaultTimeouts } from './timeouts.ts'
@@ -39,7 +48,7 @@ type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => 
 
 /**
  * An RPC server. Like Go, it serves one call per stream (docs/go/rpc.md#streams). If a stream uses the protocol variant
- * from `keptProtocol`, it can carry several calls in a row.
+ * from `keptProtocol` or `keptStreamingProtocol`, it can carry several calls in a row.
  */
 export class RpcServer<M extends Methods> {
   readonly #deps: Required<RpcServerDeps<M>>
@@ -66,16 +75,19 @@ export class RpcServer<M extends Methods> {
   }
 
   async start(): Promise<void> {
-    const { libp2p, protocol } = this.#deps
-    await libp2p.handle([protocol, keptProtocol(protocol)], this.#serve, STREAM_LIMITS)
+    await this.#deps.libp2p.handle(this.#protocols, this.#serve, STREAM_LIMITS)
   }
 
   /** Stops serving, and cancels all calls. */
   async stop(): Promise<void> {
-    const { libp2p, protocol } = this.#deps
-    await libp2p.unhandle([protocol, keptProtocol(protocol)])
+    await this.#deps.libp2p.unhandle(this.#protocols)
     for (const stream of this.#streams.keys()) stream.abort(new Error('the server has stopped'))
     await Promise.all(this.#streams.values())
+  }
+
+  get #protocols(): string[] {
+    const { protocol } = this.#deps
+    return [protocol, keptProtocol(protocol), keptStreamingProtocol(protocol)]
   }
 
   readonly #serve = (stream: Stream, connection: Connection): void => {
@@ -92,13 +104,14 @@ export class RpcServer<M extends Methods> {
     const { clock, protocol } = this.#deps
     const reader = new StreamReader(stream, { maxValueBytes: SERVICE_ID_BYTES_MAX * 2 })
     const writer = new FrameWriter(stream)
-    const isKept = stream.protocol === keptProtocol(protocol)
+    const isDelimited = stream.protocol === keptStreamingProtocol(protocol)
+    const isKept = isDelimited || stream.protocol === keptProtocol(protocol)
     let canReuse: boolean
     do {
       if (isKept && (await reader.ended())) break
       this.#openCalls++
       try {
-        canReuse = await this.#serveCall({ stream, reader, writer, isKept }, from, connection)
+        canReuse = await this.#serveCall({ stream, reader, writer, isKept, isDelimited }, from, connection)
       } finally {
         this.#openCalls--
       }
@@ -162,6 +175,8 @@ interface CallStream {
   readonly writer: FrameWriter
   /** Whether the stream stays open for another call after a unary call. */
   readonly isKept: boolean
+  /** Whether the ends of a streaming call's arguments and replies are marked, so that the stream stays open after it. */
+  readonly isDelimited: boolean
 }
 
 /**
@@ -252,7 +267,7 @@ class Call {
     context: CallContext,
   ): Promise<boolean> {
     this.#replyMs = this.#timeouts.pauseMs
-    const args = new Arguments(this.#io.reader, method)
+    const args = new Arguments(this.#io.reader, method, this.#io.isDelimited)
     const replies = handler(args.read(), context)[Symbol.asyncIterator]()
     try {
       await this.#unlessGone(this.#sendAll(method.reply, replies))
@@ -260,9 +275,28 @@ class Call {
       // Close the handler's iterator without awaiting it, because the handler may hang and must not delay the caller.
       replies.return?.().catch(() => {})
       this.signal.throwIfAborted()
-      return this.fail(args.failure === undefined ? failureOf(err) : serverFailure(args.failure))
+      if (args.failure !== undefined) return this.fail(serverFailure(args.failure))
+      if (!this.#io.isDelimited) return this.fail(failureOf(err))
+      // The caller closes the stream once it has read the error. Closing it here would give a slow caller only
+      // `lingerMs` to read the earlier replies.
+      await this.#send(failureOf(err), ignored(), undefined)
+      await this.#endDelimited(args)
+      return true
     }
-    return this.#close()
+    if (!this.#io.isDelimited) return this.#close()
+    await this.#endDelimited(args)
+    this.#io.writer.send((writer) => responseCodec.write(writer, END_OF_REPLIES))
+    this.#io.writer.flush()
+    return true
+  }
+
+  /** Does what closing the stream would do: aborts the handler's signal, and discards the arguments that it left. */
+  async #endDelimited(args: Arguments): Promise<void> {
+    this.#cancelled.abort(CALL_ENDED)
+    if (args.isEnded) return
+    await withinOrAbort(this.#clock, this.#timeouts.lingerMs, this.#io.stream, 'no end of the arguments', () =>
+      args.discardRest(),
+    )
   }
 
   /** Replies with an error and a nil body. */
@@ -315,25 +349,5 @@ class Call {
   }
 }
 
+const CALL_ENDED = new Error('the call has ended')
 const SUCCESS: Failure = { error: '', errorType: 0, code: '', data: '' }
-
-/** The arguments of a streaming call. `failure` records a decode error, even if the handler swallows it. */
-class Arguments {
-  readonly #reader: StreamReader
-  readonly #method: StreamingMethod<unknown, unknown>
-  failure: string | undefined
-
-  constructor(reader: StreamReader, method: StreamingMethod<unknown, unknown>) {
-    this.#reader = reader
-    this.#method = method
-  }
-
-  async *read(): AsyncGenerator<unknown> {
-    try {
-      while (!(await this.#reader.ended())) yield await this.#reader.read(this.#method.arg, this.#method.argBytesMax)
-    } catch (err) {
-      if (err instanceof MsgpackError) this.failure = `msgpack decode error: ${err.message}`
-      throw err
-    }
-  }
-}

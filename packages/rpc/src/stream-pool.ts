@@ -33,11 +33,14 @@ export class Channel {
 
 /** A pool of idle streams for reuse by later calls. Streams are closed after `IDLE_MS` without use. */
 export class StreamPool {
+  /** The protocol of the streams. */
+  readonly protocol: string
   readonly #clock: Clock
   readonly #idle = new Map<PeerId, Channel[]>()
   #timer: Timer | undefined
 
-  constructor(clock: Clock) {
+  constructor(protocol: string, clock: Clock) {
+    this.protocol = protocol
     this.#clock = clock
   }
 

@@ -28,6 +28,7 @@ export const methods = defineMethods({
   'Echo.Count': streaming({ arg: int(), reply: int(), access: 'trusted' }),
   'Echo.Blocks': streaming({ arg: bytes(), reply: bytes(), access: 'open' }),
   'Echo.Flood': streaming({ arg: int(), reply: bytes(), access: 'open' }),
+  'Echo.First': streaming({ arg: int(), reply: int(), access: 'open' }),
   'Echo.Local': closed(),
 })
 
@@ -64,6 +65,13 @@ const handlers: Handlers<typeof methods> = {
     signal.addEventListener('abort', () => cancelled.push('Flood'))
     for await (const size of args) for (;;) yield new Uint8Array(size)
   },
+  // Returns while it is still reading the second argument.
+  'Echo.First': async function* (args) {
+    const iterator = args[Symbol.asyncIterator]()
+    const { value } = await iterator.next()
+    iterator.next().catch(() => {})
+    yield Number(value)
+  },
   'Echo.Blocks': async function* (args) {
     let size = 0
     for await (const arg of args) size += arg.length
@@ -89,7 +97,7 @@ export interface Echo {
 export interface EchoOptions {
   timeouts?: Partial<StreamTimeouts>
   isTrusted?: boolean
-  /** Whether unary calls reuse streams. */
+  /** Whether calls reuse streams. */
   isKept?: boolean
   clock?: Clock
 }

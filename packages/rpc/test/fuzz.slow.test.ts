@@ -1,7 +1,7 @@
 import { int, text } from '@cluster/msgpack'
 import { misuse, SeededRandom, usedMemory, withDamagedTail } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { keptProtocol, serviceIdCodec } from '../src/header.ts'
+import { keptProtocol, keptStreamingProtocol, serviceIdCodec } from '../src/header.ts'
 import { collect, echoes, PROTOCOL } from './echo.ts'
 
 const ROUNDS = 80
@@ -36,7 +36,7 @@ test('corrupt calls do not crash the server, exhaust its memory or block other c
       const random = new SeededRandom(round * 1_000 + n)
       const message = random.pick(valid)
       const corrupt = random.chance(0.2) ? message : withDamagedTail(random, message, valid)
-      const protocol = random.chance(0.5) ? PROTOCOL : keptProtocol(PROTOCOL)
+      const protocol = random.pick([PROTOCOL, keptProtocol(PROTOCOL), keptStreamingProtocol(PROTOCOL)])
       const bytes = random.chance(0.2) ? Buffer.concat([random.pick(valid), corrupt]) : corrupt
       await misuse(await rogue.dialProtocol(target.peerId, protocol), bytes, random, { mayPause: true })
     }

@@ -1,10 +1,11 @@
 import { text } from '@cluster/msgpack'
 import { eventually, systemClock, VirtualClock } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
+import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { keptProtocol, responseCodec } from '../src/header.ts'
+import { keptProtocol, keptStreamingProtocol, responseCodec } from '../src/header.ts'
 import { RpcClient, streamOpener } from '../src/index.ts'
-import { type Echo, echoes, methods, PROTOCOL } from './echo.ts'
+import { cancelled, collect, type Echo, echoes, methods, PROTOCOL } from './echo.ts'
 import { streamsOf } from './nodes.ts'
 
 describe('pooled streams', () => {
@@ -83,6 +84,84 @@ describe('pooled streams', () => {
     const before = kept()
     expect(await client.call(echo.peer, 'Echo.Upper', 'go')).toBe('GO')
     expect(kept()).toBe(before)
+  })
+})
+
+describe('pooled streams of streaming calls', () => {
+  const start = async (clock = new VirtualClock()) => {
+    const echo = await echoes(2, { isKept: true, clock })
+    onTestFinished(echo.stop)
+    const streams = () =>
+      hostOf(echo)
+        .getConnections()
+        .flatMap((connection) => connection.streams)
+    const ids = () => streams().flatMap(({ id, protocol }) => (protocol === keptStreamingProtocol(PROTOCOL) ? id : []))
+    return { ...echo, ids }
+  }
+
+  test('carry one call after another, whatever arguments the handlers leave unread', async () => {
+    const { client, peer, ids } = await start()
+    await collect(client.stream(peer, 'Echo.Double', []))
+    const first = ids()
+    expect(first).toHaveLength(1)
+    const calls = fc.tuple(
+      fc.constantFrom('Echo.Double', 'Echo.First'),
+      fc.array(fc.nat(), { minLength: 1, size: 'medium' }),
+    )
+    await fc.assert(
+      fc.asyncProperty(calls, async ([name, args]) => {
+        const expected = name === 'Echo.First' ? args.slice(0, 1) : args.map((arg) => 2 * arg)
+        expect(await collect(client.stream(peer, name, args))).toEqual(expected)
+      }),
+    )
+    expect(ids()).toEqual(first)
+  })
+
+  test("abort the handler's signal when its call ends", async () => {
+    const { client, peer } = await start()
+    cancelled.length = 0
+    await collect(client.stream(peer, 'Echo.Count', [1]))
+    expect(cancelled).toEqual(['Count'])
+  })
+
+  test('are closed after a call that fails', async () => {
+    const { client, peer, ids } = await start()
+    await expect(collect(client.stream(peer, 'Echo.Count', [-1, 5]))).rejects.toThrow('counts up only')
+    await eventually(() => expect(ids()).toEqual([]))
+    expect(await collect(client.stream(peer, 'Echo.Count', [2]))).toEqual([0, 1])
+  })
+
+  test('are reset if the arguments do not end after the handler has returned', async () => {
+    const clock = new VirtualClock()
+    const { client, peer, noCalls } = await start(clock)
+    const endless = async function* () {
+      yield 1
+      await new Promise(() => {})
+    }
+    const replies = client.stream(peer, 'Echo.First', endless())
+    expect((await replies.next()).value).toBe(1)
+    await clock.advance(5_000)
+    await expect(replies.next()).rejects.toMatchObject({ code: 'RPC_LOST' })
+    await noCalls()
+  })
+
+  test('do not take a closed stream for the end of the replies', async () => {
+    const { client, peer, hosts } = await start()
+    await hosts[1]?.handle(keptStreamingProtocol(PROTOCOL), (stream) => stream.close(), { force: true })
+    await expect(collect(client.stream(peer, 'Echo.Double', [1]))).rejects.toMatchObject({ code: 'RPC_LOST' })
+  })
+
+  test('are not used with earlier releases, which only reuse the streams of unary calls', async () => {
+    const echo = await start()
+    await echo.hosts[1]?.unhandle(keptStreamingProtocol(PROTOCOL))
+    const speaks = (_: string, protocol: string) => protocol === keptProtocol(PROTOCOL)
+    const client = new RpcClient({
+      methods,
+      protocol: PROTOCOL,
+      openStream: streamOpener({ libp2p: hostOf(echo) }),
+      speaks,
+    })
+    expect(await collect(client.stream(echo.peer, 'Echo.Double', [1]))).toEqual([2])
   })
 })
 

@@ -1,25 +1,15 @@
 import type { Clock } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { keptStreamingProtocol } from '../src/header.ts'
 import { RpcClient, streamOpener } from '../src/index.ts'
 import { GO_CONCURRENCY } from '../src/slots.ts'
 import { cancelled, collect, type Echo, echoes, methods, PROTOCOL } from './echo.ts'
 
 let echo: Echo
-beforeAll(async () => {
-  echo = await echoes(2)
-})
-afterAll(() => echo.stop())
 beforeEach(() => {
   cancelled.length = 0
 })
-afterEach(async () => void (await echo.noStreams()))
-
-const clientAt = (clock: Clock): RpcClient<typeof methods> => {
-  const [libp2p] = echo.hosts
-  if (libp2p === undefined) throw new Error('a node is needed')
-  return new RpcClient({ methods, protocol: PROTOCOL, clock, openStream: streamOpener({ libp2p }) })
-}
 
 /** Waits until the send buffers are non-empty and stable, and returns their sizes. */
 const whenStill = async ({ hosts }: Echo): Promise<readonly number[]> => {
@@ -35,7 +25,23 @@ const whenStill = async ({ hosts }: Echo): Promise<readonly number[]> => {
   return before
 }
 
-describe('streaming calls', () => {
+describe.each([
+  { streams: 'a stream each', isKept: false },
+  { streams: 'reused streams', isKept: true },
+])('streaming calls on $streams', ({ isKept }) => {
+  beforeAll(async () => {
+    echo = await echoes(2, { isKept })
+  })
+  afterAll(() => echo.stop())
+  afterEach(async () => void (await Promise.all([echo.noStreams(), echo.noCalls()])))
+
+  const clientAt = (clock: Clock): RpcClient<typeof methods> => {
+    const [libp2p] = echo.hosts
+    if (libp2p === undefined) throw new Error('a node is needed')
+    const speaks = (_: string, protocol: string) => isKept && protocol === keptStreamingProtocol(PROTOCOL)
+    return new RpcClient({ methods, protocol: PROTOCOL, clock, openStream: streamOpener({ libp2p }), speaks })
+  }
+
   test('arguments and replies flow concurrently', async () => {
     const { client, peer } = echo
     const next = [Promise.withResolvers<number>(), Promise.withResolvers<number>()]
@@ -101,6 +107,20 @@ describe('streaming calls', () => {
     expect(seen).toEqual([0, 1, 2])
   })
 
+  test.each([
+    { end: 'its end', args: [3], outcome: [1, 2] },
+    { end: 'an error', args: [3, -1], outcome: 'counts up only' },
+  ])('a list with $end waits for a reader that pauses after the server has finished', async ({ args, outcome }) => {
+    const clock = new VirtualClock()
+    const slow = await echoes(2, { clock, isKept })
+    onTestFinished(() => slow.stop())
+    const replies = slow.client.stream(slow.peer, 'Echo.Count', args)
+    await replies.next()
+    await slow.noCalls()
+    await clock.advance(30 * 60_000)
+    expect(await collect(replies).catch((err: Error) => err.message)).toEqual(outcome)
+  })
+
   test('ending the iteration cancels the call', async () => {
     const { client, peer } = echo
     for await (const _ of client.stream(peer, 'Echo.Flood', [1_000])) break
@@ -127,7 +147,7 @@ describe('streaming calls', () => {
 
   test('a reader may pause for many minutes, as when paging through a long list', async () => {
     const clock = new VirtualClock()
-    const slow = await echoes(2, { clock })
+    const slow = await echoes(2, { clock, isKept })
     onTestFinished(() => slow.stop())
     const replies = slow.client.stream(slow.peer, 'Echo.Flood', [100_000])
     await replies.next()
