@@ -1,6 +1,6 @@
 import { text } from '@cluster/msgpack'
 import { expect, onTestFinished, test } from 'vitest'
-import { keptProtocol, serviceIdCodec } from '../src/header.ts'
+import { keptProtocol, keptStreamingProtocol, serviceIdCodec } from '../src/header.ts'
 import { collect, type Echo, echoes, PROTOCOL } from './echo.ts'
 import { streamsOf } from './nodes.ts'
 
@@ -59,5 +59,6 @@ test.each([
   }
   await echo.noStreams()
   await echo.noCalls()
-  expect(echo.hosts.map((host) => streamsOf(host, keptProtocol(PROTOCOL)) <= 256)).toEqual([true, true])
+  for (const protocol of [keptProtocol(PROTOCOL), keptStreamingProtocol(PROTOCOL)])
+    expect(echo.hosts.map((host) => streamsOf(host, protocol) <= 256)).toEqual([true, true])
 })
