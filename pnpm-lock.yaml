@@ -293,6 +293,9 @@ importers:
       protons-runtime:
         specifier: ^7.1.2
         version: 7.1.2
+      uint8arraylist:
+        specifier: ^3.0.2
+        version: 3.0.2
     devDependencies:
       '@chainsafe/libp2p-noise':
         specifier: 17.0.0
@@ -736,9 +739,6 @@ importers:
 
   packages/ipfs-connector:
     dependencies:
-      '@chainsafe/libp2p-noise':
-        specifier: ^17.0.0
-        version: 17.0.0
       '@cluster/bitswap':
         specifier: workspace:^
         version: link:../bitswap
@@ -794,6 +794,9 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@chainsafe/libp2p-noise':
+        specifier: 17.0.0
+        version: 17.0.0
       '@chainsafe/libp2p-yamux':
         specifier: 8.0.1
         version: 8.0.1

@@ -36,7 +36,7 @@ import { Deadline, pause, silentLogger, systemClock, unlessAborted, untilAborted
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
-import { Exchange } from './exchange.ts'
+import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
 import { freeBytesIn } from './logs.ts'
@@ -178,16 +178,17 @@ export class EmbeddedConnector implements IpfsConnector {
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
     using work = gc.begin()
     const progress = { blocks: 0, bytes: 0 }
-    const get = options.isOffline ? this.#getOffline : this.#get
+    const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) => this.#getForWalk(cid, isLeaf, signal, options)
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
-      const data = isLeaf && !isSuspect && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, signal)
+      const block =
+        isLeaf && !isSuspect && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, isLeaf, signal)
       deadline.restart()
       progress.blocks++
-      progress.bytes += data?.length ?? 0
+      progress.bytes += block?.size ?? 0
       options.onProgress?.({ ...progress })
-      return data
+      return block?.data
     }
     await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit })
     await repo.putPin(cid, pin.maxDepth, deadline.signal, epoch)
@@ -411,6 +412,17 @@ export class EmbeddedConnector implements IpfsConnector {
     const data = await this.#readLocal(cid)
     if (data === undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: cid.toString() })
     return data
+  }
+
+  async #getForWalk(
+    cid: CID,
+    isLeaf: boolean,
+    signal: AbortSignal,
+    options: { isOffline?: boolean },
+  ): Promise<WalkedBlock> {
+    signal.throwIfAborted()
+    const data = await (options.isOffline ? this.#getOffline(cid, signal) : this.#readLocal(cid))
+    return data === undefined ? this.#running.exchange.fetchForWalk(cid, isLeaf, signal) : { size: data.length, data }
   }
 
   async #readLocal(cid: CID): Promise<Uint8Array | undefined> {
