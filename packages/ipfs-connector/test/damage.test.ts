@@ -8,7 +8,7 @@ import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
-import type { StoredBlock } from '../src/embedded/sizes.ts'
+import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
 import { collect, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {

@@ -12,7 +12,7 @@ import { CID } from 'multiformats/cid'
 import { onTestFinished, type TestContext, vi } from 'vitest'
 import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
 import type { Repo } from '../src/embedded/repo.ts'
-import type { StoredBlock } from '../src/embedded/sizes.ts'
+import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
 
 /** Creates a directory that is removed after the test. */
 export const tempFolder = async (): Promise<string> => {

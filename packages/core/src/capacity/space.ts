@@ -2,7 +2,7 @@ import type { AbortOptions, IpfsConnector } from '@cluster/interface'
 
 const DEFAULT_RESERVE_DIVISOR = 20n
 const DEFAULT_RESERVE_MAX = 1_000_000_000n
-/** While it compacts, the embedded node's LevelDB keeps a second copy of up to this many bytes of its newest blocks. */
+/** The embedded node needs up to this many bytes to compact its index, and to migrate the blocks of an earlier release. */
 const COMPACTION_BYTES = 100_000_000n
 
 export interface SpaceDeps {

@@ -109,6 +109,8 @@ const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
 const CHECK_BYTES_MAX = 16 << 20
 /** Maximum number of CIDs per `Cluster.PinSizes` request. */
 export const SIZES_PER_CALL = 200
+/** Size limit for the roots of an upload, which has one for each top-level file unless it is wrapped. */
+const ROOTS_BYTES_MAX = 64 << 20
 /** Limits for a batch of log entries. */
 const ENTRIES_MAX = 1_024
 const ENTRIES_BYTES_MAX = 5 << 20
@@ -256,7 +258,7 @@ export const peerMethods = defineMethods({
   /** Fetches the blocks that an incremental upload has left out, and returns whether its DAGs are complete. */
   'Upload.CompleteDags': unary({ as: 'completeDags', arg: completeDags, reply: bool(), access: 'trusted' }),
   /** Ends the lease of an upload, and returns whether it has lasted until now. */
-  'Upload.End': unary({ as: 'endUpload', arg: uploadRoots, reply: bool(), access: 'trusted' }),
+  'Upload.End': unary({ as: 'endUpload', arg: uploadRoots, reply: bool(), access: 'trusted', argBytesMax: ROOTS_BYTES_MAX }),
   /** Returns the pin sizes in the order of the CIDs, with null for unknown sizes. */
   'Cluster.PinSizes': unary({
     as: 'pinSizes',

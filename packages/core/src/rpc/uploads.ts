@@ -78,6 +78,6 @@ export interface CompleteDags extends UploadRoots {
 
 export const completeDags: Codec<CompleteDags> = struct('ugorji', {
   upload: field('u', text()),
-  roots: field('r', array(requiredCid())),
+  roots: field('r', array(requiredCid(), { maxLength: BATCH_BLOCKS })),
   bytesMax: field('m', uint()),
 })

@@ -31,7 +31,7 @@ import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
 import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
-import type { StoredBlock } from './sizes.ts'
+import type { StoredBlock } from './store/stored-block.ts'
 import { freeBytesIn } from './store/space.ts'
 
 const MAX_ORIGINS = 10

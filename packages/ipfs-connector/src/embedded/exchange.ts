@@ -19,7 +19,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
 import type { Repo } from './repo.ts'
-import type { StoredBlock } from './sizes.ts'
+import type { StoredBlock } from './store/stored-block.ts'
 
 export interface ExchangeOptions extends BitswapOptions {
   repo: Pick<Repo, 'has' | 'get' | 'put'>

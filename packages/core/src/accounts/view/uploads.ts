@@ -50,13 +50,9 @@ export async function* promptSources(sources: AsyncIterable<AddSource>, clock: C
     yield source.type === 'file' ? { ...source, content: prompt(source.content, clock) } : source
 }
 
-/** Each level of nested identity CIDs decodes the same bytes again. */
-const INLINE_DEPTH_MAX = 32
-
-function decode(cid: CID, block: Uint8Array, depth = 0): void {
-  if (depth > INLINE_DEPTH_MAX)
-    throw new RangeError(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
-  for (const link of linksOf(cid, block)) if (isIdentity(link)) decode(link, link.multihash.digest, depth + 1)
+/** `linksOf` limits the nesting of inline blocks. */
+function decode(cid: CID, block: Uint8Array): void {
+  for (const link of linksOf(cid, block)) if (isIdentity(link)) decode(link, link.multihash.digest)
 }
 
 /** Refuses a client's DAG whose request would be released after the upload has reported success. */

@@ -3,7 +3,7 @@ import { type Block, type CidText, isClusterError, type PeerId } from '@cluster/
 import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
-import type { BatchMessage, BatchSupport } from '../../rpc/uploads.ts'
+import { BATCH_BLOCKS, type BatchMessage, type BatchSupport } from '../../rpc/uploads.ts'
 import type { BatchReceiver } from './batch-receiver.ts'
 import { BatchSource } from './batch-source.ts'
 import { type Batch, Batches, refsOf } from './batches.ts'
@@ -64,9 +64,14 @@ export class BatchSender {
 
   /** Makes a destination fetch what it lacks of the DAGs. Returns false if it needs to be sent their blocks. */
   complete(peer: PeerId, roots: readonly CidText[], bytesMax: number, signal: AbortSignal): Promise<boolean> {
-    const complete = async (options: { signal?: AbortSignal }) =>
-      (await this.#begin(peer, undefined, options)) !== 'none' &&
-      receiverOn(this.#deps, peer).completeDags({ upload: this.#upload, roots, bytesMax }, options)
+    const complete = async (options: { signal?: AbortSignal }) => {
+      if ((await this.#begin(peer, undefined, options)) === 'none') return false
+      for (let at = 0; at < roots.length; at += BATCH_BLOCKS) {
+        const request = { upload: this.#upload, roots: roots.slice(at, at + BATCH_BLOCKS), bytesMax }
+        if (!(await receiverOn(this.#deps, peer).completeDags(request, options))) return false
+      }
+      return true
+    }
     return peer === this.#deps.self ? complete({ signal }) : callWhileResponsive(this.#deps, peer, { signal }, complete)
   }
 

@@ -11,7 +11,6 @@ import { lacksBlock, NO_LIMIT, type SizeLimit } from './transfer.ts'
 /** Proxies close a response that is silent for a minute, and completing a large DAG takes longer. */
 const KEEP_ALIVE_MS = 10_000
 const KEY_MAX = 64
-const ROOTS_MAX = 10_000
 
 /** Adds a DAG that the client has built, and of which it sends only the blocks that the cluster lacks. */
 export async function* addBlocks(
@@ -69,8 +68,7 @@ async function replay(deps: AddDeps, parts: AsyncIterable<UploadPart>, job: Job)
     }
   }
   if (roots === undefined) return refuse('the upload is cut short: it has no end')
-  if (roots.length === 0 || roots.length > ROOTS_MAX)
-    refuse(`the upload has ${roots.length} roots: it needs between 1 and ${ROOTS_MAX}`)
+  if (roots.length === 0) refuse('nothing to add: the upload is empty')
   const all = roots
   const finish = async () => {
     await job.flush()
