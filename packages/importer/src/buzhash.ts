@@ -1,5 +1,5 @@
 import { BYTE_HASHES } from './buzhash-table.ts'
-import { BytesReader, type Chunk } from './bytes-reader.ts'
+import { BytesReader } from './bytes-reader.ts'
 
 const MIN = 128 * 1024
 const MAX = 512 * 1024
@@ -7,15 +7,15 @@ const MASK = (1 << 17) - 1
 const WINDOW = 32
 
 /** Content-defined chunking with a rolling hash over the last 32 bytes, identical to Kubo's `buzhash`. */
-export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable<Chunk> {
+export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const reader = new BytesReader(source)
   let rest = Buffer.alloc(0)
   try {
     for (;;) {
-      const buffer = Buffer.concat([rest, ...(await reader.read(MAX - rest.length))])
+      const buffer = Buffer.concat([rest, await reader.read(MAX - rest.length)])
       if (buffer.length === 0) return
       const end = buffer.length < MIN ? buffer.length : boundary(buffer)
-      yield [buffer.subarray(0, end)]
+      yield buffer.subarray(0, end)
       rest = buffer.subarray(end)
     }
   } finally {

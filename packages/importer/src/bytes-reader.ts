@@ -1,24 +1,29 @@
-/**
- * The bytes of one chunk of a file. They stay in the buffers they arrived in, so that the file's data is copied only
- * once, when its blocks are built.
- */
-export type Chunk = readonly Uint8Array[]
+const NOTHING = new Uint8Array()
 
-/** Reads a stream in chunks of a requested size. */
+/** Reads a stream in chunks of a requested size. The stream may reuse its buffer once the next piece is requested. */
 export class BytesReader {
   readonly #source: AsyncIterator<Uint8Array>
-  readonly #pending: Uint8Array[] = []
-  #available = 0
+  #piece: Uint8Array = NOTHING
+  /** Holds a chunk that spans pieces. It is reused, since allocating a buffer costs more than filling it. */
+  #joined: Uint8Array = NOTHING
   #ended = false
 
   constructor(source: AsyncIterable<Uint8Array>) {
     this.#source = source[Symbol.asyncIterator]()
   }
 
-  /** Returns the next `size` bytes, fewer at the end of the stream, and an empty chunk after that. */
-  async read(size: number): Promise<Chunk> {
-    while (this.#available < size && !this.#ended) await this.#pull()
-    return this.#take(Math.min(size, this.#available))
+  /** Returns the next `size` bytes, and fewer at the end of the stream. They are valid only until the next call. */
+  async read(size: number): Promise<Uint8Array> {
+    let filled = 0
+    while (filled < size && (this.#piece.length > 0 || (await this.#pull()))) {
+      const part = this.#piece.subarray(0, size - filled)
+      this.#piece = this.#piece.subarray(part.length)
+      if (part.length === size) return part
+      if (filled + part.length > this.#joined.length) this.#grow(filled, filled === 0 ? part.length : size)
+      this.#joined.set(part, filled)
+      filled += part.length
+    }
+    return this.#joined.subarray(0, filled)
   }
 
   /** Closes the source if it has not been read to the end. */
@@ -26,27 +31,17 @@ export class BytesReader {
     if (!this.#ended) await this.#source.return?.()
   }
 
-  async #pull(): Promise<void> {
+  async #pull(): Promise<boolean> {
+    if (this.#ended) return false
     const next = await this.#source.next()
-    if (next.done) {
-      this.#ended = true
-    } else if (next.value.length > 0) {
-      this.#pending.push(next.value)
-      this.#available += next.value.length
-    }
+    if (next.done) this.#ended = true
+    else this.#piece = next.value
+    return !this.#ended
   }
 
-  #take(size: number): Chunk {
-    this.#available -= size
-    const taken: Uint8Array[] = []
-    for (let left = size; left > 0; ) {
-      const [piece = new Uint8Array()] = this.#pending
-      const part = piece.subarray(0, left)
-      taken.push(part)
-      left -= part.length
-      if (part.length === piece.length) this.#pending.shift()
-      else this.#pending[0] = piece.subarray(part.length)
-    }
-    return taken
+  #grow(filled: number, size: number): void {
+    const larger = Buffer.allocUnsafe(size)
+    larger.set(this.#joined.subarray(0, filled))
+    this.#joined = larger
   }
 }

@@ -1,9 +1,10 @@
 import { ClusterError } from '@cluster/interface'
 import { buzhash } from './buzhash.ts'
-import { BytesReader, type Chunk } from './bytes-reader.ts'
+import { BytesReader } from './bytes-reader.ts'
 import { type RabinSizes, rabin } from './rabin.ts'
 
-export type Chunker = (source: AsyncIterable<Uint8Array>) => AsyncIterable<Chunk>
+/** Each chunk is valid only until the next one is requested. */
+export type Chunker = (source: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>
 
 const DEFAULT_SIZE = 262_144
 /** Maximum chunk size. A Bitswap block is limited to 2 MiB, which includes the framing around the chunk. */
@@ -45,7 +46,7 @@ const rejectingTinyChunks = (text: string, chunker: Chunker): Chunker =>
     let bytes = 0
     for await (const chunk of chunker(source)) {
       chunks++
-      for (const piece of chunk) bytes += piece.length
+      bytes += chunk.length
       if (chunks > TINY_MAX && bytes < chunks * TINY)
         refuse(
           `chunker ${text} splits the file into more than ${TINY_MAX} chunks of ${Math.round(bytes / chunks)} bytes: ` +

@@ -1,6 +1,5 @@
 import type { AddOptions } from '@cluster/interface'
 import { UnixFS } from 'ipfs-unixfs'
-import type { Chunk } from './bytes-reader.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
 /** The default maximum of links per node: as many as fit into 8 KiB at 47 bytes each. */
@@ -9,47 +8,38 @@ const LINKS_MAX = 174
 const DEPTH_REPEAT = 4
 
 export type Layout = (
-  chunks: AsyncIterable<Chunk>,
+  chunks: AsyncIterable<Uint8Array>,
   make: NodeMaker,
   options: Pick<AddOptions, 'rawLeaves' | 'maxFileLinks'>,
 ) => Promise<Node>
 
-/** Iterates over chunks with one chunk of lookahead. */
+/** Iterates over chunks. It looks ahead only when asked, because that invalidates the chunk that was taken last. */
 class Chunks implements AsyncDisposable {
-  readonly #chunks: AsyncIterator<Chunk>
-  #next: Chunk | undefined
+  readonly #chunks: AsyncIterator<Uint8Array>
+  #next: IteratorResult<Uint8Array> | undefined
 
-  private constructor(chunks: AsyncIterator<Chunk>) {
-    this.#chunks = chunks
+  constructor(chunks: AsyncIterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.asyncIterator]()
   }
 
-  static async of(chunks: AsyncIterable<Chunk>): Promise<Chunks> {
-    const made = new Chunks(chunks[Symbol.asyncIterator]())
-    await made.#advance()
-    return made
+  async hasMore(): Promise<boolean> {
+    this.#next ??= await this.#chunks.next()
+    return !this.#next.done
   }
 
-  get done(): boolean {
-    return this.#next === undefined
-  }
-
-  async take(): Promise<Chunk> {
-    const taken = this.#next ?? []
-    await this.#advance()
-    return taken
+  /** Returns an empty chunk at the end. */
+  async take(): Promise<Uint8Array> {
+    const next = this.#next ?? (await this.#chunks.next())
+    this.#next = next.done ? next : undefined
+    return next.done ? new Uint8Array() : next.value
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#chunks.return?.()
   }
-
-  async #advance(): Promise<void> {
-    const next = await this.#chunks.next()
-    this.#next = next.done ? undefined : next.value
-  }
 }
 
-const leafOf = (make: NodeMaker, rawLeaves: boolean, type: 'file' | 'raw', chunk: Chunk): Promise<Node> =>
+const leafOf = (make: NodeMaker, rawLeaves: boolean, type: 'file' | 'raw', chunk: Uint8Array): Promise<Node> =>
   rawLeaves ? make.raw(chunk) : make.leaf(type, chunk)
 
 const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
@@ -60,15 +50,15 @@ const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
 
 /** The balanced DAG layout, which puts all leaves at the same depth. A file of one chunk is a single leaf. */
 export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
-  await using chunks = await Chunks.of(source)
+  await using chunks = new Chunks(source)
   const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
   const fill = async (depth: number, children: Node[]): Promise<Node> => {
-    while (children.length < maxFileLinks && !chunks.done)
+    while (children.length < maxFileLinks && (await chunks.hasMore()))
       children.push(depth === 1 ? await leaf() : await fill(depth - 1, []))
     return parentOf(make, children)
   }
   let root = await leaf()
-  for (let depth = 1; !chunks.done; depth++) root = await fill(depth, [root])
+  for (let depth = 1; await chunks.hasMore(); depth++) root = await fill(depth, [root])
   return root
 }
 
@@ -77,13 +67,13 @@ export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks =
  * subtrees.
  */
 export const trickle: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
-  await using chunks = await Chunks.of(source)
+  await using chunks = new Chunks(source)
   const fill = async (depthMax: number): Promise<Node> => {
     const children: Node[] = []
-    while (children.length < maxFileLinks && !chunks.done)
+    while (children.length < maxFileLinks && (await chunks.hasMore()))
       children.push(await leafOf(make, rawLeaves, 'raw', await chunks.take()))
-    for (let depth = 1; depth < depthMax && !chunks.done; depth++)
-      for (let i = 0; i < DEPTH_REPEAT && !chunks.done; i++) children.push(await fill(depth))
+    for (let depth = 1; depth < depthMax && (await chunks.hasMore()); depth++)
+      for (let i = 0; i < DEPTH_REPEAT && (await chunks.hasMore()); i++) children.push(await fill(depth))
     return parentOf(make, children)
   }
   // The `await` is needed because `chunks` is disposed when this function returns.

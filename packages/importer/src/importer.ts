@@ -25,7 +25,10 @@ export interface ImportedRoot {
   readonly size: number
 }
 
-/** Returns the root of each top-level entry, or of the wrapping directory. Throws BAD_REQUEST for an empty upload. */
+/**
+ * Returns the root of each top-level entry, or of the wrapping directory. The content of a file may reuse its buffer for
+ * each piece. Throws BAD_REQUEST for an empty upload.
+ */
 export type Importer = (sources: AsyncIterable<AddSource>, sink: ImportSink) => Promise<readonly ImportedRoot[]>
 
 const refuse = (why: string): never => {

@@ -6,7 +6,6 @@ import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
-import type { Chunk } from './bytes-reader.ts'
 import type { Hasher } from './hashers.ts'
 
 const DAG_PB = 0x70
@@ -30,7 +29,7 @@ export interface NamedLink {
   node: Node
 }
 
-/** Builds the blocks of a DAG, children first, and passes each to `put`. */
+/** Builds the blocks of a DAG, children first, and passes each to `put`. No block shares memory with a chunk. */
 export class NodeMaker {
   readonly #hasher: Hasher
   readonly #cidVersion: 0 | 1
@@ -43,9 +42,8 @@ export class NodeMaker {
   }
 
   /** Builds a raw block from a chunk. A raw block always gets a CIDv1. */
-  async raw(chunk: Chunk): Promise<Node> {
-    const [only] = chunk
-    const data = only !== undefined && chunk.length === 1 ? only : Buffer.concat(chunk)
+  async raw(chunk: Uint8Array): Promise<Node> {
+    const data = Buffer.concat([chunk])
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
     await this.#put(cid, data)
     const size = BigInt(data.length)
@@ -53,11 +51,10 @@ export class NodeMaker {
   }
 
   /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
-  async leaf(type: keyof typeof LEAF_TYPES, chunk: Chunk): Promise<Node> {
-    const length = chunk.reduce((sum, piece) => sum + piece.length, 0)
-    const block = leafBlock(LEAF_TYPES[type], chunk, length)
+  async leaf(type: keyof typeof LEAF_TYPES, chunk: Uint8Array): Promise<Node> {
+    const block = leafBlock(LEAF_TYPES[type], chunk)
     const cid = await this.#putDagPb(block)
-    return { cid, size: BigInt(block.length), fileSize: BigInt(length) }
+    return { cid, size: BigInt(block.length), fileSize: BigInt(chunk.length) }
   }
 
   /** Builds a DAG-PB node with UnixFS `data`. The `links` are encoded in the given order. */
@@ -99,11 +96,12 @@ const LEAF_TYPES = { raw: 0, file: 2 } as const
  * file size (3). Encoding the two layers separately would copy the data twice more, and an add would spend most of its
  * time garbage-collecting those copies.
  */
-const leafBlock = (type: number, chunk: Chunk, length: number): Uint8Array => {
+const leafBlock = (type: number, chunk: Uint8Array): Uint8Array => {
+  const { length } = chunk
   const before = [0x08, type, ...(length === 0 ? [] : [0x12, ...varintOf(length)])]
   const after = [0x18, ...varintOf(length)]
   const head = [0x0a, ...varintOf(before.length + length + after.length), ...before]
-  return Buffer.concat([Uint8Array.from(head), ...chunk, Uint8Array.from(after)])
+  return Buffer.concat([Uint8Array.from(head), chunk, Uint8Array.from(after)])
 }
 
 const varintOf = (value: number): Uint8Array => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))

@@ -1,4 +1,4 @@
-import { BytesReader, type Chunk } from './bytes-reader.ts'
+import { BytesReader } from './bytes-reader.ts'
 
 const WINDOW = 16
 /**
@@ -19,15 +19,15 @@ interface Table {
 }
 
 /** Content-defined chunking with a Rabin fingerprint over the last 16 bytes, identical to Kubo's `rabin`. */
-export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSizes): AsyncIterable<Chunk> {
+export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSizes): AsyncIterable<Uint8Array> {
   const reader = new BytesReader(source)
   let rest = Buffer.alloc(0)
   try {
     for (;;) {
-      const buffer = Buffer.concat([rest, ...(await reader.read(sizes.max - rest.length))])
+      const buffer = Buffer.concat([rest, await reader.read(sizes.max - rest.length)])
       if (buffer.length === 0) return
       const end = boundary(buffer, sizes)
-      yield [buffer.subarray(0, end)]
+      yield buffer.subarray(0, end)
       rest = buffer.subarray(end)
     }
   } finally {
