@@ -12,7 +12,11 @@ const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
   folder: folder ?? 'dist',
-  separate: ['src/libp2p/dialer.ts', '../../packages/cli/src/oclif-plugins.ts'],
+  separate: [
+    'src/libp2p/dialer.ts',
+    '../../packages/cli/src/oclif-plugins.ts',
+    '../../packages/rest-api/src/client/upload-body.ts',
+  ],
 })
 if (folder === undefined) await warmUp('bin/ipfs-cluster-ctl', oneCommand)
 

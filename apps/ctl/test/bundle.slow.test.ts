@@ -27,10 +27,11 @@ const start = (args: readonly string[]) => spawn(process.execPath, [bin, ...args
 const run = (...args: string[]) => written(start(args))
 
 describe('the bundled program', () => {
-  it('does not include libp2p or zod, which would double the startup time', () => {
+  it('does not include libp2p, zod or the importer, which would double the startup time', () => {
     const { sources }: { sources: string[] } = JSON.parse(readFileSync(join(root, 'dist/program.cjs.map'), 'utf8'))
     expect(sources.length).toBeGreaterThan(100)
     expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod)\b/.test(source))).toEqual([])
+    expect(sources.filter((source) => source.includes('packages/importer/'))).toEqual([])
   })
 
   // esbuild escapes strings, but not regular expressions.

@@ -1,6 +1,7 @@
 import type { AbortOptions } from '@cluster/interface'
 import { eventually, type FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES } from '../src/contract/routes.ts'
 import { restApiConfig } from '../src/index.ts'
@@ -19,6 +20,7 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.setNamedPin, { query: `cid=${CID}` }],
   [ROUTES.limitMoves, { query: 'bytes-per-second=1' }],
   [ROUTES.add, { body: FILE }],
+  [ROUTES.missingBlocks, { body: '{"blocks":[]}' }],
   [ROUTES.peerAdd, { body: JSON.stringify({ peer_id: PEER }) }],
   [ROUTES.createAccount, { body: '{"name":"acme"}' }],
   [ROUTES.setQuota, { body: '{"quota":{}}' }],
@@ -43,6 +45,7 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
   const port = await start(hanging(fakeApi(), { ...reads, viewOf, accounts: hanging({}, state) }))
   const [method = '', path = ''] = line.split(' ')
   const headers: [string, string][] = body === FILE ? [['Content-Type', 'multipart/form-data; boundary=b']] : []
+  if (path.startsWith(ROUTES.addBlocks.path)) headers.push(['Content-Type', UPLOAD_TYPE])
   // The connection is closed without a response.
   rawRequest(port, { method, path, body, headers }).then(
     (response) => call.reject(new Error(`${response.status} ${response.body}`)),

@@ -10,7 +10,9 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeReadyStatus } from '@cluster/testkit'
+import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 import type { Route } from '../src/contract/route.ts'
+import { encodeParts } from '../src/contract/upload-frames.ts'
 import { ACCOUNT, withAccounts } from './busy-accounts.ts'
 import type { RawRequest } from './raw-request.ts'
 import { fakeApi } from './server-for-test.ts'
@@ -22,6 +24,8 @@ const UPLOAD = '--b\r\nContent-Disposition: form-data; name="file"; filename="a"
 const FACTS = { format: 1, cluster: null, index: 7, pins: 0, time: '2026-12-20T10:00:00.000Z', sha256: '0'.repeat(64) }
 const BACKUP = `${JSON.stringify({ backup: FACTS })}\n`
 const CHANGES = `{"type":"unpin","cid":"${CID}"}\n{"type":"end","changes":1}\n`
+
+const MISSING = JSON.stringify({ blocks: [{ cid: CID, size: 1 }] })
 
 export const OPERATION = {
   operation: '1f2e3d4c',
@@ -45,7 +49,15 @@ export const INVITATION: Invitation = {
   ...{ expiresAt: Date.UTC(2030, 0), uses: 2, usedBy: [OTHER] },
 }
 
-const BODIES: Readonly<Record<NonNullable<Route['body']>, string>> = {
+const FRAMES = Buffer.concat([
+  ...encodeParts([
+    { type: 'start', key: 'k' },
+    { type: 'end', roots: [CID] },
+  ]),
+])
+
+const BODIES: Readonly<Record<NonNullable<Route['body']>, string | Uint8Array>> = {
+  frames: FRAMES,
   json: JSON.stringify({ peer_id: OTHER }),
   multipart: UPLOAD,
   changes: CHANGES,
@@ -69,11 +81,12 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
-  ...(body !== undefined && { body: BODIES[body] }),
+  ...(body !== undefined && { body: path === '/blocks/missing' ? MISSING : BODIES[body] }),
 })
 export const headersOf = ({ body }: Route, accept: string): [string, string][] => [
   ['Accept', accept],
   ...(body === 'multipart' ? [['Content-Type', 'multipart/form-data; boundary=b'] as [string, string]] : []),
+  ...(body === 'frames' ? [['Content-Type', UPLOAD_TYPE] as [string, string]] : []),
 ]
 
 export const CHECK: PinsetCheck = {
@@ -224,6 +237,10 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     ],
     async *repoGcWithProgress() {
       yield [{ peer: OTHER, peername: 'other', isDone: true, removed: 3, error: 'a <reason>', left: 1 }]
+    },
+    missingBlocks: async () => [CID],
+    async *addBlocks() {
+      yield { name: 'ü "<a>"', cid: CID, bytes: undefined, size: 1n, allocations: [OTHER] }
     },
     async rebalanceStop() {},
     moves: async () => ({

@@ -1,5 +1,6 @@
 import type { ClusterApi } from '@cluster/interface'
 import { describe, expect, test, vi } from 'vitest'
+import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 import { DRY_RUN, LOCAL } from '../src/contract/parameters.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES } from '../src/contract/routes.ts'
@@ -12,6 +13,7 @@ const PEER = '12D3KooWKSnRizGDkhdoQrqVENWNYeFZLtgQPT9N9JBHyNkHQVid'
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const FILE = '--b\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nhello\r\n--b--\r\n'
 const MULTIPART: [string, string][] = [['Content-Type', 'multipart/form-data; boundary=b']]
+const FRAMES: [string, string][] = [['Content-Type', UPLOAD_TYPE]]
 const FORM: [string, string][] = [['Content-Type', 'application/x-www-form-urlencoded']]
 const DRY_RUNS = ['dry-run=true', 'dry_run=1', 'dryRun=True', 'DRY-RUN=yes', 'dryrun', 'isDryRun=true', 'dry-rn=true']
 
@@ -23,6 +25,7 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.createAccount,
   ROUTES.setQuota,
   ROUTES.createToken,
+  ROUTES.missingBlocks,
 ]
 const BOOLEANS = WRITES.flatMap((route) =>
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
@@ -51,7 +54,7 @@ async function serve({ method, path, body: kind }: Route) {
   /** Sends a request. Returns the calls that reached the cluster, or the response status and body if no call did. */
   return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
     calls = []
-    const headers = kind === 'multipart' ? MULTIPART : body === undefined ? [] : FORM
+    const headers = kind === 'multipart' ? MULTIPART : kind === 'frames' ? FRAMES : body === undefined ? [] : FORM
     const response = await rawRequest(port, { method, path: `${target}?${query}`, body, headers })
     return calls.join() || `${response.status} ${response.body}`
   }

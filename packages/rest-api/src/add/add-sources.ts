@@ -1,11 +1,9 @@
 import { type AddOptions, type AddSource, ClusterError, decodeFileName } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
+import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
 import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
 import { type Part, parseMultipart } from './multipart.ts'
-
-/** Maximum length of a symlink target. */
-const MAX_LINK = 64 * 1024
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
@@ -33,7 +31,7 @@ const readLink = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
   let target = Buffer.alloc(0)
   for await (const chunk of body) {
     target = Buffer.concat([target, chunk])
-    if (target.length > MAX_LINK) throw badRequest('the target of a symlink is too long')
+    if (target.length > SYMLINK_BYTES_MAX) throw badRequest('the target of a symlink is too long')
   }
   return decodeFileName(target)
 }

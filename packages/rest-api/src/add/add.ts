@@ -1,6 +1,15 @@
 import type { ServerResponse } from 'node:http'
-import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorText, isOneOf } from '@cluster/interface'
+import {
+  type AddedOutput,
+  type AddOptions,
+  type Clock,
+  type ClusterApi,
+  ClusterError,
+  errorText,
+  isOneOf,
+} from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
+import { UPLOAD_TYPE } from '../contract/content-types.ts'
 import { addedOutput } from '../contract/routes/content.ts'
 import { type ListFormat, listFormatOf } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
@@ -8,7 +17,9 @@ import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
 import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
+import { headerToken } from './content-disposition.ts'
 import { withoutKuboNames } from './kubo-names.ts'
+import { parseUploadParts } from './upload-parts.ts'
 
 export interface AddDeps {
   readonly api: ClusterApi
@@ -35,26 +46,38 @@ const LINGER_MS = 1_000
 /** The methods of `ClusterApi` that add content. */
 export type Adds = Pick<ClusterApi, 'add' | 'addCar'>
 
-async function* outputs(
-  api: Adds,
-  request: RestRequest,
-  boundary: string,
-  options: AddOptions,
-): AsyncIterable<AddedOutput> {
-  const callOptions = { signal: request.signal, by: request }
-  if (options.format !== 'car') {
-    yield* api.add(addSources(request.stream, boundary, options), options, callOptions)
-    return
+/** Reads the body of an upload, and adds its content. */
+export type Adder = (request: RestRequest, options: AddOptions) => AsyncIterable<AddedOutput>
+
+export const multipartAdder = (api: Adds, boundary: string): Adder =>
+  async function* (request, options) {
+    const callOptions = { signal: request.signal, by: request }
+    if (options.format !== 'car') {
+      yield* api.add(addSources(request.stream, boundary, options), options, callOptions)
+      return
+    }
+    const { name, content } = await carOf(request.stream, boundary)
+    for await (const output of api.addCar(content, options, callOptions)) yield { ...output, name: output.name || name }
   }
-  const { name, content } = await carOf(request.stream, boundary)
-  for await (const output of api.addCar(content, options, callOptions)) yield { ...output, name: output.name || name }
+
+function blocksAdder(api: ClusterApi, contentType: string): Adder {
+  if (headerToken(contentType) !== UPLOAD_TYPE)
+    throw new ClusterError('BAD_REQUEST', { why: `request Content-Type isn't ${UPLOAD_TYPE}` })
+  return async function* (request, options) {
+    if (api.addBlocks === undefined)
+      throw new ClusterError('INTERNAL', { why: 'incremental uploads are not supported' })
+    yield* api.addBlocks(parseUploadParts(request.stream), options, { signal: request.signal, by: request })
+  }
 }
+
+/** Such an item only keeps the connection alive while the peer completes an incremental upload. */
+const isKeepAlive = ({ cid, bytes }: AddedOutput): boolean => cid === undefined && bytes === undefined
 
 /** An upload with its parameters. */
 export interface Upload {
   readonly request: RestRequest
   readonly res: ServerResponse
-  readonly boundary: string
+  readonly add: Adder
   readonly parsed: ParsedAdd
 }
 
@@ -71,8 +94,11 @@ export interface AddResponseFormat {
   json(res: ServerResponse, status: number, text: string, headers: readonly string[]): void
 }
 
-/** Handles `POST /add`. The response is streamed during the upload, or sent after it (docs/go/rest.md#adding). */
-export const createAdd = ({ api, clock }: AddDeps) => {
+/**
+ * Handles `POST /add` and `POST /add/blocks`. The response is streamed during the upload, or sent after it
+ * (docs/go/rest.md#adding).
+ */
+export const uploadHandlers = ({ api, clock }: AddDeps) => {
   const responder: AddResponseFormat = {
     form: (res) => listFormatOf(res, false),
     encode: addedOutput.encode,
@@ -80,22 +106,25 @@ export const createAdd = ({ api, clock }: AddDeps) => {
     failure: (message) => errorBody(500, message).trimEnd(),
     json: (res, status, text, headers) => writeJson(res, status, `${text}\n`, [...JSON_TYPE, ...headers]),
   }
-  return async (request: RestRequest, reply: FastifyReply): Promise<void> => {
-    const boundary = boundaryOf(request.header('content-type'))
+  const handlerOf = (adderFor: (contentType: string) => Adder) => async (request: RestRequest, reply: FastifyReply) => {
+    const add = adderFor(request.header('content-type'))
     const names = withoutKuboNames(request.query)
     const parsed = parseAddOptions(names, clock, request.knownPeers)
-    await respondToAdd({ api, clock, responder }, { request, res: hijackReply(reply), boundary, parsed })
+    await respondToAdd({ clock, responder }, { request, res: hijackReply(reply), add, parsed })
+  }
+  return {
+    add: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
+    addBlocks: handlerOf((contentType) => blocksAdder(api, contentType)),
   }
 }
 
 interface RespondDeps {
-  readonly api: Adds
   readonly clock: Clock
   readonly responder: AddResponseFormat
 }
 
 export const respondToAdd = async (deps: RespondDeps, upload: Upload): Promise<void> => {
-  const { request, boundary, parsed } = upload
+  const { request, add, parsed } = upload
   const { lateError } = parsed
   const options = {
     ...parsed.options,
@@ -103,7 +132,7 @@ export const respondToAdd = async (deps: RespondDeps, upload: Upload): Promise<v
   }
   const run = async function* (): AsyncIterable<AddedOutput> {
     if (lateError !== undefined) throw lateError
-    yield* outputs(deps.api, request, boundary, options)
+    yield* add(request, options)
   }
   if (options.streamChannels) await stream(run(), upload, deps)
   else await collect(run(), upload, deps)
@@ -139,7 +168,7 @@ const stream = async (
   try {
     for await (const output of added) {
       start()
-      if (writer.push(`${responder.encode(output)}\n`)) await writer.flush()
+      if (writer.push(isKeepAlive(output) ? '\n' : `${responder.encode(output)}\n`)) await writer.flush()
     }
   } catch (err) {
     headerTimer.cancel()
@@ -161,7 +190,7 @@ const collect = async (
 ): Promise<void> => {
   const lines: string[] = []
   try {
-    for await (const output of added) lines.push(responder.encode(output))
+    for await (const output of added) if (!isKeepAlive(output)) lines.push(responder.encode(output))
   } catch (err) {
     await abandon(request, res, clock)
     // If the response is not streamed, Go's errors all get status 500 (docs/go/rest.md#responses-to-an-add).

@@ -8,6 +8,7 @@ export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'
 export { type Endpoint, parseHost } from './host.ts'
 export type { RestClient } from './mockable.ts'
+export type { UploadOptions, UploadProgress } from './plain-upload.ts'
 export {
   type Credentials,
   createRestClient,

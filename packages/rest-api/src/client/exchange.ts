@@ -165,8 +165,8 @@ export class Exchange {
         for (const json of batch) {
           const error = decodeInBandError(json)
           if (error !== undefined) throw new RestError(error.status, error.message, error.code)
-          // With `stream-channels=false`, `POST /add` sends all its items as one list, which Go writes as `null` if empty.
-          if (name === 'add' && (json === null || Array.isArray(json)))
+          // With `stream-channels=false`, an upload sends all its items as one list, which Go writes as `null` if empty.
+          if (ROUTES[name].answer.kind === 'add' && (json === null || Array.isArray(json)))
             yield* withToJson(asList(json).map(codec.decode))
           else yield withToJson(codec.decode(json))
         }

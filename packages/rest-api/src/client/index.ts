@@ -1,6 +1,7 @@
+import { incrementalUpload } from './incremental-upload.ts'
 import { rejectUnknown } from './known-options.ts'
 import { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
-import { CLIENT_OPTIONS, type ClientOptions, createRestClient, type FullRestClient } from './rest-client.ts'
+import { CLIENT_OPTIONS, type ClientOptions, clientWith, type FullRestClient } from './rest-client.ts'
 
 export * from './common.ts'
 export { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
@@ -18,7 +19,7 @@ const OPTIONS = {
 /** Creates a REST API client for Node. Throws TypeError for an invalid host or an unknown option. */
 export const createClient = (options: NodeClientOptions = {}): FullRestClient => {
   rejectUnknown(options, OPTIONS)
-  return createRestClient({ ...options, transport: options.transport ?? createNodeTransport(options) })
+  return clientWith(incrementalUpload, { ...options, transport: options.transport ?? createNodeTransport(options) })
 }
 export type {
   /** @deprecated Use `TransportResponse`. */

@@ -1,7 +1,6 @@
 import type {
   AddedOutput,
   AddOptions,
-  AddSource,
   CidText,
   ClusterOverview,
   ConfigValue,
@@ -38,8 +37,8 @@ import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
 import { withDryRunCheck } from './known-options.ts'
-import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
+import { plainUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
 import { type RouteCalls, routeCalls } from './route-calls.ts'
 import { addOptionEntries, type Entry, metadataEntries, pinOptionEntries, queryText } from './to-query.ts'
 import type { Transport } from './transport.ts'
@@ -135,12 +134,12 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  */
 interface DeclaredCalls extends OperatorCalls, AdminCalls, BulkCalls, HistoryCalls, ContentCalls, AccountCalls {
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
-  add(sources: AddInput, add?: Partial<AddOptions>, options?: CallOptions): AsyncIterable<AddedOutput>
+  add(sources: AddInput, add?: Partial<AddOptions>, options?: UploadOptions): AsyncIterable<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
   addCar(
     car: AsyncIterable<Uint8Array>,
     add?: Partial<AddOptions>,
-    options?: CallOptions & { readonly fileName?: string },
+    options?: UploadOptions & { readonly fileName?: string },
   ): AsyncIterable<AddedOutput>
   /** `filter` is a bitmask of PinType values. */
   allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
@@ -203,6 +202,7 @@ interface DeclaredCalls extends OperatorCalls, AdminCalls, BulkCalls, HistoryCal
 const WITHOUT_METHOD = [
   ...(['removal', 'drain', 'undrain', 'maintenance', 'stopRebalance', 'pauseMoves', 'resumeMoves'] as const),
   ...(['limitMoves', 'unlimitMoves', 'plan', 'planPath', 'verifyCid', 'purgeAll', 'file', 'live'] as const),
+  ...(['missingBlocks', 'addBlocks'] as const),
 ]
 
 /**
@@ -267,15 +267,12 @@ const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: 
   }
 }
 
-const multipart = (sources: AsyncIterable<AddSource> | Iterable<AddSource>) => {
-  const boundary = crypto.randomUUID()
-  const headers = { 'content-type': `multipart/form-data; boundary=${boundary}` }
-  return { headers, body: multipartBody(sources, boundary) }
-}
+/**
+ * Creates a client with the given transport, whose uploads are never incremental. Throws TypeError for an invalid host.
+ */
+export const createRestClient = (options: ClientOptions): FullRestClient => clientWith(plainUpload, options)
 
-/** Creates a client with the given transport. Throws TypeError for an invalid host. */
-// biome-ignore lint/complexity/noExcessiveLinesPerFunction: a table with one short entry per route
-export const createRestClient = (options: ClientOptions): FullRestClient => {
+export function clientWith(uploader: Uploader, options: ClientOptions): FullRestClient {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),
     transport: options.transport,
@@ -287,6 +284,10 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
   })
   const calls = routeCalls(exchange)
   const names = (call: CallOptions | undefined) => new AllocationNames(exchange, call)
+  const upload = (sources: Upload['sources'], add: Partial<AddOptions>, o: UploadOptions | undefined) =>
+    names(o).stream(add, (resolved) =>
+      uploader(exchange, { ...o, sources, options: resolved, query: queryText(addOptionEntries(resolved)) }),
+    )
   const client: FullRestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
     ...calls,
     ...operatorCalls(exchange, calls),
@@ -296,22 +297,9 @@ export const createRestClient = (options: ClientOptions): FullRestClient => {
     ...historyCalls(calls),
     ...contentCalls(exchange),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    add: (sources, add = {}, o) =>
-      names(o).stream(add, (resolved) =>
-        exchange.uploaded('add', {
-          ...o,
-          query: queryText(addOptionEntries(resolved)),
-          ...multipart(sourcesOf(sources, add)),
-        }),
-      ),
+    add: (input, add = {}, o) => upload(sourcesOf(input, add), add, o),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
-      names(o).stream(add, (resolved) =>
-        exchange.uploaded('add', {
-          ...o,
-          query: queryText(addOptionEntries({ ...resolved, format: 'car' })),
-          ...multipart([{ type: 'file', path: fileName, content }]),
-        }),
-      ),
+      upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o),
     allocations: (filter, o = {}) =>
       exchange.stream('allocations', {
         ...callOf(o),

@@ -5,3 +5,6 @@ export const CONTENT_TYPES = {
   raw: 'application/vnd.ipld.raw',
   tar: 'application/x-tar',
 } as const
+
+/** The media type of the body of `POST /add/blocks`. */
+export const UPLOAD_TYPE = 'application/vnd.ipfs-cluster.upload'

@@ -4,6 +4,7 @@ import { AGE_HEADERS } from './age-headers.ts'
 import { ZOD } from './body-schema.ts'
 import { BULK_LINE } from './bulk-json.ts'
 import type { Components, JsonSchema as Json } from './codec.ts'
+import { UPLOAD_TYPE } from './content-types.ts'
 import { inBandError, NDJSON } from './in-band-error.ts'
 import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } from './parameters.ts'
 import type { Parameter, Route } from './route.ts'
@@ -141,6 +142,7 @@ const BODIES: Readonly<Record<string, Json>> = {
   json: json({ type: 'object', properties: { peer_id: { type: 'string' } }, required: ['peer_id'] }),
   lines: { content: { [NDJSON]: { schema: reference(backupLine.name) } } },
   changes: { content: { [NDJSON]: { schema: reference('BulkLine') } } },
+  frames: { content: { [UPLOAD_TYPE]: { schema: { type: 'string', format: 'binary' } } } },
   multipart: {
     content: {
       'multipart/form-data': {

@@ -38,7 +38,7 @@ export interface Parameter {
 /** What only some routes have. */
 interface RouteDetails {
   /** The kind of the request body. Three JSON bodies have the name of their schema instead. */
-  readonly body?: 'json' | 'multipart' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
+  readonly body?: 'json' | 'multipart' | 'frames' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
   /** Validates and documents a JSON body. */
   readonly bodySchema?: BodySchema
   /** Accepts pin options in the request body, although it has no `body`. */
@@ -47,6 +47,8 @@ interface RouteDetails {
   readonly isPrivate?: true
   readonly managesAccounts?: true
   readonly removesPeer?: true
+  /** Exists only if the `ClusterApi` supports incremental uploads. */
+  readonly isIncremental?: true
 }
 
 export interface Route<T = unknown> extends RouteDetails {

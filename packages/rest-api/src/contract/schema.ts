@@ -169,6 +169,15 @@ export const list = <T>(item: Schema<T>): Schema<readonly T[]> => ({
   describe: (components) => ({ type: 'array', items: item.describe(components) }),
 })
 
+/** A list whose absence is an error, because taking it for empty would do harm. */
+export const strictList = <T>(item: Schema<T>): Schema<readonly T[]> => ({
+  ...list(item),
+  decode(json) {
+    if (!Array.isArray(json)) throw new SyntaxError('the response lacks a list')
+    return json.map((value) => item.decode(value))
+  },
+})
+
 /** A list that drops the items that are not strings. */
 export const strings = (item: Schema<string> = string): Schema<readonly string[]> => ({
   ...list(item),

@@ -32,7 +32,7 @@ const LARGE: Readonly<Record<string, RegExp>> = {
   POST: /^\/(pins\/recover|api\/v0\/pin\/ls)(\?|$)/,
 }
 /** Matches the paths of uploads, which put load on several peers. */
-const UPLOAD = /^(\/api\/v0)?\/add(\?|$)/
+const UPLOAD = /^\/(add|add\/blocks|api\/v0\/add)(\?|$)/
 /** Matches the query parameters that restrict a listing to a few pins, which makes the request cheap. */
 const NARROW = /[?&](limit|cids|arg)=/
 

@@ -7,7 +7,7 @@ import {
   isClusterError,
   jsonString,
 } from '@cluster/interface'
-import { type AddResponseFormat, type Adds, respondToAdd } from '../add/add.ts'
+import { type AddResponseFormat, type Adds, multipartAdder, respondToAdd } from '../add/add.ts'
 import { parseAddOptions } from '../add/add-options.ts'
 import { boundaryOf } from '../add/add-sources.ts'
 import { trailerFormat } from '../http/list-format.ts'
@@ -122,6 +122,6 @@ export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise
   const query = toClusterQuery(parameters, await importDefaultsOf(exchange, deps))
   const knownPeers = () => deps.api.peerNames?.()
   const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock, knownPeers))
-  const api = addsOf(parameters, deps)
-  await respondToAdd({ api, clock, responder: formatOf(exchange) }, { request, res, boundary, parsed })
+  const adder = multipartAdder(addsOf(parameters, deps), boundary)
+  await respondToAdd({ clock, responder: formatOf(exchange) }, { request, res, add: adder, parsed })
 }

@@ -17,5 +17,7 @@ type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
             ? (request: RestRequest) => void | Promise<void>
             : never
 
-/** A handler for each route in `ROUTES`, except `add`. */
-export type Handlers = { readonly [N in Exclude<RouteName, 'add'>]: HandlerOf<AnswerOf<N>> }
+export type UploadRoute = 'add' | 'addBlocks'
+
+/** A handler for each route in `ROUTES`, except the uploads. */
+export type Handlers = { readonly [N in Exclude<RouteName, UploadRoute>]: HandlerOf<AnswerOf<N>> }

@@ -17,7 +17,7 @@ import {
   type StatusFilter,
   type VerifyOptions,
 } from '@cluster/interface'
-import { parsePeerId } from '@cluster/interface/forms'
+import { canonicalCid, parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import { NEWEST, SINCE } from '../contract/parameters.ts'
 import { ROUTES } from '../contract/routes.ts'
@@ -33,6 +33,7 @@ import { downloadOf } from './content-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { invitationHandlers } from './invitations.ts'
+import { bodyOf } from './json-body.ts'
 import { newestFirst } from './newest.ts'
 import { optionsOf } from './options.ts'
 import { protectedPeerHandlers } from './protected-peers.ts'
@@ -81,6 +82,7 @@ const statusFilter = (query: Query): StatusFilter => {
 }
 
 const BODY_LIMIT = 64 * 1024
+const MISSING_BODY_LIMIT = 256 * 1024
 
 const peerOfBody = async (request: RestRequest) => {
   let body: unknown
@@ -245,6 +247,11 @@ export const createHandlers = (
     metrics: ({ params }) => api.metrics(params.name ?? ''),
     metricNames: () => api.metricNames(),
     metricHistory: ({ params }) => api.metricHistory?.(params.name ?? '') ?? [],
+    missingBlocks: async (request) => {
+      const { blocks } = await bodyOf(ROUTES.missingBlocks, request, MISSING_BODY_LIMIT)
+      const refs = blocks.map(({ cid, size }) => ({ cid: parsed('error decoding Cid', () => canonicalCid(cid)), size }))
+      return api.missingBlocks?.(refs, { signal: request.signal }) ?? refs.map(({ cid }) => cid)
+    },
     file: (request) => downloadOf(api, pathOf(request), request),
     folder: (request) => {
       if (api.entriesAt === undefined) throw badRequest('this peer does not serve content')

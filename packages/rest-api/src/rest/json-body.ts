@@ -11,11 +11,12 @@ const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterEr
 export async function bodyOf<Body extends z.ZodType>(
   { bodySchema }: { readonly bodySchema?: BodySchema<Body> },
   request: RestRequest,
+  limit = BODY_LIMIT,
 ): Promise<z.output<Body>> {
   if (bodySchema === undefined) throw new TypeError('the route has no schema for its body')
   const [parameter] = request.query.keys()
   if (parameter !== undefined) throw badRequest(`unknown parameter ${parameter}: this route takes a JSON body`)
-  const text = new TextDecoder().decode(await request.body(BODY_LIMIT))
+  const text = new TextDecoder().decode(await request.body(limit))
   let json: unknown
   try {
     json = JSON.parse(text)

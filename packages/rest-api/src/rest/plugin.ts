@@ -1,6 +1,6 @@
 import type { AccountView } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
-import { createAdd } from '../add/add.ts'
+import { uploadHandlers } from '../add/add.ts'
 import { prepareScope } from '../http/api-scope.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
 import { errorBody } from '../http/raw-response.ts'
@@ -23,7 +23,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const create = (view?: AccountView): AllHandlers => ({
     ...createHandlers(view ?? api, clock, credentials, view),
     ...logLevelHandlers(view === undefined ? logger.levels : undefined),
-    add: createAdd({ api: view ?? api, clock }),
+    ...uploadHandlers({ api: view ?? api, clock }),
   })
   const ofCluster = create()
   const ofViews = new WeakMap<AccountView, AllHandlers>()

@@ -5,20 +5,20 @@ import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
 import { sendJson, sendNothing } from '../http/api-scope.ts'
 import { IN_BAND } from '../http/list-format.ts'
 import { parsePeer } from '../http/peer-parameters.ts'
-import { hijackReply } from '../http/raw-response.ts'
+import { errorBody, hijackReply } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { sendStream, sendText } from '../http/stream.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
 import { type Download, sendDownload } from './download.ts'
 import { sendEvents } from './events.ts'
-import type { Handlers } from './handler-types.ts'
+import type { Handlers, UploadRoute } from './handler-types.ts'
 
-export type AllHandlers = Handlers & { readonly add: Responder }
+export type AllHandlers = Handlers & Readonly<Record<UploadRoute, Responder>>
 
 export interface RouteDeps {
   /** The handlers for an account's view or, without one, for the whole cluster. */
   readonly handlersOf: (view: AccountView | undefined) => AllHandlers
-  readonly api: Pick<ClusterApi, 'peerNames' | 'isDistrusted'>
+  readonly api: Pick<ClusterApi, 'peerNames' | 'isDistrusted' | 'missingBlocks' | 'addBlocks'>
   readonly clock: Clock
   readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
@@ -59,11 +59,12 @@ const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
 
 type Responder = (request: RestRequest, reply: FastifyReply) => Promise<unknown>
 
-const responderOf = ({ answer }: Route, handler: AnyHandler, deps: RouteDeps): Responder => {
+const responderOf = (name: string, { answer }: Route, handler: AnyHandler, deps: RouteDeps): Responder => {
   const { handlersOf, clock, ended } = deps
   switch (answer.kind) {
     case 'add':
-      return (request, reply) => handlersOf(request.view).add(request, reply)
+      // The cast is safe: only the uploads have this kind of answer.
+      return (request, reply) => handlersOf(request.view)[name as UploadRoute](request, reply)
     case 'stream':
       return (request, reply) => {
         // The cast is safe: the handler of a `stream` route yields arrays of items.
@@ -114,6 +115,15 @@ const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): R
   }
 }
 
+/** Responds like a peer without the route, so that the client falls back to a plain upload. */
+const ifIncremental =
+  (respond: Responder, deps: RouteDeps): Responder =>
+  async (request, reply) => {
+    const api = request.view ?? deps.api
+    if (api.missingBlocks !== undefined && api.addBlocks !== undefined) return respond(request, reply)
+    return sendJson(reply, 404, errorBody(404, 'not found'))
+  }
+
 /** Creates the requests of a route. Their `:peer` and `holder` are full IDs, however the client wrote them. */
 const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => {
   const hasHolder = route.query.some(({ name }) => name === 'holder')
@@ -139,7 +149,8 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
     // The casts are safe: `Handlers` has a handler for each route name.
     const handler: AnyHandler = (request, signal) =>
       (deps.handlersOf(request.view)[name as keyof Handlers] as AnyHandler)(request, signal)
-    const respond = withValidation(route, responderOf(route, handler, deps), deps)
+    const validated = withValidation(route, responderOf(name, route, handler, deps), deps)
+    const respond = route.isIncremental ? ifIncremental(validated, deps) : validated
     for (const [url, fixed] of patternsOf(route)) {
       const requestOf = requestsOf(route, deps, fixed)
       app.route({

@@ -2,8 +2,14 @@
 
 import type { AddedOutput, ContentEntry } from '@cluster/interface'
 import { ADD_OPTIONS, PIN_OPTIONS, string } from '../parameters.ts'
-import { route, stream } from '../route.ts'
+import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
+
+/** Maximum length of the target of an uploaded symlink. */
+export const SYMLINK_BYTES_MAX = 64 * 1024
+/** Maximum number of blocks in a request to `POST /blocks/missing`, and the maximum length of their CIDs. */
+export const MISSING_BLOCKS_MAX = 1_024
+export const CID_CHARACTERS_MAX = 128
 
 /** One line of the response to `POST /add`. Progress lines have no CID. */
 export const addedOutput = s.named('AddedOutput', () =>
@@ -26,6 +32,8 @@ const contentEntry = s.named('ContentEntry', () =>
   }),
 )
 
+const missingBlocks = s.named('MissingBlocks', () => s.wrapped('missing', s.strictList(s.cid)))
+
 const DOWNLOAD_OPTIONS = [
   string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
   string('dag-scope', 'The blocks in a CAR: `block`, `entity` or `all` (the default).'),
@@ -40,6 +48,27 @@ export const CONTENT_ROUTES = {
     'Add files or a CAR file to IPFS, and pin the root.',
     { kind: 'add', codec: addedOutput } as const,
     { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'multipart' },
+  ),
+  missingBlocks: route(
+    'POST /blocks/missing',
+    'add',
+    'List those of the given blocks that an incremental upload has to send.',
+    one(missingBlocks),
+    {
+      body: 'json',
+      bodySchema: (z) => {
+        const block = z.strictObject({ cid: z.string().max(CID_CHARACTERS_MAX), size: z.int().min(0) })
+        return z.strictObject({ blocks: z.array(block).max(MISSING_BLOCKS_MAX) })
+      },
+      isIncremental: true,
+    },
+  ),
+  addBlocks: route(
+    'POST /add/blocks',
+    'add',
+    'Add the missing blocks of a DAG that the client has built, and pin the root.',
+    { kind: 'add', codec: addedOutput } as const,
+    { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'frames', isIncremental: true },
   ),
   file: route(
     'GET /content/:namespace/*',

@@ -1,0 +1,65 @@
+import { createImporter, type ImportOptions, type ImportSink, importCar } from '@cluster/importer'
+import {
+  type AddOptions,
+  type AddSource,
+  type CidText,
+  ClusterError,
+  decodeFileName,
+  encodeFileName,
+} from '@cluster/interface'
+import { cleanPath } from '../contract/clean-path.ts'
+import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
+
+/** Builds the blocks and outputs that a peer would build from a plain upload, and returns the roots. */
+export type DagBuilder = (sources: AsyncIterable<AddSource>, sink: ImportSink) => Promise<readonly CidText[]>
+
+const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
+
+/** Applies the defaults of `POST /add`. */
+const importOptionsOf = (options: Partial<AddOptions>): ImportOptions => ({
+  wrap: options.wrap ?? false,
+  progress: options.progress ?? false,
+  layout: options.layout ?? 'balanced',
+  chunker: options.chunker ?? 'default',
+  cidVersion: options.cidVersion ?? 0,
+  rawLeaves: options.rawLeaves ?? options.cidVersion === 1,
+  hashFunction: options.hashFunction || 'sha2-256',
+  maxFileLinks: options.maxFileLinks || undefined,
+  hamtSizeEstimation: options.hamtSizeEstimation,
+})
+
+/** Yields the sources as a peer would read them from a multipart body. */
+async function* asReceived(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
+  for await (const source of sources) {
+    if (source.type === 'symlink' && encodeFileName(source.target).length > SYMLINK_BYTES_MAX)
+      throw badRequest('the target of a symlink is too long')
+    yield { ...source, path: cleanPath(decodeFileName(encodeFileName(source.path))).slice(1) }
+  }
+}
+
+/** The blocks of a CAR file are views of its chunks, but the source may reuse its buffer. */
+async function* copied(content: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  for await (const chunk of content) yield Buffer.from(chunk)
+}
+
+const buildFromCar: DagBuilder = async (sources, { put, emit }) => {
+  for await (const source of asReceived(sources)) {
+    if (source.type !== 'file') throw badRequest('expected CAR file is not of type file')
+    const output = await importCar(copied(source.content), put, { isRootLast: true })
+    await emit({ ...output, name: source.path })
+    return [output.cid]
+  }
+  throw badRequest('the upload contains no files')
+}
+
+/** Returns undefined if the options are invalid. */
+export function dagBuilderFor(options: Partial<AddOptions>): DagBuilder | undefined {
+  if (options.format === 'car') return buildFromCar
+  try {
+    const importFiles = createImporter(importOptionsOf(options))
+    return async (sources, sink) => (await importFiles(asReceived(sources), sink)).map(({ cid }) => cid)
+  } catch {
+    // The peer's response to a plain upload says what is wrong. A later release may even accept the options.
+    return undefined
+  }
+}
