@@ -84,6 +84,19 @@ describe('the progress of an upload', () => {
     expect(await lastLine(steady, 4e6)).toBe('5.0 MB | 2.0 MB/s | d/file')
   })
 
+  it('of an incremental upload counts only what has left the queue, and says what was not sent', async () => {
+    const to = terminal(true, 100)
+    let now = 0
+    const progress = new UploadProgress(new StatusLine(to), () => now)
+    progress.total = 10e6
+    await Array.fromAsync(progress.content(chunks(10), 'file'))
+    expect(progress).toMatchObject({ isResumable: false, summary: '' })
+    now += 500
+    progress.onBlocks({ sentBytes: 1e6, skippedBytes: 3e6, queuedBytes: 6e6 })
+    expect(to.written.at(-1)?.slice(1, -3)).toBe('40% | 4.0 MB of 10 MB | 3.0 MB already in the cluster | file')
+    expect(progress).toMatchObject({ isResumable: true, summary: 'sent 1.0 MB; 3.0 MB already in the cluster' })
+  })
+
   it('has no rate at first, and later that of the last seconds', async () => {
     expect(await lastLine([0, 100], 200e6)).toBe('1% | 2.0 MB of 200 MB | d/file')
     expect(await lastLine([...steady, 20_000], undefined)).toBe('6.0 MB | 50 kB/s | d/file')

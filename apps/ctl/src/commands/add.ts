@@ -27,6 +27,9 @@ const PROFILES = {
 } as const satisfies Record<string, Partial<AddOptions>>
 const DEFAULT_PROFILE = 'unixfs-v0-2015'
 
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+const RESUME_HINT = 'To resume the upload, run the same command again. The peers keep its blocks for 24 hours.\n'
+
 function profileOf(name: string) {
   const [, profile] = Object.entries(PROFILES).find(([known]) => known === name) ?? []
   if (profile !== undefined) return profile
@@ -54,6 +57,10 @@ contacted peer), and is pinned once all of it has arrived. With --local it is
 sent only to the contacted peer's IPFS daemon, and the allocated peers fetch it
 from there when they pin it.
 
+An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
+interrupted, run the same command again to resume it: the peers keep its blocks
+for 24 hours. Go peers and earlier releases always get all of the content.
+
 --replication, or --rmin and --rmax, set how many peers pin the content: -1 means
 every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
 --recursive.`
@@ -71,6 +78,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     replication: Flags.integer({ default: 0, description: pinByCidFlags.replication.description ?? '' }),
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
+    'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
     ...addWaitFlags,
     'wrap-with-directory': Flags.boolean({ char: 'w', description: 'Wrap with a directory object' }),
     format: Flags.string({
@@ -109,6 +117,8 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     nocopy: Flags.boolean({ description: 'Not supported, and fails with an error: see docs/compatibility.md' }),
   }
 
+  #isInterrupted = false
+
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Add)
     const paths = argv.map(String)
@@ -134,12 +144,15 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       })
     let skipped = 0
     const onHidden = () => skipped++
+    const call = { isIncremental: !flags['no-incremental'], onProgress: progress.onBlocks }
     const added =
       options.format === 'car'
-        ? client.addCar(progress.content(contentOf(first), first), hinted, { fileName: nameOf(first) })
-        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden })), hinted)
+        ? client.addCar(progress.content(contentOf(first), first), hinted, { ...call, fileName: nameOf(first) })
+        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden })), hinted, call)
     try {
-      const last = await printAdded(added, out, line, flags)
+      const last = await this.#resumable(progress, line, printAdded(added, out, line, flags))
+      if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
+        process.stderr.write(`${progress.summary}\n`)
       if (skipped > 0)
         process.stderr.write(`skipped ${skipped} hidden ${skipped === 1 ? 'entry' : 'entries'}; use --hidden\n`)
       if (flags.wait && !flags['no-pin'] && last?.cid !== undefined)
@@ -148,6 +161,31 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       ended.abort()
       line.clear()
     }
+  }
+
+  /** Waits for the upload. If a signal or a failure of the peer interrupts it, tells the user how to resume it. */
+  async #resumable<T>(progress: UploadProgress, line: StatusLine, upload: Promise<T>): Promise<T> {
+    const onSignal = (signal: NodeJS.Signals) => {
+      line.clear()
+      if (progress.isResumable) process.stderr.write(RESUME_HINT)
+      // This listener is gone, so the signal now ends the process as usual.
+      process.kill(process.pid, signal)
+    }
+    for (const signal of SIGNALS) process.once(signal, onSignal)
+    try {
+      return await upload
+    } catch (err) {
+      this.#isInterrupted = progress.isResumable && err instanceof RestError && (err.status === 0 || err.status >= 500)
+      throw err
+    } finally {
+      for (const signal of SIGNALS) process.off(signal, onSignal)
+    }
+  }
+
+  /** Prints the hint after the error. */
+  protected override async finally(err: Error | undefined): Promise<void> {
+    if (this.#isInterrupted) process.stderr.write(RESUME_HINT)
+    await super.finally(err)
   }
 
   async #wait(client: FullRestClient, cid: CidText, minimum: number, timeoutMs: number) {
