@@ -3,7 +3,7 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { parseChunker } from './chunkers.ts'
 import { hasherNamed } from './hashers.ts'
 import { type ImportDeps, importSources } from './import.ts'
-import { NodeMaker, type PutBlock } from './nodes.ts'
+import { type Allocate, NodeMaker, type PutBlock } from './nodes.ts'
 
 /** With more links, a node of a file could exceed the 2 MiB that Bitswap transfers. */
 const FILE_LINKS_MAX = 16_384
@@ -17,6 +17,8 @@ export interface ImportSink {
   readonly put: PutBlock
   /** Receives an item for each file and directory, after its blocks, and with `progress` also progress reports. */
   readonly emit: ImportDeps['emit']
+  /** Returns a buffer of exactly `size` bytes for a leaf, which `put` then receives. It lets a sink reuse memory. */
+  readonly allocate?: Allocate
 }
 
 export interface ImportedRoot {
@@ -44,8 +46,8 @@ export function createImporter(options: ImportOptions): Importer {
   if (cidVersion === 0 && hasher.code !== 0x12)
     refuse(`invalid cid: invalid v0 prefix: with ${options.hashFunction}, cid-version has to be 1`)
   const chunker = parseChunker(options.chunker)
-  return async (sources, { put, emit }) => {
-    const make = new NodeMaker(hasher, cidVersion, put)
+  return async (sources, { put, emit, allocate }) => {
+    const make = new NodeMaker(hasher, cidVersion, put, allocate)
     const roots = await importSources({ make, chunker, options, emit }, sources)
     if (roots.length === 0) refuse('nothing to add: the upload is empty')
     return roots.map(({ cid, size }) => ({ cid: cidFromBytes(cid.bytes), size: Number(size) }))

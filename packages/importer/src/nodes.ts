@@ -14,6 +14,7 @@ const SHA2_256 = 0x12
 const LINKS_PER_YIELD = 1_000
 
 export type PutBlock = (cid: CID, block: Uint8Array) => Promise<void>
+export type Allocate = (size: number) => Uint8Array
 
 /** A built node, with the sizes that its parent needs to link to it. */
 export interface Node {
@@ -34,16 +35,19 @@ export class NodeMaker {
   readonly #hasher: Hasher
   readonly #cidVersion: 0 | 1
   readonly #put: PutBlock
+  readonly #allocate: Allocate
 
-  constructor(hasher: Hasher, cidVersion: 0 | 1, put: PutBlock) {
+  constructor(hasher: Hasher, cidVersion: 0 | 1, put: PutBlock, allocate: Allocate = Buffer.allocUnsafe) {
     this.#hasher = hasher
     this.#cidVersion = cidVersion
     this.#put = put
+    this.#allocate = allocate
   }
 
   /** Builds a raw block from a chunk. A raw block always gets a CIDv1. */
   async raw(chunk: Uint8Array): Promise<Node> {
-    const data = Buffer.concat([chunk])
+    const data = this.#allocate(chunk.length)
+    data.set(chunk)
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
     await this.#put(cid, data)
     const size = BigInt(data.length)
@@ -52,7 +56,7 @@ export class NodeMaker {
 
   /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
   async leaf(type: keyof typeof LEAF_TYPES, chunk: Uint8Array): Promise<Node> {
-    const block = leafBlock(LEAF_TYPES[type], chunk)
+    const block = leafBlock(LEAF_TYPES[type], chunk, this.#allocate)
     const cid = await this.#putDagPb(block)
     return { cid, size: BigInt(block.length), fileSize: BigInt(chunk.length) }
   }
@@ -96,12 +100,16 @@ const LEAF_TYPES = { raw: 0, file: 2 } as const
  * file size (3). Encoding the two layers separately would copy the data twice more, and an add would spend most of its
  * time garbage-collecting those copies.
  */
-const leafBlock = (type: number, chunk: Uint8Array): Uint8Array => {
+const leafBlock = (type: number, chunk: Uint8Array, allocate: Allocate): Uint8Array => {
   const { length } = chunk
   const before = [0x08, type, ...(length === 0 ? [] : [0x12, ...varintOf(length)])]
   const after = [0x18, ...varintOf(length)]
   const head = [0x0a, ...varintOf(before.length + length + after.length), ...before]
-  return Buffer.concat([Uint8Array.from(head), chunk, Uint8Array.from(after)])
+  const block = allocate(head.length + length + after.length)
+  block.set(head)
+  block.set(chunk, head.length)
+  block.set(after, head.length + length)
+  return block
 }
 
 const varintOf = (value: number): Uint8Array => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))

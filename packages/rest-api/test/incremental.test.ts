@@ -132,10 +132,10 @@ describe('an incremental upload yields the same as a plain one', () => {
 describe('an incremental upload', () => {
   test('sends only changed blocks, their parents and the root, under the same key', async () => {
     const { add, parts } = await setUp()
-    const data = noise('file', 20 * MIB)
+    const data = noise('file', 36 * MIB)
     const [first] = await add({ content: data })
     const [start] = parts
-    expect(blocksOf(parts)).toHaveLength(81)
+    expect(blocksOf(parts)).toHaveLength(145)
     expect(await add({ content: data })).toEqual([first])
     expect(blocksOf(parts).map(({ cid }) => cid)).toEqual([first?.cid])
 
@@ -166,7 +166,7 @@ describe('an incremental upload', () => {
 
   test('sends all blocks if the peer stops answering questions', async () => {
     const { add, parts, api } = await setUp()
-    await add({ content: LARGE })
+    await add({ content: LARGE }, {}, { isIncremental: false })
     api.missingBlocks = async ({ length }) => {
       if (length > 0) throw new ClusterError('INTERNAL', { why: 'broken' })
       return []

@@ -13,6 +13,7 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { systemClock, within } from '@cluster/runtime'
 import { CID_CHARACTERS_MAX } from '../contract/routes/content.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'
+import { BlockBuffers } from './block-buffers.ts'
 import { type DagBuilder, dagBuilderFor } from './dag-builder.ts'
 import type { Upload } from './plain-upload.ts'
 import { type Batch, UploadBatches, weightOf } from './upload-batches.ts'
@@ -59,6 +60,7 @@ class UploadBody {
   readonly #ask: AskMissing
   readonly #clock: Clock
   readonly #batches: UploadBatches<End>
+  readonly #buffers = new BlockBuffers()
   readonly #stopped = new AbortController()
   #progress = { sentBytes: 0, skippedBytes: 0, queuedBytes: 0 }
   #unanswered = 0
@@ -95,6 +97,7 @@ class UploadBody {
     const batches = this.#batches
     try {
       const roots = await build(this.#sources(), {
+        allocate: this.#buffers.allocate,
         put: (cid, data) => {
           this.#lastBuilt = { cid: cidFromBytes(cid.bytes), data }
           this.#count({ built: data.length })
@@ -146,6 +149,8 @@ class UploadBody {
       this.#hasRead = false
       yield* this.#send(batch)
       if (batch.end !== undefined) return yield* this.#finish(batch.end)
+      // A transport has finished with a chunk when it asks for the next one.
+      this.#buffers.release(blocksOf(batch).flatMap(({ data }) => (data === this.#lastBuilt?.data ? [] : [data])))
     }
   }
 
