@@ -30,6 +30,10 @@ const DEFAULT_PROFILE = 'unixfs-v0-2015'
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const RESUME_HINT = 'To resume the upload, run the same command again. The peers keep its blocks for 24 hours.\n'
 
+/** After a refusal, another attempt would fail in the same way. A full cluster does not keep the blocks. */
+const isInterruption = (err: unknown): boolean =>
+  err instanceof RestError && (err.status === 0 || err.status >= 500) && err.code !== 'PEER_FULL'
+
 function profileOf(name: string) {
   const [, profile] = Object.entries(PROFILES).find(([known]) => known === name) ?? []
   if (profile !== undefined) return profile
@@ -175,7 +179,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     try {
       return await upload
     } catch (err) {
-      this.#isInterrupted = progress.isResumable && err instanceof RestError && (err.status === 0 || err.status >= 500)
+      this.#isInterrupted = progress.isResumable && isInterruption(err)
       throw err
     } finally {
       for (const signal of SIGNALS) process.off(signal, onSignal)
