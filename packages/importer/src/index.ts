@@ -3,6 +3,7 @@
  *
  * @example
  * ```ts
+ * import { Readable } from 'node:stream'
  * import { createImporter } from '@cluster/importer'
  *
  * const importFiles = createImporter({
@@ -14,8 +15,8 @@
  *   wrap: false,
  *   progress: false,
  * })
- * const content = ReadableStream.from([Buffer.from('hello\n')])
- * const sources = ReadableStream.from([{ type: 'file' as const, path: 'hello.txt', content }])
+ * const content = Readable.from([Buffer.from('hello\n')])
+ * const sources = Readable.from([{ type: 'file', path: 'hello.txt', content }])
  *
  * const blocks = new Map()
  * const [root] = await importFiles(sources, {

@@ -1,6 +1,6 @@
 /**
- * The body of `POST /add/blocks` (docs/operations/apis.md#incremental-uploads). Each frame has one byte for its type,
- * four bytes for the length of its payload (big-endian), and the payload.
+ * The body of `POST /add/blocks` (docs/operations/apis.md#the-protocol-of-incremental-uploads). Each frame has one byte
+ * for its type, four bytes for the length of its payload (big-endian), and the payload.
  */
 
 import type { UploadPart } from '@cluster/interface'
