@@ -47,6 +47,7 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/downgrade-doc.test.ts',
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
+  'tests/e2e/test/incremental-add.test.ts',
   'tests/e2e/test/large-join.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',
   'tests/e2e/test/networks.test.ts',
