@@ -4,6 +4,7 @@ import type { AbstractIteratorOptions } from 'abstract-level'
 import type * as z from 'zod'
 import { CidSet } from './cid-set.ts'
 import { PinSum } from './digest.ts'
+import { LevelBatch } from './level-batch.ts'
 import { keyOfRecord } from './pin-record.ts'
 import { splitRowRecord } from './rows.ts'
 import { Meta, type StoreMeta } from './store-meta.ts'
@@ -31,8 +32,9 @@ const LIST_CHUNK = 50
 const SKIP_BATCH = 2_000
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 512 * 1024
-/** Minimum pins per write batch during a restore. */
+/** During a restore, a batch is written once it has this many pins or bytes. */
 const LOAD_BATCH = 500
+const LOAD_BATCH_BYTES = 1 << 20
 
 const emptyStore: StoreMeta = { applied: 0, count: 0 }
 
@@ -125,8 +127,7 @@ export const fillStore = async (
   applied: number,
   pins: AsyncIterable<readonly Uint8Array[]>,
 ): Promise<StoreMeta> => {
-  // A chained batch takes half the time of an array of operations.
-  let batch = level.batch()
+  let batch = new LevelBatch(level)
   let writing: Promise<void> = Promise.resolve()
   const written = { count: 0, sum: new PinSum() }
   const seen = new CidSet()
@@ -144,14 +145,14 @@ export const fillStore = async (
         written.sum.add(record)
         batch.put(key, record)
       }
-      if (batch.length < LOAD_BATCH) continue
+      if (batch.length < LOAD_BATCH && batch.bytes < LOAD_BATCH_BYTES) continue
       // One batch is written while the next one is read.
       await writing
       writing = batch.write()
       // Avoid an unhandled rejection. The error is not lost: `writing` is awaited before the next batch and in
       // `finally`.
       writing.catch(() => undefined)
-      batch = level.batch()
+      batch = new LevelBatch(level)
     }
   } finally {
     // Wait for the pending write even if reading the input has failed, because the caller closes the store next.

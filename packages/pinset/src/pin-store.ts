@@ -49,9 +49,10 @@ export interface LoadedStore {
 
 type View = ReturnType<Level['snapshot']>
 
-/** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
+/** Buffered changes are flushed to the store after this delay, or when they reach one of these limits. */
 const WAIT_MS = 100
 const WAITING_MAX = 2_000
+const WAITING_BYTES_MAX = 2 << 20
 /**
  * Up to this many LevelDB lookups run synchronously. Together they take less than a millisecond if the data is cached.
  */
@@ -86,6 +87,8 @@ export class PinStore implements Pinset {
   #everHeld: CidSet | undefined
   /** Changes that are applied, but not written to the store yet. */
   readonly #unwritten: WriteBuffer<Stored>
+  /** The size of the waiting records, and of those that they replace, which the journal buffers. */
+  #waitingBytes = 0
   #current: StoreUse
   #writer: StoreWriter
   /** Set once `buildIndex` has been called. Never rejects. */
@@ -250,7 +253,7 @@ export class PinStore implements Pinset {
     this.#digests.advance(applied)
     if (rows.length > 0) this.#rowListeners.notify(rows)
     if (writes.length > 0) this.#listeners.notify(writes.map(changeOf))
-    await this.#unwritten.room()
+    await (this.#waitingBytes >= WAITING_BYTES_MAX ? this.#unwritten.flush() : this.#unwritten.room())
   }
 
   /**
@@ -413,10 +416,12 @@ export class PinStore implements Pinset {
       records.set(cid, value)
       this.#everHeld?.add(cid)
       this.#unwritten.put(cid, write)
+      this.#waitingBytes += (before?.length ?? 0) + (value?.length ?? 0)
     }
   }
 
   async #write(writes: ReadonlyMap<string, Stored>): Promise<void> {
+    this.#waitingBytes = 0
     const applied = this.#applied
     const meta = { applied, count: this.#count, ...this.#digests.saved }
     await this.#writer.write(writes.values(), meta, () => this.#journal?.flush())
@@ -458,5 +463,5 @@ export class PinStore implements Pinset {
   }
 }
 
-const changeOf = ({ index, cid, pin }: PinWrite): StateChange =>
-  pin === undefined ? { type: 'unpin', index, cid } : { type: 'pin', index, pin }
+const changeOf = ({ index, cid, pin, operation }: PinWrite): StateChange =>
+  pin === undefined ? { type: 'unpin', index, cid, operation } : { type: 'pin', index, pin, operation }

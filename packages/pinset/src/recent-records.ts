@@ -1,7 +1,8 @@
 import type { CidText } from '@cluster/interface'
 
-/** Maximum cached records, which take about a megabyte. */
+/** Maximum cached records. Without metadata, they take about a megabyte. */
 const CAPACITY = 4_096
+const BYTES_MAX = 4 << 20
 
 /**
  * A cache of recently read or written pin records, with undefined for a CID that is not pinned. It pays off because a
@@ -15,6 +16,7 @@ export class RecentRecords {
    */
   #newer = new Map<CidText, Uint8Array | undefined>()
   #older = new Map<CidText, Uint8Array | undefined>()
+  #newerBytes = 0
 
   /** Whether the CID is cached. This is also true if the cache only knows that the CID is not pinned. */
   has(cid: CidText): boolean {
@@ -26,7 +28,9 @@ export class RecentRecords {
   }
 
   set(cid: CidText, record: Uint8Array | undefined): void {
-    if (this.#newer.set(cid, record).size < CAPACITY / 2) return
+    this.#newerBytes += record?.length ?? 0
+    if (this.#newer.set(cid, record).size < CAPACITY / 2 && this.#newerBytes < BYTES_MAX / 2) return
+    this.#newerBytes = 0
     this.#older = this.#newer
     this.#newer = new Map()
   }
@@ -34,5 +38,6 @@ export class RecentRecords {
   clear(): void {
     this.#newer.clear()
     this.#older.clear()
+    this.#newerBytes = 0
   }
 }

@@ -1,5 +1,6 @@
 import { ClusterError, errorText } from '@cluster/interface'
 import { EMPTY, indexKeysOf } from './index-keys.ts'
+import { LevelBatch } from './level-batch.ts'
 import { META_KEY, metaPut, PINS_END, readMeta } from './pin-level.ts'
 import { keyOfRecord } from './pin-record.ts'
 import type { StoreMeta } from './store-meta.ts'
@@ -7,9 +8,6 @@ import type { Level } from './stores.ts'
 
 /** Pins per step of building the index. A step takes a few milliseconds, for which other writes wait. */
 const BUILD_CHUNK = 250
-
-type Batch = ReturnType<typeof batchOf>
-const batchOf = (level: Level) => level.batch()
 
 export interface Stored {
   readonly key: Uint8Array
@@ -23,7 +21,7 @@ export class StoreWriter {
   readonly #onFailure: (err: ClusterError) => void
   #indexed: StoreMeta['indexed']
   /** The next batch. It receives index entries as changes are applied, so that writing it does not stall the event loop. */
-  #next: Batch | undefined
+  #next: LevelBatch | undefined
   /** The last write that was started. Never rejects. */
   #last: Promise<unknown> = Promise.resolve()
   /** The write error after which all further writes are rejected. */
@@ -46,7 +44,7 @@ export class StoreWriter {
     const current = after === undefined ? [] : indexKeysOf(cid, after)
     // A reallocation changes no entry.
     if (old.length === current.length && old.every((key, i) => key.equals(current[i] ?? EMPTY))) return
-    this.#next ??= batchOf(this.#level)
+    this.#next ??= new LevelBatch(this.#level)
     for (const key of old) this.#next.del(key)
     for (const key of current) this.#next.put(key, EMPTY)
   }
@@ -56,8 +54,7 @@ export class StoreWriter {
     const started = this.#next
     this.#next = undefined
     return this.#inTurn(async () => {
-      // A chained batch takes half the CPU time of an array of operations.
-      const batch = started ?? batchOf(this.#level)
+      const batch = started ?? new LevelBatch(this.#level)
       for (const { key, value } of records) {
         if (value === undefined) batch.del(key)
         else batch.put(key, value)
@@ -81,7 +78,7 @@ export class StoreWriter {
       if (typeof this.#indexed !== 'string') return
       const range = { gt: Buffer.from(this.#indexed, 'hex'), lt: PINS_END, limit: BUILD_CHUNK }
       const [records, meta] = await Promise.all([this.#level.values(range).all(), readMeta(this.#level)])
-      const batch = batchOf(this.#level)
+      const batch = new LevelBatch(this.#level)
       for (const record of records) for (const key of indexKeysOf(keyOfRecord(record), record)) batch.put(key, EMPTY)
       const last = records.at(-1)
       const indexed = last === undefined ? true : Buffer.from(keyOfRecord(last)).toString('hex')
@@ -109,7 +106,7 @@ export class StoreWriter {
   }
 }
 
-function writeWith(batch: Batch, meta: StoreMeta): Promise<void> {
+function writeWith(batch: LevelBatch, meta: StoreMeta): Promise<void> {
   const { key, value } = metaPut(meta)
   return batch.put(key, value).write()
 }

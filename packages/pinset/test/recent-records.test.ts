@@ -21,3 +21,14 @@ test('evicts the oldest records at capacity', () => {
   expect(recent.has(cid(9_999 - 2_047))).toBe(true)
   expect(recent.has(cid(9_999 - 4_096))).toBe(false)
 })
+
+test('keeps about 4 MiB of large records', () => {
+  const recent = new RecentRecords()
+  const large = new Uint8Array(64 << 10)
+  const cids = Array.from({ length: 1_000 }, (_, n) => cid(n))
+  for (const each of cids) recent.set(each, large)
+  const kept = cids.filter((each) => recent.has(each))
+  expect(kept).toEqual(cids.slice(-kept.length))
+  expect(kept.length).toBeGreaterThanOrEqual(32)
+  expect(kept.length).toBeLessThanOrEqual(64)
+})

@@ -47,7 +47,7 @@ export const raftConfig = z
     ),
     tailBytesMax: positive(
       'maximum bytes of log entries in memory; further writes fail with BUSY until the log is compacted',
-      128 << 20,
+      64 << 20,
     ),
     proposalsMax: positive('maximum pending proposals; further ones fail with BUSY', 16_384),
     inboxMax: positive(

@@ -1,5 +1,5 @@
 import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
-import type { Level } from '@cluster/pinset'
+import type { Level, LevelBatch } from '@cluster/pinset'
 import { CidSet, isPart } from '@cluster/pinset'
 import { bufferOf, type StoredEntry } from './entry.ts'
 
@@ -127,7 +127,7 @@ export class GracePeriodStore {
   }
 
   /** Adds the buffered changes to a batch. Call the returned function once the batch is written. */
-  writeTo(batch: ReturnType<Level['batch']>): () => void {
+  writeTo(batch: LevelBatch): () => void {
     const changes = [...this.#unwritten]
     for (const [cid, period] of changes) {
       if (period === undefined) batch.del(keyOf(cid))

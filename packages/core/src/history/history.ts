@@ -11,7 +11,7 @@ import {
   pinOf,
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { isPart } from '@cluster/pinset'
+import { isPart, LevelBatch } from '@cluster/pinset'
 import * as z from 'zod'
 import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
 import type { HistorySettings } from '../settings/history.ts'
@@ -362,13 +362,13 @@ export class History implements StateJournal {
     this.#unwritten = new Map()
     this.#isMetaChanged = false
     try {
-      const batch = this.#level.batch()
+      const batch = new LevelBatch(this.#level)
       for (const [index, value] of entries) {
         if (value === undefined) batch.del(entryKey(index))
         else batch.put(entryKey(index), value)
       }
       const written = this.gracePeriods.writeTo(batch)
-      // PinWrite with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
+      // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
       written()

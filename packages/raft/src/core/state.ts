@@ -194,12 +194,13 @@ export class RaftState {
 
   /**
    * The index up to which to compact the log, given a snapshot at `index`. The entries retained for slow followers may
-   * fill at most half of the in-memory log, so that there is room for new proposals.
+   * fill at most half of the in-memory log, so that there is room for new proposals. Large entries may fill a quarter,
+   * since each snapshot of the state that they make is expensive.
    */
   compactionPoint(index: Index, keepEntries: number): Index {
     const { tailEntriesMax, tailBytesMax } = this.config
     const entries = Math.min(keepEntries, Math.floor(tailEntriesMax / 2))
-    return this.log.compactionPoint(index, { entries, bytes: Math.floor(tailBytesMax / 2) })
+    return this.log.compactionPoint(index, { entries, bytes: Math.floor(tailBytesMax / 4) })
   }
 
   /** Drops the entries covered by the snapshot, except for trailing entries that followers may still need. */

@@ -27,8 +27,8 @@ export interface SnapshotDeps {
 
 /**
  * A snapshot is taken immediately when the in-memory log exceeds this fraction of its size limit. Compaction then
- * shrinks the log to at most half of the limit, so the log must grow by a quarter of the limit before this triggers
- * again.
+ * shrinks the log to at most half of the limit on entries and a quarter of that on bytes, so the log must grow by at
+ * least a quarter of a limit before this triggers again.
  */
 const FULL_SHARE = 0.75
 

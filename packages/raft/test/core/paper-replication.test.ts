@@ -320,4 +320,12 @@ describe('paper 7: snapshots', () => {
     cluster.propose('a', 'fits again')
     expect(texts(cluster.at('a').applied).at(-1)).toBe('fits again')
   })
+
+  test('compaction keeps large trailing entries up to a quarter of the byte limit', () => {
+    const cluster = new Cluster(['a'], { tailBytesMax: 20_000 })
+    cluster.tick('a')
+    cluster.propose('a', ...Array.from({ length: 15 }, () => 'x'.repeat(1_000)))
+    cluster.at('a').compact(17, 1000)
+    expect(cluster.at('a').status).toMatchObject({ tailEntries: 4, snapshotIndex: 17 })
+  })
 })

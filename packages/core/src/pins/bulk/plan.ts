@@ -1,7 +1,7 @@
 import { deserialize, serialize } from 'node:v8'
 import type { BackupLine } from '@cluster/accounts'
 import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
-import { isPart } from '@cluster/pinset'
+import { isPart, LevelBatch } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
 
 export interface Step {
@@ -96,7 +96,7 @@ export class Plan implements AsyncDisposable {
     )
     this.#beforeWrite(rows.reduce((sum, [, value]) => sum + value.length, 0))
     try {
-      const batch = this.#store.level.batch()
+      const batch = new LevelBatch(this.#store.level)
       for (const [key, value] of rows) batch.put(key, value)
       await batch.write()
     } catch (err) {
