@@ -10,6 +10,10 @@ const VALUE = /^[ -~]{1,255}$/
 /** Whether a msgpack type byte starts a string or a binary value. */
 const isRaw = (code: number): boolean => code >> 5 === 5 || [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].includes(code)
 
+/** The entries of a bulk change share one tag, so each direction keeps its last result. */
+let written: { readonly text: string; readonly tags: Uint8Array } | undefined
+let read: { readonly text: string; readonly tags: Buffer } | undefined
+
 /**
  * The codec for a command's operation ID, which identifies the request in the history of pinset changes. The ID is
  * stored in Go's field for tracing tags, because Go peers drop commands with unknown keys (docs/go/raft.md#commands).
@@ -17,16 +21,22 @@ const isRaw = (code: number): boolean => code >> 5 === 5 || [0xc4, 0xc5, 0xc6, 0
  */
 export const operationTag: Codec<string | undefined> = codec<string | undefined>({
   write: (writer, text) => {
-    if (text === undefined || !VALUE.test(text)) return writer.nil()
-    const varint = text.length < 0x80 ? [text.length] : [0x80 | (text.length & 0x7f), 1]
-    writer.bytes(Buffer.concat([PREFIX, Buffer.from(varint), Buffer.from(text, 'latin1')]))
+    if (text === undefined) return writer.nil()
+    if (written?.text !== text) {
+      if (!VALUE.test(text)) return writer.nil()
+      const varint = text.length < 0x80 ? [text.length] : [0x80 | (text.length & 0x7f), 1]
+      written = { text, tags: Buffer.concat([PREFIX, Buffer.from(varint), Buffer.from(text, 'latin1')]) }
+    }
+    writer.bytes(written.tags)
   },
   read: (reader) => {
     if (!isRaw(reader.peek())) return void reader.skip()
     const view = reader.view()
-    const tags = Buffer.from(view.buffer, view.byteOffset, view.length)
+    if (read?.tags.equals(view)) return read.text
+    const tags = Buffer.from(view)
     if (!tags.subarray(0, PREFIX.length).equals(PREFIX)) return undefined
-    return tags.toString('latin1', PREFIX.length + ((tags[PREFIX.length] ?? 0) < 0x80 ? 1 : 2))
+    read = { tags, text: tags.toString('latin1', PREFIX.length + ((tags[PREFIX.length] ?? 0) < 0x80 ? 1 : 2)) }
+    return read.text
   },
   zero: () => undefined,
   isZero: (text) => text === undefined,

@@ -17,6 +17,8 @@ const READ_AHEAD = 64 * 1024
  */
 const WAIT_MS = 250
 const WAITING_MAX = 500
+/** More than the pins of all batches that run at once. */
+const REQUESTED_MAX = 2_000
 /**
  * A CID's state is stored as its 1-based index in this list. The earliest releases know only the indexes 1 and 2, and
  * did not name their pins. Every release reads an unknown index as `started`.
@@ -66,6 +68,8 @@ export class LevelLedger implements PinLedger, Startable {
    */
   #isTorn = false
   #hasLost = false
+  /** Recent entries in the state `requested`. Each is read again when IPFS has answered, and LevelDB's lookups are slow. */
+  readonly #requested = new Map<CidText, LedgerMark>()
 
   constructor(folder: string, { clock, logger }: { clock: Clock; logger: Logger }) {
     this.#folder = folder
@@ -93,6 +97,7 @@ export class LevelLedger implements PinLedger, Startable {
    * get a user's pin removed. Throws DISK_FAILED, DATA_DAMAGED.
    */
   async start(): Promise<void> {
+    this.#requested.clear()
     const lost = join(this.#folder, LOST)
     const damage = await damageIn(this.#folder)
     try {
@@ -144,6 +149,8 @@ export class LevelLedger implements PinLedger, Startable {
 
   #read(cid: CidText): LedgerMark | undefined {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
+    const requested = this.#requested.get(cid)
+    if (requested !== undefined) return requested
     // Read synchronously. For a small pin, a round trip through the thread pool would take longer than all the rest of
     // the work.
     const value = this.#level.getSync(cidToBytes(cid))
@@ -151,12 +158,17 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   set(cid: CidText, mark: LedgerMark): Promise<void> {
+    const { state } = ENTRIES[mark]
     this.#buffer.put(cid, mark)
-    return ENTRIES[mark].state === 'pinned' ? this.#buffer.room() : this.#buffer.flush()
+    if (this.#requested.size >= REQUESTED_MAX) this.#requested.clear()
+    if (state === 'requested') this.#requested.set(cid, mark)
+    else this.#requested.delete(cid)
+    return state === 'pinned' ? this.#buffer.room() : this.#buffer.flush()
   }
 
   async delete(cid: CidText): Promise<void> {
     this.#buffer.put(cid, undefined)
+    this.#requested.delete(cid)
     await this.#buffer.room()
   }
 
