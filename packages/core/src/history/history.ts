@@ -13,11 +13,11 @@ import {
 import type { Level } from '@cluster/pinset'
 import { isPart, LevelBatch } from '@cluster/pinset'
 import * as z from 'zod'
+import { SINGLE_COMMANDS } from '../common/commands.ts'
 import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
 import type { HistorySettings } from '../settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
-import { SINGLE_COMMANDS } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')

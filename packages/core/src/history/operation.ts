@@ -23,12 +23,6 @@ const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
 const TEXT = /^([0-9a-f]{12}) ([a-z][a-z0-9-]{0,31}) (\d{1,15}) ([01]) (\S*)$/
 
-/**
- * Commands that change a single pin, as opposed to bulk commands. If that pin is sharded, `undo` searches the whole
- * history for its missing shards.
- */
-export const SINGLE_COMMANDS: ReadonlySet<string> = new Set(['pin', 'unpin', 'expire', 'replace'])
-
 export const isCommand = (text: string): boolean => COMMAND.test(text)
 
 export interface OperationDeps {

@@ -19,10 +19,11 @@ const AT = {
   shapeBytes: 42,
   accountBytes: 44,
   kind: 45,
-  priority: 46,
+  flags: 46,
   isDeleted: 47,
   cid: 48,
 } as const
+const FLAG = { priority: 1, isBulk: 2 } as const
 const POSITION_BYTES = 6
 const ACCOUNT_BYTES_MAX = 255
 /** Maximum size of a record in bytes. A new page is started when the current one has less room than this. */
@@ -108,7 +109,7 @@ export class Backlog {
     page.writeUInt16LE(shapeBytes, at + AT.shapeBytes)
     page[at + AT.accountBytes] = accountBytes
     page[at + AT.kind] = KINDS.indexOf(kind)
-    page[at + AT.priority] = Number(priority)
+    page[at + AT.flags] = (priority ? FLAG.priority : 0) | (target.isBulk ? FLAG.isBulk : 0)
     page.write(cid + shape + account, at + AT.cid)
     this.#buckets[bucket] = position
     this.#tail = this.#after(position)
@@ -217,10 +218,14 @@ export class Backlog {
     const time = (field: number) => page.readDoubleLE(at + field)
     const kind = KINDS[page.readUInt8(at + AT.kind)] ?? 'pin'
     const [account, createdAt] = [this.#accountAt(position), time(AT.createdAt)]
+    const flags = page.readUInt8(at + AT.flags)
+    const isBulk = (flags & FLAG.isBulk) !== 0
     const target: Target =
-      kind === 'pin' ? { kind, account, createdAt, shape, allocations: [] } : { kind, account, createdAt }
+      kind === 'pin'
+        ? { kind, account, createdAt, isBulk, shape, allocations: [] }
+        : { kind, account, createdAt, isBulk }
     const operation = newOperation(this.#cidAt(position), target, time(AT.since), time(AT.queuedAt))
-    return { ...operation, priority: page[at + AT.priority] === 1 }
+    return { ...operation, priority: (flags & FLAG.priority) !== 0 }
   }
 
   #cidAt(position: number): CidText {

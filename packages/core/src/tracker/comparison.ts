@@ -1,14 +1,23 @@
-import type { AbortOptions, CidText } from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { OVERFLOW_TEXT } from './overflow.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
 
 /** What the pinset is compared with: the ledger, or the actual pins in IPFS. */
 type Against = 'ledger' | 'ipfs'
 
-/** Finds the work that no pinset change announces: after a start, a snapshot or an outage of IPFS, and on request. */
+/** How often to check whether the queue has room for the overflow. */
+const ROOM_CHECK_MS = 1_000
+
+type Deps = CompareDeps & { readonly clock: Clock }
+
+/**
+ * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
+ * request.
+ */
 export class Comparison {
-  readonly #deps: CompareDeps
+  readonly #deps: Deps
   /** Set if Go has run here since the last start, and may have made unnamed pins in place of those in the ledger. */
   readonly #followsGo: boolean
   #running: AbortController | undefined
@@ -17,14 +26,18 @@ export class Comparison {
   /** Set while the ledger has claims that were never compared with IPFS. */
   #hasNewClaims = false
   #hasEverFinished = false
+  /** The number of running comparisons that `restart` or `run` has started. */
+  #runs = 0
+  #roomCheck: Timer | undefined
 
-  constructor(deps: CompareDeps) {
+  constructor(deps: Deps) {
     this.#deps = deps
     this.#followsGo = deps.policy.sync.isFirstSync === true && deps.config.goStoppedAt !== undefined
+    deps.operations.on('overflow', () => this.#awaitRoom())
   }
 
   get isDone(): boolean {
-    return this.#due === undefined
+    return this.#due === undefined && this.#deps.operations.overflow.isEmpty
   }
 
   /** Until then, a pin that the ledger records as damaged may have no repair operation yet. */
@@ -44,7 +57,7 @@ export class Comparison {
   /** Starts a comparison in the background, in place of a running one. */
   restart(against: Against): void {
     const { logger } = this.#deps
-    this.stop()
+    this.#running?.abort()
     if (this.#due !== 'ipfs') this.#due = against
     this.#running = new AbortController()
     const { signal } = this.#running
@@ -58,12 +71,25 @@ export class Comparison {
 
   stop(): void {
     this.#running?.abort()
+    this.#roomCheck?.cancel()
+  }
+
+  /** Like `run` against IPFS, but throws unless all pending work has an operation afterwards. */
+  async complete(options: AbortOptions): Promise<void> {
+    const { overflow } = this.#deps.operations
+    if (overflow.isEmpty || this.#hasRoom) await this.run('ipfs', options)
+    if (!overflow.isEmpty) throw new Error(OVERFLOW_TEXT)
   }
 
   /** Queues an operation for each CID that is out of sync with the pinset, and returns how many there are. */
   async run(against: Against, options: AbortOptions): Promise<number> {
     let found = 0
-    for await (const _ of this.queueDifferences(against, options)) found++
+    this.#runs++
+    try {
+      for await (const _ of this.queueDifferences(against, options)) found++
+    } finally {
+      this.#runs--
+    }
     return found
   }
 
@@ -74,6 +100,7 @@ export class Comparison {
     // The comparison reads a snapshot, in which the pins that IPFS completes meanwhile are missing.
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
+    const coverOverflow = verify ? operations.overflow.beginComparison() : undefined
     operations.on('pinned', onPinned)
     try {
       for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
@@ -81,7 +108,7 @@ export class Comparison {
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, self) && pinnedSince.has(cid)) continue
-        else operations.want(cid, pin)
+        else operations.want(cid, pin, { isBulk: true })
         operations.wake()
         yield difference
       }
@@ -90,9 +117,27 @@ export class Comparison {
       pinnedSince.clear()
     }
     options.signal?.throwIfAborted()
+    coverOverflow?.()
     this.#hasEverFinished = true
     this.#hasNewClaims = false
     // A snapshot or an outage may have started a newer comparison meanwhile.
     if (running === this.#running) this.#due = undefined
+  }
+
+  /** A comparison reads the whole pinset, so it is worthwhile only once half of a queue is free. */
+  get #hasRoom(): boolean {
+    const { overflow, queue } = this.#deps.operations
+    return overflow.targets().some((target) => queue.bulkLoadOf(target) <= 0.5)
+  }
+
+  #awaitRoom(): void {
+    this.#roomCheck ??= this.#deps.clock.schedule(ROOM_CHECK_MS, () => {
+      this.#roomCheck = undefined
+      if (this.#deps.operations.overflow.isEmpty) return
+      // The ledger does not show all work: IPFS may have lost a pin that it lists. A comparison that is still due is
+      // running, or has failed and is repeated like any other.
+      if (this.#due === undefined && this.#runs === 0 && this.#hasRoom) this.restart('ipfs')
+      this.#awaitRoom()
+    })
   }
 }

@@ -8,7 +8,7 @@ export const FRONT_MAX = 10_000
 const FAIRNESS = 10
 
 /** In descending priority. */
-export const LEVELS = [0, 1, 2] as const
+export const LEVELS = [0, 1, 2, 3, 4] as const
 export type Level = (typeof LEVELS)[number]
 export type End = 'oldest' | 'newest'
 /** Whether an operation of the account may start now. */
@@ -23,20 +23,22 @@ interface Lane {
 }
 
 interface Share {
-  readonly lanes: readonly [Lane, Lane, Lane]
+  readonly lanes: readonly [Lane, Lane, Lane, Lane, Lane]
   picks: number
 }
 
 const newLane = (): Lane => ({ front: new OrderedMap(), end: 'oldest' })
+const newShare = (): Share => ({ lanes: [newLane(), newLane(), newLane(), newLane(), newLane()], picks: 0 })
 
 /**
- * The operations that wait for one kind of worker. The accounts take turns. Each has three levels of priority, and
+ * The operations that wait for one kind of worker. The accounts take turns. Each has five levels of priority, and
  * within a level its operations are in arrival order (docs/content.md#fairness-between-accounts).
  */
 export class FairQueue {
   /** The accounts that have operations. The first has the next turn. */
   readonly #shares = new Map<string, Share>()
-  readonly #sizes: [number, number, number] = [0, 0, 0]
+  readonly #sizes: Record<Level, number> = [0, 0, 0, 0, 0]
+  #size = 0
   readonly #backlogs: readonly Backlog[]
   readonly #onUnpacked: (operation: Operation) => void
 
@@ -47,7 +49,7 @@ export class FairQueue {
   }
 
   get size(): number {
-    return this.#sizes[0] + this.#sizes[1] + this.#sizes[2]
+    return this.#size
   }
 
   sizeAt(level: Level): number {
@@ -70,9 +72,10 @@ export class FairQueue {
   /** Returns whether the operation was packed into a backlog, whose records can store only a new one (`mayPack`). */
   push(operation: Operation, level: Level, mayPack: boolean): boolean {
     const { account } = operation.target
-    const share = this.#shares.get(account) ?? { lanes: [newLane(), newLane(), newLane()], picks: 0 }
+    const share = this.#shares.get(account) ?? newShare()
     this.#shares.set(account, share)
     this.#sizes[level]++
+    this.#size++
     const { front } = share.lanes[level]
     const backlog = mayPack ? this.#backlogs[level] : undefined
     const isLong = front.size() >= FRONT_MAX / this.#shares.size || (backlog?.sizeOf(account) ?? 0) > 0
@@ -87,7 +90,8 @@ export class FairQueue {
     if (lanes[level].front.eraseElementByKey(rank)) this.unpack(account, level)
     else if (!this.#backlogs[level]?.delete(cid)) return
     this.#sizes[level]--
-    if (lanes.every(({ front }) => front.empty())) this.#shares.delete(account)
+    this.#size--
+    if (lanes[level].front.empty() && lanes.every(({ front }) => front.empty())) this.#shares.delete(account)
   }
 
   /** `newest` ignores the backlog. */

@@ -91,7 +91,7 @@ async function* scanPinset(
   filter: StatusFilter,
   options: AbortOptions,
 ): AsyncIterable<readonly PinInfo[]> {
-  const needsIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
+  const needsIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0 || matchesOverflow(deps, filter)
   let list: PendingList | undefined
   let queries = 0
   let reportedAt = deps.clock.monotonic()
@@ -123,20 +123,19 @@ async function* scanPinset(
   }
 }
 
+const matchesOverflow = ({ operations }: ListingDeps, filter: StatusFilter): boolean =>
+  (filter & TrackerStatus.pinQueued) !== 0 && !operations.overflow.isEmpty
+
 /**
  * Whether only pins with a pending operation can match the filter. If the filter includes `cluster_error`, this checks
  * whether IPFS is reachable, because all other pins have that status only during an outage.
  */
-async function matchesOnlyOperations(
-  { ipfs }: ListingDeps,
-  filter: StatusFilter,
-  options: AbortOptions,
-): Promise<boolean> {
+async function matchesOnlyOperations(deps: ListingDeps, filter: StatusFilter, options: AbortOptions): Promise<boolean> {
   const rest = filter & ~OPERATION_STATUSES
-  if (filter === 0 || (rest & ~TrackerStatus.clusterError) !== 0) return false
+  if (filter === 0 || (rest & ~TrackerStatus.clusterError) !== 0 || matchesOverflow(deps, filter)) return false
   if (rest === 0) return true
   try {
-    return (await ipfs.id(options)).error === ''
+    return (await deps.ipfs.id(options)).error === ''
   } catch {
     return false
   }
@@ -206,6 +205,8 @@ const pinned = (deps: ListingDeps, pin: Pin): PinInfo => {
 }
 
 const missing = (deps: ListingDeps, pin: Pin): PinInfo => {
+  if (deps.operations.overflow.mayHavePin(pin.cid))
+    return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinQueued })
   deps.operations.markLost(pin)
   return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
 }

@@ -18,6 +18,8 @@ export type Target = {
   readonly account: string
   /** When the pin was created, in wall-clock milliseconds. Determines the priority. */
   readonly createdAt: number
+  /** The work comes from a bulk change or a comparison, and so waits behind single requests. */
+  readonly isBulk: boolean
 } & (
   | /** Pin the CID. If its `shape` changes, a running attempt is restarted. `allocations` are a hint, and may be empty. */
   { readonly kind: 'pin'; readonly shape: string; readonly allocations: readonly PeerId[] }
@@ -85,8 +87,8 @@ export const NO_FINDINGS: Findings = { isMissing: false, isDeferred: false, hasS
  * The work that is pending for one CID until IPFS matches the pinset. Only `Operations` mutates it, and it maintains
  * these invariants:
  * - A CID has at most one operation, and so at most one attempt at a time.
- * - While an operation is queued, nothing changes that decides its place: kind, account, route, `isDeferred`, priority
- *   and rank. Its rank does not change while it is in `Retries` either.
+ * - While an operation is queued, nothing changes that decides its place: kind, account, `isBulk`, route,
+ *   `isDeferred`, priority and rank. Its rank does not change while it is in `Retries` either.
  */
 export interface Operation {
   readonly cid: CidText

@@ -14,6 +14,7 @@ import {
   shapeOf,
   type Target,
 } from './operation.ts'
+import { Overflow } from './overflow.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
@@ -26,6 +27,9 @@ const QUEUE_FULL: Failure = {
   code: undefined,
 }
 
+/** Stands for the target that a pin in the overflow would have had. */
+const OVERFLOWED_PIN: Target = { kind: 'protect', account: NO_ACCOUNT, createdAt: 0, isBulk: true }
+
 export type OperationsDeps = Pick<TrackerDeps, 'self' | 'grace' | 'needs' | 'config' | 'clock' | 'logger'>
 
 interface Events {
@@ -35,6 +39,8 @@ interface Events {
   search: [operation: Operation]
   /** IPFS has completed a pin. */
   pinned: [cid: CidText]
+  /** Bulk work did not fit in the queue. */
+  overflow: []
   /** Nothing is pending for the CID any more. */
   done: [cid: CidText]
 }
@@ -44,6 +50,8 @@ export class Operations extends EventEmitter<Events> {
   readonly queue: OperationQueue
   /** Pins that were found missing in IPFS, but are not queued. They count as failed until `recover` queues them. */
   readonly lost = new Set<CidText>()
+  /** Unless this is empty, some pending work has no operation. */
+  readonly overflow = new Overflow()
   readonly #deps: OperationsDeps
   /** All operations except those that are packed into a backlog. */
   readonly #objects = new Map<CidText, Operation>()
@@ -128,16 +136,23 @@ export class Operations extends EventEmitter<Events> {
   }
 
   /** Creates or updates the operation for a CID, given its entry in the pinset. The caller must then call `wake`. */
-  want(cid: CidText, pin: Pin | undefined): void {
+  want(cid: CidText, pin: Pin | undefined, { isBulk = false } = {}): void {
     if (this.#stopped) return
     const operation = this.get(cid)
-    const target = this.#targetOf(cid, pin, operation?.target)
-    if (operation !== undefined && this.#objects.has(cid)) this.dispatch(operation, { type: 'wanted', target })
-    else if (operation !== undefined && step(operation, { type: 'wanted', target }).move === 'stay')
+    const before = operation?.target ?? (this.overflow.mayHavePin(cid) ? OVERFLOWED_PIN : undefined)
+    const target = this.#targetOf(cid, pin, isBulk && before?.isBulk !== false, before)
+    if (operation === undefined) {
+      // A comparison can find all work again, except `protect`.
+      if (isBulk && target.kind !== 'protect' && this.queue.bulkLoadOf(target) >= 1) {
+        this.overflow.add(cid, target)
+        this.emit('overflow')
+      } else this.#add(cid, target)
+    } else if (this.#objects.has(cid)) this.dispatch(operation, { type: 'wanted', target })
+    else if (step(operation, { type: 'wanted', target }).move === 'stay')
       for (const backlog of this.queue.backlogs) backlog.setCreatedAt(cid, target.createdAt)
     else {
       // An operation in a backlog has never been attempted, so it can simply be replaced.
-      if (operation !== undefined) this.queue.delete(operation)
+      this.queue.delete(operation)
       this.#add(cid, target)
     }
   }
@@ -157,7 +172,7 @@ export class Operations extends EventEmitter<Events> {
     if (operation !== undefined && this.#objects.has(cid)) this.dispatch(operation, { type: 'damaged' })
     else {
       if (operation !== undefined) this.queue.delete(operation)
-      const target = { ...this.#targetOf(cid, pin), createdAt: this.#deps.clock.now() }
+      const target = { ...this.#targetOf(cid, pin, false), createdAt: this.#deps.clock.now() }
       this.#add(cid, target, { route: 'member', isDamaged: true, fault: isKnown ? 'failed' : undefined })
     }
   }
@@ -166,7 +181,7 @@ export class Operations extends EventEmitter<Events> {
   markLost(pin: Pin): void {
     if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
     else if (!this.lost.has(pin.cid)) {
-      this.want(pin.cid, pin)
+      this.want(pin.cid, pin, { isBulk: true })
       this.wake()
     }
   }
@@ -214,7 +229,7 @@ export class Operations extends EventEmitter<Events> {
     else if (scheduled) change(operation, { state: scheduled, attempts: attempts - 1 })
     else if (outcome.type === 'outdated') {
       // `protect` is attempted only once.
-      const next = this.#targetOf(cid, outcome.pin, target.kind === 'protect' ? undefined : target)
+      const next = this.#targetOf(cid, outcome.pin, target.isBulk, target.kind === 'protect' ? undefined : target)
       this.dispatch(operation, { type: 'ended', run, outcome: { type: 'outdated', target: next } })
     } else {
       if (outcome.type === 'done') logDone(this.#deps, operation, run)
@@ -223,7 +238,7 @@ export class Operations extends EventEmitter<Events> {
   }
 
   /** Derives from the pinset what this peer has to do for a CID. `before` is the target of its pending operation. */
-  #targetOf(cid: CidText, pin: Pin | undefined, before?: Target): Target {
+  #targetOf(cid: CidText, pin: Pin | undefined, isBulk: boolean, before?: Target): Target {
     const { self, clock, grace, needs } = this.#deps
     const createdAt = pin?.timestamp === undefined ? clock.now() : millisOf(pin.timestamp)
     if (pin !== undefined && pinnedHere(pin, self)) {
@@ -233,13 +248,14 @@ export class Operations extends EventEmitter<Events> {
         kind: 'pin',
         account,
         createdAt,
+        isBulk,
         shape: shapeOf(pin, needs.needsRoot(pin)),
         allocations: pin.allocations,
       }
     }
     if (before !== undefined && createsPin(before) && (pin ?? grace.formerPin(cid)) !== undefined)
-      return { kind: 'protect', account: before.account, createdAt: before.createdAt }
-    return { kind: pin === undefined ? 'unpin' : 'remote', account: NO_ACCOUNT, createdAt }
+      return { kind: 'protect', account: before.account, createdAt: before.createdAt, isBulk }
+    return { kind: pin === undefined ? 'unpin' : 'remote', account: NO_ACCOUNT, createdAt, isBulk }
   }
 
   /** An operation with `changes` stays out of the backlog, whose records cannot store them. */

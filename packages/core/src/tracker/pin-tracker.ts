@@ -14,6 +14,7 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
+import { isBulkOperation } from '../common/commands.ts'
 import { isUnpinnable } from './attempt.ts'
 import { Comparison } from './comparison.ts'
 import type { Holding, TrackerDeps, TrackerEvents } from './deps.ts'
@@ -27,6 +28,7 @@ import { confirms, isDamaged } from './ledger.ts'
 import { type ListingDeps, listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { createsPin, hasFailed, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
+import { OVERFLOW_TEXT } from './overflow.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { ReleasedPins } from './released-pins.ts'
 import { countWork } from './work.ts'
@@ -98,16 +100,20 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** Applies pinset changes, in log order. Does not wait for IPFS. */
   apply(changes: readonly StateChange[]): void {
+    let inBulk = 0
     for (const change of changes) {
+      const isBulk = change.type !== 'replaced' && isBulkOperation(change.operation)
+      if (isBulk) inBulk++
       // Before the start, a peer with a log replays pins that were removed long ago.
       if (this.#started || this.#deps.policy.startsUnsynced) this.#goPins.apply(change)
       if (change.type === 'pin') {
-        if (this.#concerns(change.pin)) this.#operations.want(change.pin.cid, change.pin)
-      } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
+        if (this.#concerns(change.pin)) this.#operations.want(change.pin.cid, change.pin, { isBulk })
+      } else if (change.type === 'unpin') this.#operations.want(change.cid, undefined, { isBulk })
       // The whole pinset was replaced, so compare all pins. Before `start` this is not needed, since `start` does the
       // same.
       else if (this.#started) this.#comparison.restart('ledger')
     }
+    this.#workers.bulkApplied(inBulk)
     // Wake the workers only after queuing all changes, so that the pins can be batched into one request.
     this.#operations.wake()
   }
@@ -186,16 +192,19 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Whether the tracker knows all pending work. It is false after startup, a snapshot or an IPFS outage, until the
-   * whole pinset has been compared with what is pinned.
+   * Whether the tracker knows all pending work. It is false after startup, a snapshot, an IPFS outage or an overflow
+   * of the queue, until the whole pinset has been compared with what is pinned.
    */
   get hasCompared(): boolean {
     return this.#comparison.isDone && this.#watch.outage === undefined
   }
 
-  /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
+  /**
+   * Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins, or if the
+   * queue cannot hold what is missing.
+   */
   async verify(options: AbortOptions): Promise<void> {
-    await this.#comparison.run('ipfs', options)
+    await this.#comparison.complete(options)
   }
 
   /** How many pins IPFS has completed since this peer started. */
@@ -243,8 +252,9 @@ export class StatePinTracker implements PinTracker, Startable {
    * GC_MUST_WAIT.
    */
   async pinLocalContent(options: AbortOptions): Promise<void> {
-    await this.#comparison.run('ipfs', options).catch((err: unknown) => {
+    await this.#comparison.complete(options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
+      this.#assertNoOverflow()
       throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
     })
     // The concurrent `pinNext` loops below share this one iterator, so each operation is handled once.
@@ -268,6 +278,11 @@ export class StatePinTracker implements PinTracker, Startable {
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
     if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning')
+    this.#assertNoOverflow()
+  }
+
+  #assertNoOverflow(): void {
+    if (!this.#operations.overflow.isEmpty) throw mustWait(OVERFLOW_TEXT)
   }
 
   /**
@@ -277,7 +292,9 @@ export class StatePinTracker implements PinTracker, Startable {
   #concerns(pin: Pin): boolean {
     const { self, ledger } = this.#deps
     const { cid } = pin
-    return pinnedHere(pin, self) || this.#operations.has(cid) || this.#operations.lost.has(cid) || ledger.mayHave(cid)
+    const operations = this.#operations
+    if (pinnedHere(pin, self) || operations.has(cid) || operations.overflow.mayHavePin(cid)) return true
+    return operations.lost.has(cid) || ledger.mayHave(cid)
   }
 
   async #recover(cid: CidText, options: AbortOptions): Promise<void> {

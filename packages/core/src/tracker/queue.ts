@@ -1,6 +1,6 @@
 import { Backlog } from './backlog.ts'
 import { type Admits, type End, FairQueue, LEVELS, type Level } from './fair-queue.ts'
-import { createsPin, NO_ACCOUNT, type Operation } from './operation.ts'
+import { createsPin, NO_ACCOUNT, type Operation, type Target } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
@@ -13,20 +13,30 @@ type Fetch = (typeof FETCHES)[number]
 type Pool = 'local' | Fetch | 'unpin' | 'remote'
 
 /** The levels of the pool `local`. */
-const [BATCHED, SINGLE, LATER] = LEVELS
+const [BATCHED, SINGLE, BULK, LATER, OLD_BULK] = LEVELS
 /** The levels of the other pools for pins. */
-const [PRIORITY, NORMAL, DEFERRED] = LEVELS
-const FIRST_ATTEMPTS = [PRIORITY, NORMAL] as const
+const [PRIORITY, BULK_FETCH, NORMAL, OLD_BULK_FETCH, DEFERRED] = LEVELS
+/** The levels of the pools for unpins. */
+const [UNPIN, BULK_UNPIN, BULK_UNPIN_RETRY] = LEVELS
+const FIRST_ATTEMPTS = [PRIORITY, BULK_FETCH, NORMAL, OLD_BULK_FETCH] as const
+const WITHOUT_BULK = [BATCHED, SINGLE, LATER] as const
 
 /**
- * The scheduling order (docs/content.md#pin-scheduling). Recent pins go first, and first attempts before retries. Among
- * pins with local content, those that can be batched go before those that need their own request.
+ * The scheduling order (docs/content.md#pin-scheduling). Recent pins go first, single requests before bulk work, and
+ * first attempts before retries. Among pins with local content, those that can be batched go before those that need
+ * their own request.
  */
-function placeOf({ target: { kind }, route, priority, findings: { isDeferred } }: Operation): [Pool, Level] {
-  if (kind === 'unpin' || kind === 'remote') return [kind, 0]
-  if (route !== 'batch' && route !== 'local') return [route, isDeferred ? DEFERRED : priority ? PRIORITY : NORMAL]
+function placeOf({ target: { kind, isBulk }, route, priority, findings: { isDeferred } }: Operation): [Pool, Level] {
+  if (kind === 'unpin' || kind === 'remote') return [kind, !isBulk ? UNPIN : isDeferred ? BULK_UNPIN_RETRY : BULK_UNPIN]
+  if (route !== 'batch' && route !== 'local') return [route, isDeferred ? DEFERRED : fetchLevelOf(isBulk, priority)]
+  if (isBulk && !isDeferred) return ['local', priority ? BULK : OLD_BULK]
   if (!priority || isDeferred) return ['local', LATER]
   return ['local', route === 'batch' ? BATCHED : SINGLE]
+}
+
+function fetchLevelOf(isBulk: boolean, priority: boolean): Level {
+  if (isBulk) return priority ? BULK_FETCH : OLD_BULK_FETCH
+  return priority ? PRIORITY : NORMAL
 }
 
 const anyAccount: Admits = () => true
@@ -34,7 +44,7 @@ const anyAccount: Admits = () => true
 /** The operations that wait for a worker, in one `FairQueue` for each kind of worker. */
 export class OperationQueue {
   /** One for each level that new operations enter. */
-  readonly backlogs: readonly Backlog[] = Array.from({ length: 5 }, () => new Backlog())
+  readonly backlogs: readonly Backlog[] = Array.from({ length: 9 }, () => new Backlog())
   /**
    * Whether the last offline attempt has failed because IPFS lacked some blocks. While this is true, offline attempts
    * alternate between the oldest and the newest pin.
@@ -49,9 +59,9 @@ export class OperationQueue {
     const pool = (from = 0, to = 0) => new FairQueue(this.backlogs.slice(from, to), onUnpacked)
     this.#maxSize = maxSize
     this.#pools = {
-      local: pool(0, 3),
-      unpin: pool(3, 4),
-      remote: pool(4, 5),
+      local: pool(0, 5),
+      unpin: pool(5, 7),
+      remote: pool(7, 9),
       check: pool(),
       member: pool(),
       search: pool(),
@@ -66,7 +76,19 @@ export class OperationQueue {
 
   /** An upper bound for the queued pins that can be batched. */
   get batchable(): number {
-    return this.#pools.local.sizeAt(BATCHED) + this.#pools.local.sizeAt(LATER)
+    return this.#pools.local.size - this.#pools.local.sizeAt(SINGLE)
+  }
+
+  /** The part of `batchable` that is bulk work. */
+  get batchableInBulk(): number {
+    return this.#pools.local.sizeAt(BULK) + this.#pools.local.sizeAt(OLD_BULK)
+  }
+
+  /** How full the queue for bulk work like `target` is. At 1, the caller must add no more: `push` refuses none. */
+  bulkLoadOf({ kind, account }: Target): number {
+    const size =
+      kind === 'unpin' || kind === 'remote' ? this.#pools[kind].sizeAt(BULK_UNPIN) : this.#bulkPinsOf(account)
+    return size / this.#maxSize
   }
 
   pinsOf(account: string): number {
@@ -97,19 +119,22 @@ export class OperationQueue {
    * Takes the next pin whose content may be local, and pins that can be batched with it, up to `max` in total. Other
    * accounts fill up the batch without losing their turn.
    */
-  nextLocal(max: number, admits: Admits): readonly Operation[] {
+  nextLocal(max: number, admits: Admits, { skipsBulk = false } = {}): readonly Operation[] {
     const { local } = this.#pools
-    const account = local.nextAccount(admits)
+    const levels = skipsBulk ? WITHOUT_BULK : LEVELS
+    const account = local.nextAccount((each) => local.sizeOf(each, levels) > 0 && admits(each))
     if (account === undefined) return []
-    const level = local.nextLevel(account)
+    const level = local.nextLevel(account, levels)
     const end = this.#localEnd(account, level)
     const first = local.take(account, level, end)
     const batch = first === undefined ? [] : [first]
     if (first?.route !== 'batch') return batch
-    this.#fill(batch, max, account, [level, BATCHED, LATER], end)
+    // One pin without local content fails a whole batch, so single requests do not share theirs with bulk work.
+    const alike = level === BULK || level === OLD_BULK ? [BULK, OLD_BULK] : [BATCHED, LATER]
+    this.#fill(batch, max, account, [level, ...alike], end)
     for (const other of local.accounts()) {
       if (batch.length >= max) break
-      if (other !== account) this.#fill(batch, max, other, [BATCHED, LATER], 'oldest')
+      if (other !== account) this.#fill(batch, max, other, alike, 'oldest')
     }
     return batch
   }
@@ -118,7 +143,7 @@ export class OperationQueue {
   nextSingle(admits: Admits): readonly Operation[] {
     const { local } = this.#pools
     const levelOf = (account: string) =>
-      [SINGLE, LATER].find((level) => local.peek(account, level, 'oldest')?.route === 'local')
+      [SINGLE, BULK, LATER, OLD_BULK].find((level) => local.peek(account, level, 'oldest')?.route === 'local')
     const account = local.nextAccount((each) => levelOf(each) !== undefined && admits(each))
     if (account === undefined) return []
     const level = levelOf(account) ?? SINGLE
@@ -149,7 +174,8 @@ export class OperationQueue {
   }
 
   nextUnpin(kind: 'unpin' | 'remote'): Operation | undefined {
-    return this.#pools[kind].take(NO_ACCOUNT, 0, 'oldest')
+    const queue = this.#pools[kind]
+    return queue.take(NO_ACCOUNT, queue.nextLevel(NO_ACCOUNT), 'oldest')
   }
 
   /** The queue that an operation is in, and about how many operations are ahead of it for the same workers. */
@@ -176,13 +202,21 @@ export class OperationQueue {
     return this.isMissingContent ? this.#pools.local.alternate(account, level) : 'oldest'
   }
 
-  /** As in Go, the limit applies to an account's priority pins, and again to its other pins. */
+  #bulkPinsOf(account: string): number {
+    let size = this.#pools.local.sizeOf(account, [BULK, OLD_BULK])
+    for (const fetch of FETCHES) size += this.#pools[fetch].sizeOf(account, [BULK_FETCH, OLD_BULK_FETCH])
+    return size
+  }
+
+  /** As in Go, the limit applies to an account's priority pins, and again to its other pins. Bulk work counts apart. */
   #isFull({ target, priority, findings }: Operation, pool: Pool): boolean {
-    if (!createsPin(target)) return this.#pools[pool].size >= this.#maxSize
+    if (target.isBulk && !findings.isDeferred) return false
+    if (!createsPin(target)) return this.#pools[pool].size - this.#pools[pool].sizeAt(BULK_UNPIN) >= this.#maxSize
     if (this.pins < this.#maxSize) return false
     const { account } = target
     let recent = this.#pools.local.sizeOf(account, [BATCHED, SINGLE])
     for (const fetch of FETCHES) recent += this.#pools[fetch].sizeOf(account, [PRIORITY])
-    return (priority && !findings.isDeferred ? recent : this.pinsOf(account) - recent) >= this.#maxSize
+    if (priority && !findings.isDeferred) return recent >= this.#maxSize
+    return this.pinsOf(account) - recent - this.#bulkPinsOf(account) >= this.#maxSize
   }
 }

@@ -8,7 +8,7 @@ export const trackerSection = about(
   z.strictObject({
     max_pin_queue_size: about(
       positiveInt.meta({ hidden: true }).prefault(defaults.maxPinQueueSize),
-      'Maximum length of the pin queue, and of the unpin queue. Each account has a pin queue of its own. If a queue is full, new operations fail and are retried later.',
+      'Maximum length of the pin queue, and of the unpin queue. Each account has a pin queue of its own. If a queue is full, a single pin or unpin fails and is retried later. Bulk changes have queues of their own, and the rest of them waits in the pinset.',
       'A larger value lets the queues use more memory.',
     ),
     concurrent_pins: about(

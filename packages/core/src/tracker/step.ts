@@ -98,7 +98,8 @@ function repeated(operation: Operation, target: Target): Step | undefined {
     case 'queued': {
       const keepsPlace = ((route === 'batch' || route === 'local') && !findings.isMissing) || isDamaged
       if (!keepsPlace) return { changes, move: 'queue' }
-      return target.account === before.account ? unchanged : { changes: { target }, move: 'reroute' }
+      const isSameQueue = target.account === before.account && target.isBulk === before.isBulk
+      return isSameQueue ? unchanged : { changes: { target }, move: 'reroute' }
     }
     default:
       // Other allocations do not help a peer that cannot store the pin, so it keeps waiting for its retry.

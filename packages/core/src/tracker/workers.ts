@@ -2,6 +2,7 @@ import { type AbortOptions, isClusterError, type Timer } from '@cluster/interfac
 import { yieldToEventLoop } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { type AttemptDeps, attempt, attemptTogether, type Running } from './attempt.ts'
+import { BulkPace } from './bulk-pace.ts'
 import { hasRoot } from './ipfs-pins.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
@@ -63,6 +64,7 @@ export class Workers {
   readonly #slots: Readonly<Record<Slot, Slots>>
   /** One for each running lookup, since Node warns about more than ten listeners on one signal. */
   readonly #checks = new Set<AbortController>()
+  readonly #pace: BulkPace
   #running = false
   #startsLeft = STARTS_PER_TICK
   #ticks = 0
@@ -77,6 +79,7 @@ export class Workers {
     this.#deps = deps
     const slots = () => new Slots(deps.config.concurrentPins)
     this.#slots = { local: slots(), member: slots(), search: slots() }
+    this.#pace = new BulkPace(deps.clock, () => this.#wake())
     deps.operations.on('work', () => this.#wake())
   }
 
@@ -90,10 +93,16 @@ export class Workers {
     this.#running = false
     this.#stallTimer?.cancel()
     this.#gatherTimer?.cancel()
+    this.#pace.stop()
     for (const check of this.#checks) check.abort()
     const all = [this.#pins, ...Object.values(this.#unpins)]
     for (const runs of all) for (const { request } of runs.values()) request.abort()
     await this.#idle(() => all.every(({ size }) => size === 0))
+  }
+
+  /** Call this with the number of bulk changes that were applied together. */
+  bulkApplied(changes: number): void {
+    if (this.#running) this.#pace.applied(changes)
   }
 
   get paused(): boolean {
@@ -192,19 +201,30 @@ export class Workers {
   #startLocal(): void {
     const { queue } = this.#deps.operations
     const mayBatch = this.#deps.ipfs.pinLocal !== undefined
-    const isDue = this.#gatherTimer === undefined || queue.batchable >= ENOUGH_GATHERED
+    const batchable = () => queue.batchable - (this.#skipsBulk ? queue.batchableInBulk : 0)
+    const isDue = this.#gatherTimer === undefined || batchable() >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.isWaiting('local') && !this.#slots.local.isCrowded) {
       // Sending the first batch restarts the timer during which more pins are collected. While that timer runs, this
       // loop sends only full batches.
-      const maySend = isDue && (this.#gatherTimer === undefined || queue.batchable >= BATCH_MAX)
+      const maySend = isDue && (this.#gatherTimer === undefined || batchable() >= BATCH_MAX)
       const isGathering = !maySend || this.#batches >= BATCH_CONCURRENCY
       const admits = this.#slots.local.admission()
-      const operations = isGathering ? queue.nextSingle(admits) : queue.nextLocal(mayBatch ? BATCH_MAX : 1, admits)
+      const next = isGathering ? [] : queue.nextLocal(mayBatch ? BATCH_MAX : 1, admits, { skipsBulk: this.#skipsBulk })
+      const operations = next.length > 0 ? next : queue.nextSingle(admits)
       const [first] = operations
       if (first === undefined) return
-      if (mayBatch && first.route === 'batch') this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
+      if (mayBatch && first.route === 'batch') {
+        this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
+        if (first.target.isBulk) this.#pace.started()
+      }
       this.#start(operations, this.#pins, 'local')
     }
+  }
+
+  /** Once the queue is half full, bulk work runs at full speed, so that its pace never makes the queue overflow. */
+  get #skipsBulk(): boolean {
+    const { operations, config } = this.#deps
+    return !this.#pace.mayStart && operations.queue.batchableInBulk < config.maxPinQueueSize / 2
   }
 
   #startFetches(slot: 'member' | 'search'): void {

@@ -12,7 +12,7 @@ import { trackerPolicy } from './policy.ts'
 
 interface Options
   extends Pick<TrackerDeps, 'state' | 'clock'>,
-    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config'> & Pick<ReplicaRetentionDeps, 'handover'>> {
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'grace'> & Pick<ReplicaRetentionDeps, 'handover'>> {
   readonly ipfs: IpfsConnector
   readonly ledger: PinLedger
   readonly policy?: ReturnType<typeof trackerPolicy>

@@ -4,12 +4,12 @@ import { Backlog } from '../../src/tracker/backlog.ts'
 import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
 
 const waiting = (cid: string, shape = PLAIN_SHAPE): Operation =>
-  newOperation(cid, { kind: 'pin', account: '', createdAt: 1, shape, allocations: [] }, 2, 3)
+  newOperation(cid, { kind: 'pin', account: '', createdAt: 1, isBulk: false, shape, allocations: [] }, 2, 3)
 
 const cids = fc.constantFrom(...'abcdefgh')
 const accounts = fc.constantFrom('', 'ann', 'bjørn')
 const times = fc.double({ noNaN: true })
-const common = { account: accounts, createdAt: times }
+const common = { account: accounts, createdAt: times, isBulk: fc.boolean() }
 const shape = fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' }))
 const targets = fc.oneof(
   fc.record({ ...common, kind: fc.constantFrom('protect', 'unpin', 'remote') }),

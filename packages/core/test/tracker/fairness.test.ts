@@ -9,7 +9,7 @@ import { Site } from './site.ts'
 
 const all = () => true
 const ROUTES = ['batch', 'check', 'member', 'search'] as const
-const PLAIN = { kind: 'pin', createdAt: 0, shape: PLAIN_SHAPE, allocations: [] } as const
+const PLAIN = { kind: 'pin', createdAt: 0, isBulk: false, shape: PLAIN_SHAPE, allocations: [] } as const
 
 function newQueue(config = defaultTrackerConfig) {
   let rank = 0
@@ -42,14 +42,14 @@ describe('the queue', () => {
     const pushed = Array.from({ length: 30_000 }, (_, i) => push(`account ${i % 200}`))
     expect(pushed.filter(({ place }) => place === 'queued').length).toBeLessThanOrEqual(FRONT_MAX)
     expect(pushed.filter(({ operation }) => next('batch')?.cid !== operation.cid)).toEqual([])
-    expect([queue.pins, queue.batchable, ...queue.backlogs.map(({ size }) => size)]).toEqual([0, 0, 0, 0, 0, 0, 0])
+    expect([queue.pins, queue.batchable, ...queue.backlogs.map(({ size }) => size)]).toEqual(Array(11).fill(0))
   })
 
   it('can unpack the pins of all accounts', () => {
     const { queue, push } = newQueue()
     const pushed = Array.from({ length: 12_000 }, (_, i) => push(`account ${i % 3}`))
     for (const { place } of pushed) if (place === 'packed') queue.unpackSome()
-    expect([queue.pins, ...queue.backlogs.map(({ size }) => size)]).toEqual([12_000, 0, 0, 0, 0, 0])
+    expect([queue.pins, ...queue.backlogs.map(({ size }) => size)]).toEqual([12_000, ...Array(9).fill(0)])
   })
 
   it('batches the pins of different accounts', () => {

@@ -6,9 +6,9 @@ import { IpfsRequest } from '../../src/tracker/request.ts'
 import { newRun, type Outcome, type Run } from '../../src/tracker/run.ts'
 import { type Step, step } from '../../src/tracker/step.ts'
 
-const PIN: Target = { kind: 'pin', account: '', createdAt: 2, shape: PLAIN_SHAPE, allocations: [] }
-const PROTECT: Target = { kind: 'protect', account: '', createdAt: 2 }
-const UNPIN: Target = { kind: 'unpin', account: '', createdAt: 2 }
+const PIN: Target = { kind: 'pin', account: '', createdAt: 2, isBulk: false, shape: PLAIN_SHAPE, allocations: [] }
+const PROTECT: Target = { kind: 'protect', account: '', createdAt: 2, isBulk: false }
+const UNPIN: Target = { kind: 'unpin', account: '', createdAt: 2, isBulk: false }
 const QUEUED: State = { phase: 'queued', since: 1, error: undefined, queuedAt: 1 }
 const FAILED: State = { phase: 'backoff', since: 1, error: { text: 'no space', code: undefined }, retryAt: 2 }
 
