@@ -10,9 +10,9 @@ import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
-import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
 import { Database } from '../src/embedded/store/database.ts'
 import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
+import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
 import { limitFiles, packBytes, spyOnFiles, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {

@@ -258,7 +258,13 @@ export const peerMethods = defineMethods({
   /** Fetches the blocks that an incremental upload has left out, and returns whether its DAGs are complete. */
   'Upload.CompleteDags': unary({ as: 'completeDags', arg: completeDags, reply: bool(), access: 'trusted' }),
   /** Ends the lease of an upload, and returns whether it has lasted until now. */
-  'Upload.End': unary({ as: 'endUpload', arg: uploadRoots, reply: bool(), access: 'trusted', argBytesMax: ROOTS_BYTES_MAX }),
+  'Upload.End': unary({
+    as: 'endUpload',
+    arg: uploadRoots,
+    reply: bool(),
+    access: 'trusted',
+    argBytesMax: ROOTS_BYTES_MAX,
+  }),
   /** Returns the pin sizes in the order of the CIDs, with null for unknown sizes. */
   'Cluster.PinSizes': unary({
     as: 'pinSizes',

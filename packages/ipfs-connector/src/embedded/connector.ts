@@ -31,8 +31,8 @@ import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
 import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
-import type { StoredBlock } from './store/stored-block.ts'
 import { freeBytesIn } from './store/space.ts'
+import type { StoredBlock } from './store/stored-block.ts'
 
 const MAX_ORIGINS = 10
 /** Blocks are buffered up to this size and then stored in one write. */

@@ -2,12 +2,12 @@ import { join } from 'node:path'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
-import type { StoredBlock } from './stored-block.ts'
 import { BlockIndex, type Location } from './block-index.ts'
 import type { Change, Database } from './database.ts'
 import { endOf } from './pack-format.ts'
 import { Packs } from './packs.ts'
 import type { Ballast } from './space.ts'
+import type { StoredBlock } from './stored-block.ts'
 import { Turns } from './turns.ts'
 
 /** The most changes that wait in memory for the index to be written. */

@@ -2,9 +2,9 @@ import { type FileHandle, open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, syncPath } from '@cluster/runtime/files'
-import type { StoredBlock } from './stored-block.ts'
 import { type Extent, endOf, headerBytesOf, headerOf, listRecords, type PackRecord } from './pack-format.ts'
 import { MIB } from './space.ts'
+import type { StoredBlock } from './stored-block.ts'
 import { codeOf, writeFailureOf } from './write-failure.ts'
 
 /** A pack is full at either limit. The second one bounds the memory for a list of its records. */
