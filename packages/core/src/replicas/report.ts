@@ -47,6 +47,8 @@ export class Report {
    * the `ReplicaReport` RPC.
    */
   pinned: CidSet | undefined
+  /** The number of pins that the member's tracker has yet to attempt. */
+  unchecked = 0
   readonly #listedMax: number
   readonly #listed = new Map<CidText, Deviation>()
   /**
@@ -91,6 +93,7 @@ export class Report {
   }
 
   add(cid: CidText, deviation: Deviation): void {
+    if (deviation === 'unchecked') this.unchecked++
     const hash = (fingerprintOf(cid)[0] ?? 0) * (DEVIATIONS.indexOf(deviation) + 1)
     this.#checksum = (this.#checksum + hash) % 2 ** 48
     if (this.#listed.size < this.#listedMax) this.#listed.set(cid, deviation)
