@@ -79,10 +79,13 @@ export interface StateReader {
   readonly count: number
 }
 
-/** A change to the pinset. Listeners receive each change once, in log order. `index` is the index of the log entry. */
+/**
+ * A change to the pinset. Listeners receive each change once, in log order. `index` is the index of the log entry, and
+ * `operation` the `WriteOptions.operation` of its write.
+ */
 export type StateChange =
-  | { readonly type: 'pin'; readonly index: number; readonly pin: Pin }
-  | { readonly type: 'unpin'; readonly index: number; readonly cid: CidText }
+  | { readonly type: 'pin'; readonly index: number; readonly pin: Pin; readonly operation?: string | undefined }
+  | { readonly type: 'unpin'; readonly index: number; readonly cid: CidText; readonly operation?: string | undefined }
   /** A snapshot has replaced the entire state, so listeners must resynchronize. */
   | { readonly type: 'replaced'; readonly index: number }
 

@@ -9,7 +9,7 @@ import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
-import { bulkRate } from './bulk.ts'
+import { type BulkRates, bulkRates } from './bulk.ts'
 import { type BenchCluster, startBoth, startOurs, untilIdle } from './clusters.ts'
 import { createGoPeers, GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
@@ -148,8 +148,13 @@ async function bulk(): Promise<void> {
   const clusters = (await startClusters()).map((cluster) => running.use(cluster))
   for (const cluster of clusters) await untilIdle(cluster)
   const before = new Map(clusters.map((cluster) => [cluster, cluster.changesOfLeader()]))
-  const rounds = await inRounds((round) => ofEach(clusters, (cluster) => bulkRate(cluster, round, SECONDS)))
-  row('pins in bulk (Go: best rate of single requests), pins/s', rounds)
+  const results = Array.from({ length: ROUNDS }, () => new Map<Name, BulkRates>())
+  for (const [round, rates] of results.entries())
+    for (const cluster of clusters) rates.set(cluster.name, await bulkRates(cluster, round, SECONDS))
+  const of = (key: keyof BulkRates): Rounds =>
+    results.map((rates) => Object.fromEntries([...rates].map(([name, result]) => [name, result[key]])))
+  row('pins in bulk (Go: best rate of single requests), pins/s', of('acknowledged'))
+  row('the same until every IPFS node has them, pins/s', of('pinned'))
   const changes = await ofEach(clusters, async (cluster) => cluster.changesOfLeader() - (before.get(cluster) ?? 0))
   row('changes of leader that the peers logged meanwhile', [changes])
 }

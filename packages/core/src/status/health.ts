@@ -37,6 +37,11 @@ export interface HealthDeps extends FaultAlertsDeps {
 /** Maximum fraction of time spent counting under-replicated pins. */
 const DUTY_CYCLE = 1 / 20
 /**
+ * The CPU time to send and read a report of a thousand queued pins, of which a bulk change leaves many. It is estimated,
+ * because the duration of a survey includes waits for members that are down.
+ */
+const MS_PER_THOUSAND_QUEUED = 10
+/**
  * Minimum delay between two counts of the replicas. The delay grows with the cluster size, since every peer queries
  * every other.
  */
@@ -169,8 +174,13 @@ export class HealthMonitor implements Startable {
     const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
     const { counts, exceptions } = tally
     const now = clock.monotonic()
-    this.#idleUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
+    const reportsMs = reports.reduce(
+      (ms, { unchecked }) => ms + Math.floor(unchecked / 1_000) * MS_PER_THOUSAND_QUEUED,
+      0,
+    )
+    this.#idleUntil =
+      now + (now - startedAt) / DUTY_CYCLE + Math.min(reportsMs / DUTY_CYCLE, settings.monitorPingIntervalMs)
     // Right after startup, do not report pins as under-replicated until all members have replied. Connections are still
     // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
