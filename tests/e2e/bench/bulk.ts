@@ -3,7 +3,7 @@ import { pinOf } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually } from '@cluster/testkit'
 import { cidOf } from '../src/pins.ts'
-import { type BenchCluster, untilCaughtUp, untilIdle } from './clusters.ts'
+import { type BenchCluster, untilIdle } from './clusters.ts'
 import { load } from './http-load.ts'
 import { timed } from './process-stats.ts'
 

@@ -22,13 +22,18 @@ import type { BatchMessage, BatchSupport, BeginUpload, CompleteDags, UploadRoots
 import { confirms, type Ledger } from '../../tracker/ledger.ts'
 import type { BlockIntake } from './block-intake.ts'
 
-/** IPFS gives up a fetch after this long without a block. The caller then sends the blocks itself. */
-const STALL_MS = 10_000
+/**
+ * IPFS gives up a fetch after this long without a block, and the caller then sends the blocks itself. Kubo loses a
+ * request for a block now and then, and repeats it only after 30 s. Sending the rest of a batch is cheap, unlike a DAG.
+ */
+const STALL_MS = { batch: 2_000, dags: 10_000 }
 /** Fetched bytes show only in measurements of the disk. With less room, the caller sends the blocks, which are counted. */
 const FETCH_ROOM = 1_000_000_000
 const READ_CONCURRENCY = 8
 const CORRUPT_MAX = 100_000
 const RECURSIVE = { maxDepth: -1 }
+
+type FetchLimits = { readonly stallMs: number; readonly bytesMax: number }
 
 export interface BatchReceiverDeps {
   /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
@@ -85,16 +90,19 @@ export class BatchReceiver {
 
   /** Resolves once all blocks of a batch are on disk and leased. Throws CONTENT_NOT_HERE if some are neither sent nor found. */
   async storeBatch(messages: AsyncIterable<BatchMessage>, options: AbortOptions = {}): Promise<void> {
-    const { ipfs, intake, leases } = this.#deps
+    const { ipfs, intake, leases, ledger } = this.#deps
     const iterator = messages[Symbol.asyncIterator]()
     const header: BatchMessage['header'] = (await iterator.next()).value?.header
     if (header === undefined) throw new ClusterError('BAD_REQUEST', { why: 'the batch has no header' })
     const replacements: Block[] = []
-    const corrupt = this.#corrupt
+    const isCorrupt = async ({ cid, data }: Block) => {
+      if (ledger.hasDamage) await this.missingBlocks([{ cid, size: data.length }], options)
+      return this.#corrupt.has(cid)
+    }
     async function* blocksWith(node: Block): AsyncGenerator<Block> {
       for await (const { block } of { [Symbol.asyncIterator]: () => iterator }) {
         if (block === undefined) continue
-        if (corrupt.has(block.cid)) replacements.push(block)
+        if (await isCorrupt(block)) replacements.push(block)
         yield block
       }
       yield node
@@ -103,7 +111,7 @@ export class BatchReceiver {
       await intake.putLeased(blocksWith(node), { ...options, pinsLast: !header.fetches })
       for (const block of replacements) await this.#replace(block, options)
       if (!header.fetches) await ipfs.pin(pinOf(node.cid), { ...options, isOffline: true })
-      else if (!(await this.#fetch(node, Number.POSITIVE_INFINITY, options)))
+      else if (!(await this.#fetch(node, { stallMs: STALL_MS.batch, bytesMax: Number.POSITIVE_INFINITY }, options)))
         throw new ClusterError('CONTENT_NOT_HERE', { cid: node.cid })
     }
     // IPFS finds a block by its hash, and does not follow the links of a raw one, whose children may not be here yet.
@@ -125,7 +133,7 @@ export class BatchReceiver {
     }
     const store = async (node: Block) => {
       await intake.putLeased(ReadableStream.from([node]), options)
-      return this.#fetch(node, bytesMax + node.data.length, options)
+      return this.#fetch(node, { stallMs: STALL_MS.dags, bytesMax: bytesMax + node.data.length }, options)
     }
     return intake.during(async () => links.length === 0 || leases.extend(upload, links, store), options)
   }
@@ -139,10 +147,10 @@ export class BatchReceiver {
   }
 
   /** Pins a node, for which IPFS fetches its descendants. Returns false if that stalls, or needs too much space. */
-  async #fetch(node: Block, bytesMax: number, options: AbortOptions): Promise<boolean> {
+  async #fetch(node: Block, { stallMs, bytesMax }: FetchLimits, options: AbortOptions): Promise<boolean> {
     const { ipfs, capacity, clock } = this.#deps
     if ((await capacity.room(options)) < FETCH_ROOM) return false
-    using stall = new Deadline(clock, STALL_MS, options)
+    using stall = new Deadline(clock, stallMs, options)
     const full = new AbortController()
     const signal = AbortSignal.any([stall.signal, full.signal])
     try {

@@ -125,9 +125,10 @@ export class BatchSender {
       if (isFetched && (await source.hasStored(batch, sending.signal))) {
         sending.onProgress()
         if (await this.#tryStore(peer, batch, { fetches: true, sent: [] }, sending)) return
-        mayFetch = false
-      }
-      await this.#push(route, batch, sending)
+        const lacked = await this.#push(peer, batch, sending)
+        if (lacked > batch.blocks.length / 2) mayFetch = false
+      } else if (route.areMissing) await this.#store(peer, batch, { fetches: false, sent: batch.blocks }, sending)
+      else await this.#push(peer, batch, sending)
       if (from === undefined) source.stored(batch)
     }
     const running: Promise<void>[] = []
@@ -144,13 +145,16 @@ export class BatchSender {
     }
   }
 
-  async #push({ peer, areMissing }: Route, batch: Batch, sending: Sending): Promise<void> {
+  /** Sends the blocks that a destination lacks, and returns their number. */
+  async #push(peer: PeerId, batch: Batch, sending: Sending): Promise<number> {
     const { blocks } = batch
-    const missing = areMissing ? undefined : await receiverOn(this.#deps, peer).missingBlocks(refsOf(batch), sending)
-    const sent = blocks.filter((_, i) => missing?.[i] !== 0)
+    const missing = await receiverOn(this.#deps, peer).missingBlocks(refsOf(batch), sending)
+    const sent = blocks.filter((_, i) => missing[i] !== 0)
     // Kubo may collect a block between the query and the lease.
-    if (sent.length < blocks.length && (await this.#tryStore(peer, batch, { fetches: false, sent }, sending))) return
-    await this.#store(peer, batch, { fetches: false, sent: blocks }, sending)
+    const isStored =
+      sent.length < blocks.length && (await this.#tryStore(peer, batch, { fetches: false, sent }, sending))
+    if (!isStored) await this.#store(peer, batch, { fetches: false, sent: blocks }, sending)
+    return sent.length
   }
 
   /** Returns false if the destination has not found the blocks that it was not sent. */
