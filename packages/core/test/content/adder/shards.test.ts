@@ -28,9 +28,8 @@ async function halfway(chunks: number, until: number, peer: Peer = world.first) 
   const control = new AbortController()
   const gate = Promise.withResolvers<void>()
   const content = (async function* () {
-    // Send two extra chunks. A shard is pinned only when the next chunk is stored, and that chunk is stored only once
-    // one more chunk has arrived.
-    const end = (until + 2) * CHUNK
+    // Send an extra chunk, since a shard is pinned only when the next chunk is stored.
+    const end = (until + 1) * CHUNK
     yield* pieces(data(chunks).subarray(0, end))
     await gate.promise
     yield* pieces(data(chunks).subarray(end))
