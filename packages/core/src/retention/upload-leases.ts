@@ -14,6 +14,7 @@ import { Loop, unlessAborted } from '@cluster/runtime'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
+import type { BeginUpload } from '../rpc/uploads.ts'
 import type { Ledger } from '../tracker/ledger.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 
@@ -27,12 +28,19 @@ const LEASES_MAX = 10_000
 /** Number of nodes that are unpinned at a time. */
 const REMOVAL_CHUNK = 100
 
-const leaseNode = z.object({ 'ipfs-cluster-upload': z.string(), key: z.string(), expires: z.number() })
+const leaseNode = z.object({
+  'ipfs-cluster-upload': z.string(),
+  key: z.string(),
+  expires: z.number(),
+  bytes: z.number(),
+  bytesMax: z.number(),
+})
 const sha256 = hasherNamed('sha2-256')
 
-interface Lease {
-  readonly upload: string
-  readonly key: string
+type Terms = Pick<BeginUpload, 'upload' | 'key' | 'bytesMax'>
+
+interface Lease extends Terms {
+  bytes: number
   readonly nodes: Set<CidText>
   /** The calls that may still be pinning a node. An unpin must not overtake them. */
   readonly calls: Set<Promise<unknown>>
@@ -88,19 +96,33 @@ export class UploadLeases implements Startable {
     return this.#leases.values().some((lease) => !this.#isIdle(lease))
   }
 
-  begin(upload: string, key: string): void {
-    if (this.#leases.has(upload)) return
+  begin(terms: Terms): void {
+    if (this.#leases.has(terms.upload)) return
+    this.#endOverQuota()
     const oldest = this.#leases.size < LEASES_MAX ? undefined : this.#leases.values().find((old) => this.#isIdle(old))
     if (oldest !== undefined) this.#end(oldest)
-    this.#touch(this.#create(upload, key, this.#deps.clock.monotonic()))
+    this.#touch(this.#create(terms, this.#deps.clock.monotonic()))
   }
 
   /** Adds a node with these links to the lease of an upload. `pin` stores and pins the node. */
-  async extend<T>(upload: string, links: readonly CID[], pin: (node: Block) => Promise<T>): Promise<T> {
+  async extend<T>(
+    upload: string,
+    { links, bytes }: { readonly links: readonly CID[]; readonly bytes: number },
+    pin: (node: Block) => Promise<T>,
+  ): Promise<T> {
     const lease = this.#running(upload)
-    const { key, expiresAt: expires } = lease
+    const { key, bytesMax, expiresAt: expires } = lease
+    lease.bytes += bytes
     // The number keeps a retry from sharing its node with an attempt that IPFS may still be working on.
-    const data = dagCbor.encode({ 'ipfs-cluster-upload': upload, key, expires, number: this.#nodeCount++, links })
+    const data = dagCbor.encode({
+      'ipfs-cluster-upload': upload,
+      key,
+      expires,
+      bytes,
+      bytesMax,
+      number: this.#nodeCount++,
+      links,
+    })
     const cid = CID.createV1(dagCbor.code, sha256.digest(data)).toString()
     lease.nodes.add(cid)
     const call = this.#deps.ledger.set(cid, { state: 'temporary' }).then(() => pin({ cid, data }))
@@ -139,9 +161,18 @@ export class UploadLeases implements Startable {
     await unlessAborted(Promise.all(this.#removals), signal)
   }
 
-  #create(upload: string, key: string, begunAt: number): Lease {
+  #create({ upload, key, bytesMax }: Terms, begunAt: number): Lease {
     const times = { begunAt, usedAt: begunAt, expiresAt: 0 }
-    const lease: Lease = { upload, key, nodes: new Set(), calls: new Set(), pinnedRoots: [], ...times }
+    const lease: Lease = {
+      upload,
+      key,
+      bytesMax,
+      bytes: 0,
+      nodes: new Set(),
+      calls: new Set(),
+      pinnedRoots: [],
+      ...times,
+    }
     this.#leases.set(upload, lease)
     return lease
   }
@@ -171,6 +202,19 @@ export class UploadLeases implements Startable {
     const isValid = (lease: Lease) => lease.expiresAt > now || !this.#isIdle(lease)
     const renewed = new Set(this.#leases.values().flatMap((lease) => (lease.key && isValid(lease) ? [lease.key] : [])))
     for (const lease of this.#leases.values()) if (!isValid(lease) && !renewed.has(lease.key)) this.#end(lease)
+    this.#endOverQuota()
+  }
+
+  /** Keeps the newest interrupted uploads of each account, as far as they fit into what was left of its quota. */
+  #endOverQuota(): void {
+    const used = new Map<string, number>()
+    const limited = this.#leases.values().filter(({ bytesMax }) => bytesMax < Number.MAX_SAFE_INTEGER)
+    for (const lease of [...limited].sort((a, b) => b.expiresAt - a.expiresAt)) {
+      const [account = ''] = lease.key.split('/')
+      const bytes = (used.get(account) ?? 0) + lease.bytes
+      if (bytes > lease.bytesMax && this.#isIdle(lease)) this.#end(lease)
+      else used.set(account, bytes)
+    }
   }
 
   #end(lease: Lease, roots: readonly CidText[] = []): void {
@@ -203,8 +247,9 @@ export class UploadLeases implements Startable {
     const { data: node } = leaseNode.safeParse(data && dagCbor.decode(data))
     if (node === undefined) return false
     const upload = node['ipfs-cluster-upload']
-    const lease = this.#leases.get(upload) ?? this.#create(upload, node.key, Number.NEGATIVE_INFINITY)
+    const lease = this.#leases.get(upload) ?? this.#create({ ...node, upload }, Number.NEGATIVE_INFINITY)
     lease.nodes.add(cid)
+    lease.bytes += node.bytes
     lease.expiresAt = Math.max(lease.expiresAt, node.expires)
     return true
   }

@@ -238,7 +238,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
   }),
-  /** Returns one byte per block, which is 1 if the peer lacks it. */
+  /** Returns a `BLOCK_STATE` for each block. */
   'Upload.MissingBlocks': unary({
     as: 'missingBlocks',
     arg: blockRefs,

@@ -7,11 +7,16 @@ import { maybePeerId, requiredCid } from '@cluster/rpc'
 /** Maximum number of blocks in a batch, and in a query for missing blocks. */
 export const BATCH_BLOCKS = 1_024
 
+/** The states of a block on a peer. A reply has one byte for each block. */
+export const BLOCK_STATE = { present: 0, missing: 1, corrupt: 2 } as const
+
 export interface BeginUpload {
   /** The ID of the upload, which is new for each attempt. */
   readonly upload: string
-  /** The same for all attempts at one incremental upload. Empty for any other. */
+  /** The same for all attempts at one incremental upload: its account, a slash and the client's key. Empty for any other. */
   readonly key: string
+  /** What is left of the account's quota, which limits its interrupted uploads. */
+  readonly bytesMax: number
   /** The peer that stores each batch first. */
   readonly source: PeerId | undefined
 }
@@ -22,7 +27,7 @@ export type BatchSupport = 'none' | 'push' | 'fetch'
 export interface BatchHeader {
   readonly upload: string
   /** All blocks of the batch, including those that do not follow. */
-  readonly cids: readonly CidText[]
+  readonly blocks: readonly BlockRef[]
   /** Whether IPFS fetches the blocks that do not follow. Otherwise it must already have them. */
   readonly fetches: boolean
 }
@@ -43,6 +48,7 @@ export const blockRefs: Codec<readonly BlockRef[]> = array(
 export const beginUpload: Codec<BeginUpload> = struct('ugorji', {
   upload: field('u', text()),
   key: field('k', text()),
+  bytesMax: field('m', uint()),
   source: field('s', maybePeerId()),
 })
 
@@ -58,7 +64,7 @@ export const batchMessage: Codec<BatchMessage> = struct('ugorji', {
     nullable(
       struct('ugorji', {
         upload: field('u', text()),
-        cids: field('c', array(requiredCid(), { maxLength: BATCH_BLOCKS })),
+        blocks: field('b', blockRefs),
         fetches: field('f', bool()),
       }),
     ),

@@ -506,8 +506,8 @@ describe('peer RPC', () => {
   test('the steps of a large upload arrive with every field', async () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
-      { upload: 'u', key: 'k', source: PEERS[1] },
-      { upload: 'u', cids: blocks.map(({ cid }) => cid), fetches: true },
+      { upload: 'u', key: 'k', bytesMax: 2 ** 40, source: PEERS[1] },
+      { upload: 'u', blocks, fetches: true },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }
     const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }

@@ -98,12 +98,10 @@ export async function* upload(
     else running.set(name, total)
     return total
   }
+  const quota = store.account(name).quota.bytes
   const owner: UploadOwner = {
     name,
-    bytesMax: Math.max(
-      0,
-      (store.account(name).quota.bytes ?? Number.MAX_SAFE_INTEGER) - store.tables.usage(name).bytes,
-    ),
+    bytesMax: quota === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota - store.tables.usage(name).bytes),
     assertFits: (bytes) => assertRoom((running.get(name) ?? 0) - own + bytes),
     onBlock(block) {
       last = block

@@ -22,7 +22,7 @@ import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
-import { type SizeLimit, Transfer } from './transfer.ts'
+import { NO_LIMIT, type SizeLimit, Transfer } from './transfer.ts'
 
 /** Maximum number of results and progress updates that an add buffers until the client reads them. */
 const OUTPUTS_MAX = 16
@@ -108,7 +108,7 @@ export function refuseUnsupported({ noCopy, keepExisting, shard }: AddOptions): 
 export async function* run(
   deps: AddDeps,
   addOptions: AddOptions,
-  { signal, by, owner, key }: UploadOptions & { readonly key?: string },
+  { signal, by, owner, key = '' }: UploadOptions & { readonly key?: string },
   importAll: Import,
 ): AsyncIterable<AddedOutput> {
   const control = new AbortController()
@@ -143,7 +143,7 @@ interface Job {
   signal: AbortSignal
   by: Requester | undefined
   owner: UploadOwner | undefined
-  key: string | undefined
+  key: string
   importAll: Import
   emit: (output: AddedOutput) => Promise<void>
 }
@@ -160,7 +160,7 @@ async function storeWithHold(job: Job): Promise<void> {
 
 async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll, emit }: Job): Promise<void> {
   const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
-  const transfer = new Transfer(deps, destinations, { key, signal })
+  const transfer = new Transfer(deps, destinations, { key, bytesMax: (owner ?? NO_LIMIT).bytesMax }, signal)
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()

@@ -18,7 +18,14 @@ import * as raw from 'multiformats/codecs/raw'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { SwarmLinks } from '../../peers/index.ts'
 import type { UploadLeases } from '../../retention/index.ts'
-import type { BatchMessage, BatchSupport, BeginUpload, CompleteDags, UploadRoots } from '../../rpc/uploads.ts'
+import {
+  type BatchMessage,
+  type BatchSupport,
+  type BeginUpload,
+  BLOCK_STATE,
+  type CompleteDags,
+  type UploadRoots,
+} from '../../rpc/uploads.ts'
 import { confirms, type Ledger } from '../../tracker/ledger.ts'
 import type { BlockIntake } from './block-intake.ts'
 
@@ -57,7 +64,7 @@ export class BatchReceiver {
   }
 
   /**
-   * Returns one byte per block, which is 1 if this peer lacks it. The size reveals a block that a power cut has
+   * Returns a `BLOCK_STATE` for each block. The size reveals a block that a power cut has
    * truncated. Hashes are verified only on a peer that has found damage, which adding the content again must repair.
    */
   async missingBlocks(blocks: readonly BlockRef[], options: AbortOptions = {}): Promise<Uint8Array> {
@@ -71,7 +78,7 @@ export class BatchReceiver {
         const isStored = sizes?.[i] !== undefined
         const mustRead = sizes === undefined || (isStored && ledger.hasDamage)
         if ((mustRead ? await this.#intactSize(cid, options) : sizes[i]) === size) continue
-        missing[i] = 1
+        missing[i] = isStored ? BLOCK_STATE.corrupt : BLOCK_STATE.missing
         if (isStored) this.#rememberCorrupt(cid)
       }
     }
@@ -79,12 +86,12 @@ export class BatchReceiver {
     return missing
   }
 
-  async beginUpload({ upload, key, source }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
+  async beginUpload({ source, ...upload }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
     const { ipfs, intake, leases, links } = this.#deps
     // The nodes of a lease could never be unpinned.
     if (ipfs.keepsPins) return 'none'
     intake.assertStaying()
-    leases.begin(upload, key)
+    leases.begin(upload)
     return source !== undefined && (await links.reaches(source, options)) ? 'fetch' : 'push'
   }
 
@@ -94,6 +101,11 @@ export class BatchReceiver {
     const iterator = messages[Symbol.asyncIterator]()
     const header: BatchMessage['header'] = (await iterator.next()).value?.header
     if (header === undefined) throw new ClusterError('BAD_REQUEST', { why: 'the batch has no header' })
+    // IPFS would not fetch a block of which it has a corrupt copy.
+    const corruptAt = header.fetches
+      ? (await this.missingBlocks(header.blocks, options)).indexOf(BLOCK_STATE.corrupt)
+      : -1
+    if (corruptAt >= 0) throw new ClusterError('CONTENT_NOT_HERE', { cid: header.blocks[corruptAt]?.cid ?? '' })
     const replacements: Block[] = []
     const isCorrupt = async ({ cid, data }: Block) => {
       if (ledger.hasDamage) await this.missingBlocks([{ cid, size: data.length }], options)
@@ -115,9 +127,10 @@ export class BatchReceiver {
         throw new ClusterError('CONTENT_NOT_HERE', { cid: node.cid })
     }
     // IPFS finds a block by its hash, and does not follow the links of a raw one, whose children may not be here yet.
-    const cids = header.cids.map((cid) => parseCid(cid)).filter((cid) => !isIdentity(cid))
+    const cids = header.blocks.map(({ cid }) => parseCid(cid)).filter((cid) => !isIdentity(cid))
     const links = cids.map(({ multihash }) => CID.createV1(raw.code, multihash))
-    await intake.during(() => leases.extend(header.upload, links, store), options)
+    const bytes = header.blocks.reduce((sum, { size }) => sum + size, 0)
+    await intake.during(() => leases.extend(header.upload, { links, bytes }, store), options)
   }
 
   /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */
@@ -135,7 +148,7 @@ export class BatchReceiver {
       await intake.putLeased(ReadableStream.from([node]), options)
       return this.#fetch(node, { stallMs: STALL_MS.dags, bytesMax: bytesMax + node.data.length }, options)
     }
-    return intake.during(async () => links.length === 0 || leases.extend(upload, links, store), options)
+    return intake.during(async () => links.length === 0 || leases.extend(upload, { links, bytes: 0 }, store), options)
   }
 
   /** Call this after the roots are in the pinset. Returns whether their blocks have been protected until now. */

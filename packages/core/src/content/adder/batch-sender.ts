@@ -3,7 +3,7 @@ import { type Block, type CidText, isClusterError, type PeerId } from '@cluster/
 import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
-import { BATCH_BLOCKS, type BatchMessage, type BatchSupport } from '../../rpc/uploads.ts'
+import { BATCH_BLOCKS, type BatchMessage, type BatchSupport, type BeginUpload, BLOCK_STATE } from '../../rpc/uploads.ts'
 import type { BatchReceiver } from './batch-receiver.ts'
 import { BatchSource } from './batch-source.ts'
 import { type Batch, Batches, refsOf } from './batches.ts'
@@ -18,6 +18,7 @@ const WINDOW = 3
 const FETCHED_BLOCK_BYTES = 64 * 1024
 
 type Receiver = Pick<BatchReceiver, 'missingBlocks' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'>
+export type LeaseTerms = Pick<BeginUpload, 'key' | 'bytesMax'>
 type Sending = { readonly signal: AbortSignal; onProgress(): void }
 
 /** The destination's side of an upload, on this peer or another. */
@@ -42,15 +43,14 @@ export const streamSender =
 export class BatchSender {
   readonly #deps: AddDeps
   readonly #upload = randomUUID()
-  readonly #key: string
+  readonly #lease: LeaseTerms
   readonly #support = new Map<PeerId, Promise<BatchSupport>>()
   /** The peers that have a lease. */
   readonly #leased = new Set<PeerId>()
 
-  /** `key` is empty unless the upload is incremental. */
-  constructor(deps: AddDeps, key = '') {
+  constructor(deps: AddDeps, lease: LeaseTerms) {
     this.#deps = deps
-    this.#key = key
+    this.#lease = lease
   }
 
   /** Returns the transport for one `BlockSpread`. With `areMissing`, the destinations are not asked what they have. */
@@ -91,7 +91,7 @@ export class BatchSender {
 
   #begin(peer: PeerId, source: PeerId | undefined, options: { signal?: AbortSignal }): Promise<BatchSupport> {
     const begin = async () => {
-      const request = { upload: this.#upload, key: this.#key, source }
+      const request = { upload: this.#upload, ...this.#lease, source }
       const support = await receiverOn(this.#deps, peer)
         .beginUpload(request, options)
         .catch((err: unknown) => {
@@ -110,7 +110,7 @@ export class BatchSender {
     const { peer, source } = route
     const first = await batches.next()
     if (first.isLast && first.blocks.length === 0) return
-    const isSmall = this.#key === '' && first.isLast && first.bytes <= SMALL_BYTES
+    const isSmall = this.#lease.key === '' && first.isLast && first.bytes <= SMALL_BYTES
     const from = peer === source.peer ? undefined : source.peer
     const support = isSmall ? 'none' : await this.#begin(peer, from, outer)
     if (support === 'none') {
@@ -149,7 +149,7 @@ export class BatchSender {
   async #push(peer: PeerId, batch: Batch, sending: Sending): Promise<number> {
     const { blocks } = batch
     const missing = await receiverOn(this.#deps, peer).missingBlocks(refsOf(batch), sending)
-    const sent = blocks.filter((_, i) => missing[i] !== 0)
+    const sent = blocks.filter((_, i) => missing[i] !== BLOCK_STATE.present)
     // Kubo may collect a block between the query and the lease.
     const isStored =
       sent.length < blocks.length && (await this.#tryStore(peer, batch, { fetches: false, sent }, sending))
@@ -169,7 +169,7 @@ export class BatchSender {
   }
 
   async #store(peer: PeerId, batch: Batch, { fetches, sent }: Mode, { signal, onProgress }: Sending): Promise<void> {
-    const header = { upload: this.#upload, cids: batch.blocks.map(({ cid }) => cid), fetches }
+    const header = { upload: this.#upload, blocks: refsOf(batch), fetches }
     async function* messages(): AsyncGenerator<BatchMessage> {
       yield { header, block: undefined }
       for (const block of sent) {

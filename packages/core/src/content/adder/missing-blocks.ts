@@ -1,7 +1,7 @@
 import { type AbortOptions, type BlockRef, type CidText, ClusterError, type PeerId } from '@cluster/interface'
-import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { livePeers } from '../../peers/index.ts'
-import { BATCH_BLOCKS } from '../../rpc/uploads.ts'
+import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
 import { receiverOn } from './batch-sender.ts'
 import type { AddDeps } from './deps.ts'
 
@@ -10,7 +10,10 @@ const SAMPLE = 8
 /** A peer that answers the sample later counts as having nothing, so that it does not set the pace of an upload. */
 const SAMPLE_TIMEOUT_MS = 2_000
 
-/** Returns the blocks that no peer is known to have. A peer that fails only makes the client send more. */
+/**
+ * Returns the blocks that no peer is known to have, or of which any has a corrupt copy: IPFS would take that for the
+ * block. A peer that fails to answer counts as having none.
+ */
 export async function missingBlocks(
   deps: AddDeps,
   blocks: readonly BlockRef[],
@@ -19,28 +22,26 @@ export async function missingBlocks(
   if (blocks.length > BATCH_BLOCKS)
     throw new ClusterError('BAD_REQUEST', { why: `${blocks.length} blocks: ask about at most ${BATCH_BLOCKS} at once` })
   const { self, clock, policy } = deps
-  const lackedBy = async (peer: PeerId, asked: readonly BlockRef[], timeoutMs: number) => {
-    if (asked.length === 0) return asked
-    const missing = await within(clock, timeoutMs, options, (to) =>
-      receiverOn(deps, peer).missingBlocks(asked, to),
-    ).catch(() => options.signal?.throwIfAborted())
-    return asked.filter((_, i) => missing?.[i] !== 0)
+  const sample = sampleOf(blocks)
+  const present = new Set<CidText>()
+  const corrupt = new Set<CidText>()
+  const ask = (peer: PeerId, asked: readonly BlockRef[], timeoutMs: number) =>
+    within(clock, timeoutMs, options, (to) => receiverOn(deps, peer).missingBlocks(asked, to)).catch(
+      () => new Uint8Array(),
+    )
+  const survey = async (peer: PeerId) => {
+    const sampled = await ask(peer, sample, peer === self ? PEER_TIMEOUT_MS : SAMPLE_TIMEOUT_MS)
+    if (sampled.every((state) => state === BLOCK_STATE.missing)) return
+    const states = await ask(peer, blocks, PEER_TIMEOUT_MS)
+    for (const [i, { cid }] of blocks.entries()) {
+      if (states[i] === BLOCK_STATE.present) present.add(cid)
+      else if (states[i] === BLOCK_STATE.corrupt) corrupt.add(cid)
+    }
   }
-  const hasSome = async (peer: PeerId, sample: readonly BlockRef[], timeoutMs: number) =>
-    (await lackedBy(peer, sample, timeoutMs)).length < sample.length
-  let left = blocks
-  if (await hasSome(self, sampleOf(left), PEER_TIMEOUT_MS)) left = await lackedBy(self, left, PEER_TIMEOUT_MS)
-  const sample = sampleOf(left)
-  const others = left.length === 0 ? [] : livePeers(deps).filter((peer) => peer !== self && !policy.distrusts(peer))
-  for await (const reply of callAll(others, (peer) => hasSome(peer, sample, SAMPLE_TIMEOUT_MS), {
-    ...options,
-    clock,
-  })) {
-    if ('value' in reply && reply.value) left = await lackedBy(reply.peer, left, PEER_TIMEOUT_MS)
-    if (left.length === 0) break
-  }
+  const others = livePeers(deps).filter((peer) => peer !== self && !policy.distrusts(peer))
+  if (sample.length > 0) await Promise.all([self, ...others].map(survey))
   options.signal?.throwIfAborted()
-  return left.map(({ cid }) => cid)
+  return blocks.map(({ cid }) => cid).filter((cid) => !present.has(cid) || corrupt.has(cid))
 }
 
 /** Spreads the sample over the bytes, so that no run of stored blocks is overlooked unless it is a small part of them. */

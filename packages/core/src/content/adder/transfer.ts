@@ -2,7 +2,7 @@ import { walkDag } from '@cluster/connector-kit'
 import { type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
-import { BatchSender } from './batch-sender.ts'
+import { BatchSender, type LeaseTerms } from './batch-sender.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { blockReader, decodableLinks } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
@@ -30,16 +30,11 @@ export class Transfer {
   readonly #sender: BatchSender
   readonly #spread: BlockSpread
 
-  /** `key` is set for an incremental upload. */
-  constructor(
-    deps: AddDeps,
-    destinations: readonly PeerId[],
-    { key, signal }: { key: string | undefined; signal: AbortSignal },
-  ) {
+  constructor(deps: AddDeps, destinations: readonly PeerId[], lease: LeaseTerms, signal: AbortSignal) {
     this.#deps = deps
     this.#signal = signal
-    this.#isIncremental = key !== undefined
-    this.#sender = new BatchSender(deps, key)
+    this.#isIncremental = lease.key !== ''
+    this.#sender = new BatchSender(deps, lease)
     const send = this.#sender.to(destinations, { areMissing: this.#isIncremental })
     this.#spread = new BlockSpread(destinations, { ...deps, send, signal })
   }

@@ -283,6 +283,40 @@ describe('an incremental upload', () => {
     expect(nodes[0].has(big.root)).toBe(true)
   })
 
+  it.each([
+    ['a new version', () => world.run(incremental(longer, { options: on(1) }))],
+    ['the same content', () => world.run(incremental(big))],
+    ['a plain add', () => add(big)],
+  ])('replaces a truncated block that another peer has intact, for %s', async (_, addAgain) => {
+    await add(big)
+    const { cid, data } = big.blocks[3] as Block
+    nodes[1].stored.set(keyOf(parseCid(cid)), new Uint8Array())
+    await addAgain()
+    expect(nodes[1].stored.get(keyOf(parseCid(cid)))?.length).toBe(data.length)
+  })
+
+  it("is kept after an interruption only as far as the account's quota goes, the newest first", async () => {
+    const { local, cluster } = world.peer(1)
+    const call = { from: PEERS[0], signal: new AbortController().signal }
+    const blocks = big.blocks.slice(0, 4)
+    for (const [i, block] of blocks.entries()) {
+      const [upload, size] = [`upload ${i}`, block.data.length]
+      const key = `${i === 0 ? 'bob' : 'alice'}/${i}`
+      await local.beginUpload({ upload, key, bytesMax: 2 * size, source: undefined }, call)
+      const header = { upload, blocks: [{ cid: block.cid, size }], fetches: false }
+      await local.storeBatch(
+        ReadableStream.from([
+          { header, block: undefined },
+          { header: undefined, block },
+        ]),
+        call,
+      )
+      await world.clock.advance(25_000)
+    }
+    await world.run(cluster.repoGc({ local: true }))
+    expect(blocks.map(({ cid }) => nodes[1].has(cid))).toEqual([true, false, true, true])
+  })
+
   it('repairs a pin that is known to be damaged', async () => {
     await add(big, on(0))
     const { cid, data } = big.blocks[3] as Block
