@@ -55,6 +55,26 @@ it('reports no corruption for an intact repository and trusts its pins', async (
   expect(await repo.pin('pinned')).toMatchObject({ depth: -1, isSuspect: false })
 })
 
+it('stores a block again whose pack was deleted while it was open', async () => {
+  const folder = await closedRepo()
+  const { repo, damages } = await opened(folder)
+  const [first, second] = blocks as [StoredBlock, StoredBlock]
+  expect(await repo.get(first.key)).toBeDefined()
+  await rm(join(folder, FIRST_PACK))
+  expect([await repo.get(first.key), damages.length]).toEqual([undefined, 1])
+  await repo.put([second])
+  await repo.sync()
+  expect((await readFile(join(folder, 'packs/00000002.pack'))).includes(Buffer.from(second.data))).toBe(true)
+})
+
+it('acknowledges no block in a pack that was deleted while it was being written', async () => {
+  const folder = join(await tempFolder(), 'repo')
+  const { repo } = await opened(folder)
+  await repo.put(blocks.slice(0, 1))
+  await rm(join(folder, FIRST_PACK))
+  await expect(repo.sync()).rejects.toThrow('has been deleted or replaced')
+})
+
 it.each([
   ['a bit of the log', async (folder: string) => flipBit(await fileOf(folder, /\.log$/), middle), 'checksum mismatch'],
   ['a table', async (folder: string) => rm(await fileOf(folder, /\.ldb$/)), 'missing files'],

@@ -1,3 +1,4 @@
+import { fstatSync, statSync } from 'node:fs'
 import { type FileHandle, open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@cluster/interface'
@@ -103,6 +104,8 @@ export class Packs {
     if (active === undefined) return undefined
     try {
       await active.file.datasync()
+      if (isDeleted(active.file, this.#pathOf(active.pack)))
+        throw new Error(`${this.#pathOf(active.pack)} has been deleted or replaced`)
       if (active.syncedLength === 0) await this.#syncFolders()
     } catch (cause) {
       await active.file.truncate(active.syncedLength).catch(() => {})
@@ -158,7 +161,11 @@ export class Packs {
     try {
       if (this.#isClosed) throw new ClusterError('STOPPED', {})
       const buffer = Buffer.allocUnsafeSlow(length)
-      const { bytesRead } = await this.#readerOf(pack).then((file) => file.read(buffer, 0, length, offset))
+      const read = (file: FileHandle) => file.read(buffer, 0, length, offset)
+      const reopen = () => this.#closeReader(pack).then(() => this.#readerOf(pack).then(read))
+      const { bytesRead } = await this.#readerOf(pack).then((file) =>
+        isDeleted(file, this.#pathOf(pack)) ? reopen() : read(file),
+      )
       return bytesRead === length ? buffer : buffer.subarray(0, bytesRead)
     } catch (err) {
       await this.#closeReader(pack)
@@ -218,6 +225,13 @@ export class Packs {
       throw writeFailureOf(this.#folder, cause)
     }
   }
+}
+
+/** An open file outlasts its name, but its blocks would be gone after a restart. */
+function isDeleted(file: FileHandle, path: string): boolean {
+  const { nlink, ino } = fstatSync(file.fd)
+  // Some network file systems do not count links.
+  return nlink === 0 && statSync(path, { throwIfNoEntry: false })?.ino !== ino
 }
 
 async function writeAll(file: FileHandle, buffers: Uint8Array[], start: number, end: number): Promise<void> {
