@@ -37,7 +37,7 @@ export class Comparison {
   }
 
   get isDone(): boolean {
-    return this.#due === undefined && this.#deps.operations.overflow.isEmpty
+    return this.#due === undefined
   }
 
   /** Until then, a pin that the ledger records as damaged may have no repair operation yet. */
@@ -56,12 +56,16 @@ export class Comparison {
 
   /** Starts a comparison in the background, in place of a running one. */
   restart(against: Against): void {
+    if (this.#due !== 'ipfs') this.#due = against
+    this.#start(this.#due)
+  }
+
+  #start(against: Against): void {
     const { logger } = this.#deps
     this.#running?.abort()
-    if (this.#due !== 'ipfs') this.#due = against
     this.#running = new AbortController()
     const { signal } = this.#running
-    this.run(this.#due, { signal }).then(
+    this.run(against, { signal }).then(
       (found) => found > 0 && logger.info('found pins that are out of sync with the pinset', { found }),
       (err: unknown) =>
         signal.aborted ||
@@ -135,8 +139,8 @@ export class Comparison {
       this.#roomCheck = undefined
       if (this.#deps.operations.overflow.isEmpty) return
       // The ledger does not show all work: IPFS may have lost a pin that it lists. A comparison that is still due is
-      // running, or has failed and is repeated like any other.
-      if (this.#due === undefined && this.#runs === 0 && this.#hasRoom) this.restart('ipfs')
+      // running, or has failed and is repeated like any other. This one is not due, since the overflow is known.
+      if (this.#due === undefined && this.#runs === 0 && this.#hasRoom) this.#start('ipfs')
       this.#awaitRoom()
     })
   }

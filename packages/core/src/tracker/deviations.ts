@@ -43,12 +43,20 @@ const FAILING_ATTEMPTS = 3
 
 /**
  * Lists, in chunks, the pins for which this peer's IPFS node differs from its allocations. The cost depends on the
- * number of pending operations, not on the size of the pinset.
+ * number of pending operations, not on the size of the pinset, unless the queue has overflowed.
  */
 export async function* listDeviations(
-  operations: Pick<Operations, 'values' | 'lost'>,
+  operations: Pick<Operations, 'values' | 'lost' | 'has' | 'overflow'>,
   { ledger, state, self }: Pick<TrackerDeps, 'ledger' | 'state' | 'self'>,
 ): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
+  // The overflow comes first, so that a pin that gets an operation meanwhile is not missed.
+  const isWaiting = operations.overflow.waitingPins()
+  if (isWaiting !== undefined)
+    for await (const pins of state.list()) {
+      const waiting = pins.filter((pin) => isWaiting(pin.cid) && pinnedHere(pin, self) && !operations.has(pin.cid))
+      // Even an empty chunk shows the caller that this peer is still working.
+      yield waiting.map(({ cid }) => [cid, 'unchecked'] as const)
+    }
   let chunk: [CidText, Deviation][] = []
   let seen = 0
   // Work on a copy of the pins found missing in IPFS, so that a pin that is recovered meanwhile is listed only once.

@@ -37,9 +37,13 @@ export class Overflow {
 
   /** False only if the CID is certainly not waiting to be pinned. */
   mayHavePin(cid: CidText): boolean {
-    if (this.#pins === undefined) return false
-    const bit = bitOf(cid)
-    return ((this.#pins[bit >> 3] ?? 0) & (1 << (bit & 7))) !== 0
+    return hasBit(this.#pins, cid)
+  }
+
+  /** Returns a `mayHavePin` that keeps the pins which are waiting now, or undefined if there are none. */
+  waitingPins(): ((cid: CidText) => boolean) | undefined {
+    const pins = this.#pins
+    return pins && ((cid) => hasBit(pins, cid))
   }
 
   /** Call this when a comparison with IPFS starts, and the returned function when it is complete. */
@@ -53,3 +57,9 @@ export class Overflow {
 }
 
 const bitOf = (cid: CidText): number => (fingerprintOf(cid)[0] ?? 0) % BITS
+
+function hasBit(bits: Uint8Array | undefined, cid: CidText): boolean {
+  if (bits === undefined) return false
+  const bit = bitOf(cid)
+  return ((bits[bit >> 3] ?? 0) & (1 << (bit & 7))) !== 0
+}

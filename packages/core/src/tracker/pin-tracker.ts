@@ -192,19 +192,16 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Whether the tracker knows all pending work. It is false after startup, a snapshot, an IPFS outage or an overflow
-   * of the queue, until the whole pinset has been compared with what is pinned.
+   * Whether the tracker knows all pending work. It is false after startup, a snapshot or an IPFS outage,
+   * until the whole pinset has been compared with what is pinned.
    */
   get hasCompared(): boolean {
     return this.#comparison.isDone && this.#watch.outage === undefined
   }
 
-  /**
-   * Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins, or if the
-   * queue cannot hold what is missing.
-   */
+  /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
   async verify(options: AbortOptions): Promise<void> {
-    await this.#comparison.complete(options)
+    await this.#comparison.run('ipfs', options)
   }
 
   /** How many pins IPFS has completed since this peer started. */

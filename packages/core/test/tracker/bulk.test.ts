@@ -192,10 +192,20 @@ describe('bulk work that does not fit in the queue', () => {
     expect(await peer.tracker.holding(last, {})).not.toBe('pin')
   })
 
-  it('keeps the peer from confirming replicas, and from collecting garbage', async () => {
+  it('counts as no replica, while the peer goes on confirming those that it has', async () => {
+    await start({ maxPinQueueSize: MAX })
+    peer.pin(3)
+    await peer.pass(1_000, 100)
+    await peer.pause()
+    const cids = peer.pin(5 * MAX)
+    await peer.tracker.verify({})
+    expect(peer.tracker.hasCompared).toBe(true)
+    const listed = (await Array.fromAsync(peer.tracker.deviations())).flat()
+    expect(listed.toSorted()).toEqual(cids.toSorted().map((cid) => [cid, 'unchecked']))
+  })
+
+  it('keeps the peer from collecting garbage', async () => {
     await overflow()
-    expect(peer.tracker.hasCompared).toBe(false)
-    await expect(peer.tracker.verify({})).rejects.toThrow('max_pin_queue_size')
     await expect(peer.tracker.pinLocalContent({})).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
   })
 
