@@ -21,7 +21,9 @@
  * const blocks = new Map()
  * const [root] = await importFiles(sources, {
  *   put: async (cid, data) => void blocks.set(cid.toString(), data),
- *   emit: async ({ name }) => console.log(name), // hello.txt
+ *   emit: async ({ name }) => {
+ *     console.log(name) // hello.txt
+ *   },
  * })
  * console.log(root?.cid) // QmZULkCELmmk5XNfCgTnCyFgAVxBRBXyDHGGMVoLFLiXEN
  * ```

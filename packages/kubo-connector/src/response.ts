@@ -84,7 +84,7 @@ export class KuboResponse {
     this.#request.destroy()
   }
 
-  /** Cancels the request if it is still in progress. Whoever waits for the response gets `reason`. */
+  /** Cancels the request if it is still in progress. The reader of the response gets `reason`. */
   cancel(reason: unknown): void {
     if (this.#ended) return
     this.#fail(reason)
