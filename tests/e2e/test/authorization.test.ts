@@ -3,10 +3,13 @@ import { hash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { Scope } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
 import { type Credentials, createClient } from '@cluster/rest-api/client'
 import { type Access, ROUTES, type Route } from '@cluster/rest-api/contract'
 import { FakeKubo } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { UPLOAD_TYPE } from '../../../packages/rest-api/src/contract/content-types.ts'
+import { encodeParts } from '../../../packages/rest-api/src/contract/upload-frames.ts'
 import { routesOf } from '../../../packages/rest-api/src/pinning-service/plugin.ts'
 import { INTERCEPTED } from '../../../packages/rest-api/src/proxy/handler.ts'
 import { ACCOUNT_SCOPES, ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
@@ -31,7 +34,7 @@ interface Target {
 interface Attempt {
   readonly method: string
   readonly path: string
-  readonly body?: string | FormData
+  readonly body?: string | FormData | Blob
 }
 
 interface Case {
@@ -62,6 +65,18 @@ function upload(): FormData {
   return form
 }
 
+/** An incremental upload of one raw block. */
+function frames(): Blob {
+  const data = 'an upload'
+  const cid = cidFromBytes(Buffer.concat([Uint8Array.of(1, 0x55, 0x12, 32), hash('sha256', data, 'buffer')]))
+  const parts = encodeParts([
+    { type: 'start', key: 'key' },
+    { type: 'block', cid, data: Buffer.from(data) },
+    { type: 'end', roots: [cid] },
+  ])
+  return new Blob([Buffer.concat([...parts])], { type: UPLOAD_TYPE })
+}
+
 function restAttempt({ method, path, body, query }: Route, { cid, request, operation, name }: Target): Attempt {
   const [, resource = ''] = path.split('/')
   const ids = { requests: request, tokens: victimTokenId, invitations: '0123456789abcdef' }
@@ -75,7 +90,8 @@ function restAttempt({ method, path, body, query }: Route, { cid, request, opera
     ':account': 'victim',
   }
   const bodies = {
-    json: JSON.stringify({ peer_id: peer.id }),
+    json: JSON.stringify(resource === 'blocks' ? { blocks: [{ cid, size: 1 }] } : { peer_id: peer.id }),
+    frames: frames(),
     multipart: upload(),
     lines: '',
     changes: `{"type":"unpin","cid":"${cid}"}\n{"type":"end","changes":1}\n`,
