@@ -22,6 +22,7 @@ export interface CollectDeps extends UnconfirmedDeps {
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
   readonly temporaryPins: Pick<TemporaryPins, 'begin'>
   readonly leases: Pick<UploadLeases, 'isInUse' | 'prepareCollection'>
+  readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ipfs: IpfsConnector
   readonly clock: Clock
   readonly logger: Logger
@@ -55,7 +56,8 @@ export async function* collectBlocks(
   const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
-  await deps.leases.prepareCollection({ ...options, endsIdle: isFull || isForced === true })
+  const endsIdle = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
+  await deps.leases.prepareCollection({ ...options, endsIdle })
   // Without links, a temporary pin is removed as soon as the collection has ended.
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
     deps.temporaryPins.begin(

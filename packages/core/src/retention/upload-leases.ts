@@ -10,7 +10,7 @@ import {
   type Logger,
   type Startable,
 } from '@cluster/interface'
-import { Loop, unlessAborted } from '@cluster/runtime'
+import { Deadline, Loop, unlessAborted } from '@cluster/runtime'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
@@ -27,6 +27,8 @@ const SWEEP_INTERVAL_MS = 600_000
 const LEASES_MAX = 10_000
 /** Number of nodes that are unpinned at a time. */
 const REMOVAL_CHUNK = 100
+/** A collection goes on after this long, since IPFS may need the space that it frees in order to unpin. */
+const REMOVAL_WAIT_MS = 10_000
 
 const leaseNode = z.object({
   'ipfs-cluster-upload': z.string(),
@@ -154,11 +156,18 @@ export class UploadLeases implements Startable {
     return lease.pinnedRoots
   }
 
-  /** Waits until IPFS has unpinned what no lease needs. `endsIdle` first gives up all interrupted uploads. */
+  /**
+   * Waits until IPFS has unpinned what no lease needs. `endsIdle` first gives up all interrupted uploads. Call this once
+   * the local content of the pinset is pinned.
+   */
   async prepareCollection({ endsIdle, signal }: { readonly endsIdle: boolean } & AbortOptions): Promise<void> {
     this.#endExpired()
-    if (endsIdle) for (const lease of this.#leases.values()) if (this.#isIdle(lease)) this.#end(lease)
-    await unlessAborted(Promise.all(this.#removals), signal)
+    for (const lease of this.#leases.values()) {
+      const cannotGoOn = lease.key === '' && !Number.isFinite(lease.begunAt)
+      if (cannotGoOn || (endsIdle && this.#isIdle(lease))) this.#end(lease)
+    }
+    using wait = new Deadline(this.#deps.clock, REMOVAL_WAIT_MS, { signal })
+    await unlessAborted(Promise.all(this.#removals), wait.signal).catch(() => signal?.throwIfAborted())
   }
 
   #create({ upload, key, bytesMax }: Terms, begunAt: number): Lease {

@@ -130,7 +130,13 @@ export class BatchReceiver {
     const cids = header.blocks.map(({ cid }) => parseCid(cid)).filter((cid) => !isIdentity(cid))
     const links = cids.map(({ multihash }) => CID.createV1(raw.code, multihash))
     const bytes = header.blocks.reduce((sum, { size }) => sum + size, 0)
-    await intake.during(() => leases.extend(header.upload, { links, bytes }, store), options)
+    await intake
+      .during(() => leases.extend(header.upload, { links, bytes }, store), options)
+      .catch((err: unknown) => {
+        // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.
+        if (isClusterError(err, 'PEER_FULL')) leases.end(header.upload, [])
+        throw err
+      })
   }
 
   /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */

@@ -168,6 +168,18 @@ describe('a large upload', () => {
     expect(nodes.map(({ fake }) => fake.pinned.size)).toEqual([0, 0, 0])
   })
 
+  it('is given up at once by a peer on which it does not fit, while it goes on elsewhere', async () => {
+    const { ipfs } = world.peer(1)
+    const full = new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
+    const { blockPut } = ipfs
+    vi.spyOn(ipfs, 'blockPut').mockImplementationOnce(blockPut).mockRejectedValue(full)
+    const pins: number[] = []
+    vi.spyOn(world.first.deps.consensus, 'logPin').mockImplementationOnce(async () => void pins.push(ipfs.pinned.size))
+    disconnect()
+    await add(big)
+    expect(pins).toEqual([0])
+  })
+
   it('fails if its only replica was given up while the pin was being written', async () => {
     const { consensus } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
@@ -256,6 +268,14 @@ describe('an incremental upload', () => {
     await world.clock.advance(61_000)
     await collect()
     expect(nodes[1].bytes).toBe(0)
+  })
+
+  it('does not hold up a collection if IPFS cannot unpin it', async () => {
+    await interrupt(on(1))
+    const { ipfs, cluster } = world.peer(1)
+    for (const cid of ipfs.pinned.keys()) ipfs.failingUnpins.set(cid, new Error('no space left on device'))
+    await world.clock.advance(61_000)
+    expect(await world.run(cluster.repoGc({ local: true, isForced: true }))).toMatchObject([{ error: '' }])
   })
 
   it('keeps its blocks through a restart of the peer, until the same day is over', async () => {
