@@ -341,6 +341,30 @@ export const ERRORS: ErrorTable = {
     text: ({ path }) => `${path} does not exist`,
     fix: 'check the names in the path, which are case-sensitive',
   },
+  CONTENT_NOT_FOUND: {
+    text: ({ cid }) => `${cid} is not pinned in this cluster`,
+    fix: 'pin it, or use a gateway that searches the IPFS network',
+  },
+  CONTENT_UNAVAILABLE: {
+    text: ({ cid, why }) => `cannot read ${cid}: ${why}`,
+    fix: 'retry later. `ipfs-cluster-ctl status` shows which peers hold a pin',
+  },
+  CONTENT_BLOCKED: {
+    text: ({ path }) => `${path} has been blocked by the operator of this gateway`,
+    fix: 'contact the operator',
+  },
+  SITE_NOT_FOUND: {
+    text: ({ host }) => `no site is published at ${host}`,
+    fix: 'list the sites with `ipfs-cluster-ctl sites ls`',
+  },
+  HOST_REFUSED: {
+    text: ({ host, why }) => `cannot publish at ${host}: ${why}`,
+    fix: 'choose another subdomain, or ask an administrator for the host',
+  },
+  TAKEDOWN_NOT_FOUND: {
+    text: ({ what }) => `there is no takedown for ${what}`,
+    fix: 'list the takedowns with `ipfs-cluster-ctl denylist ls`',
+  },
   PINNED_BY_USER: {
     text: ({ cid }) =>
       `a user has pinned ${cid} recursively in the local IPFS node, so it cannot also be pinned directly`,

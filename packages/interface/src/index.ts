@@ -94,6 +94,18 @@ export {
 export { escapeControls } from './escape-controls.ts'
 export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from './explain.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
+export type {
+  BlockReader,
+  Denylist,
+  GatewayInfo,
+  GatewaySource,
+  Site,
+  SiteAddress,
+  SiteApi,
+  Takedown,
+  TakedownApi,
+  WantedSite,
+} from './gateway.ts'
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {

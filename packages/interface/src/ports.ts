@@ -2,6 +2,7 @@ import type { AccountsApi, RequestApi, Scope } from './accounts.ts'
 import type { AdminApi } from './admin.ts'
 import type { ContentDag, ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
+import type { GatewayInfo, GatewaySource, SiteApi, TakedownApi } from './gateway.ts'
 import type { HistoryApi } from './history.ts'
 import type { InvitationApi } from './invitation.ts'
 import type { OperatorApi } from './operator.ts'
@@ -430,6 +431,10 @@ export type UploadPart =
 /** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
 export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi, InvitationApi {
   readonly accounts?: AccountsApi
+  readonly gatewaySource?: GatewaySource
+  readonly sites?: SiteApi
+  readonly takedowns?: TakedownApi
+  gateway?(): GatewayInfo
   /** The cluster as an account sees it with a token of these scopes. The same arguments return the same object. */
   viewOf?(account: string, scopes: readonly Scope[]): AccountView
 

@@ -1,0 +1,88 @@
+import type { CidText } from './pin.ts'
+import type { AbortOptions, ChangeOptions } from './runtime.ts'
+
+/**
+ * Where a site is published: under a host name of its own, or under a subdomain of each domain of the gateway, such as
+ * `blog` or `blog.alice`. Both are in lower case, without a port or a final dot.
+ */
+export type SiteAddress =
+  | { readonly host: string; readonly subdomain?: undefined }
+  | { readonly subdomain: string; readonly host?: undefined }
+
+/** Returns a block that has been checked against its CID. */
+export type BlockReader = (cid: CidText, options?: AbortOptions) => Promise<Uint8Array>
+
+/** The takedowns. A path is `/ipfs/CID` or `/ipns/HOST`, followed by decoded names. */
+export interface Denylist {
+  readonly isEmpty: boolean
+  blocks(path: string): boolean
+  /** Whether a rule is known to block something below the path, which an archive of the path would contain. */
+  blocksBelow(path: string): boolean
+}
+
+/** What a gateway reads. No method needs a quorum. Each may throw STARTING, or BUSY. */
+export interface GatewaySource {
+  /**
+   * Returns a reader for `root` and for the blocks that it links to, directly or not. Throws CONTENT_NOT_FOUND unless
+   * `root` is part of a pin. The reader throws CONTENT_NOT_FOUND for a block that is not part of a pin, and
+   * CONTENT_UNAVAILABLE for one that no peer returns. With `isLocal`, only this peer's IPFS node is read.
+   */
+  open(root: CidText, options?: { readonly isLocal?: boolean } & AbortOptions): Promise<BlockReader>
+  /** Returns the newest replicated version of a site, or undefined if nothing is published at the address. */
+  resolveSite(address: SiteAddress, options?: AbortOptions): Promise<CidText | undefined>
+  /** Returns the current takedowns. Throws CONTENT_UNAVAILABLE if a list cannot be read, so that nothing is served. */
+  denylist(options?: AbortOptions): Promise<Denylist>
+}
+
+/** A named pin that is published at an address, or a host that an account may publish under. */
+export type Site = SiteAddress & {
+  readonly account: string
+  /** The named pin. Undefined for a host that the account has been given, but does not use. */
+  readonly name?: string | undefined
+  /** The version that is served. Undefined until one is replicated. */
+  readonly cid?: CidText | undefined
+}
+
+/** Without `host`, the site gets a subdomain: `label`, or else `name`, followed by the account unless that is `admin`. */
+export interface WantedSite {
+  readonly name: string
+  readonly label?: string | undefined
+  readonly host?: string | undefined
+}
+
+/** How browsers reach the gateway of a peer. */
+export interface GatewayInfo {
+  /** Such as `https://example.net` or `http://localhost:8080`. Undefined if the peer has no gateway. */
+  readonly url: string | undefined
+  /** Whether the gateway serves subdomains of the URL's host. */
+  readonly hasSubdomains: boolean
+}
+
+/** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */
+export interface SiteApi {
+  list(options?: AbortOptions): Promise<readonly Site[]>
+  /** Idempotent. Throws HOST_REFUSED. */
+  set(wanted: WantedSite, options?: { readonly isDryRun?: boolean } & ChangeOptions): Promise<Site>
+  /** Stops serving a site, and keeps its named pin. Throws SITE_NOT_FOUND. */
+  remove(address: SiteAddress, options?: ChangeOptions): Promise<Site>
+  /** Lets an account publish under a host. Only for administrators. */
+  grant(host: string, account: string, options?: ChangeOptions): Promise<Site>
+}
+
+/** A blocked path and everything below it, or an imported list. */
+export type Takedown = { readonly reason: string; readonly createdAt: number } & (
+  | { readonly path: string; readonly list?: undefined }
+  | { readonly list: string; readonly cid: CidText; readonly rules: number; readonly path?: undefined }
+)
+
+/** Blocks content on the gateways of all peers. Only for administrators. */
+export interface TakedownApi {
+  list(options?: AbortOptions): Promise<readonly Takedown[]>
+  block(path: string, options?: { readonly reason?: string } & ChangeOptions): Promise<Takedown>
+  /** Throws TAKEDOWN_NOT_FOUND. */
+  unblock(path: string, options?: ChangeOptions): Promise<Takedown>
+  /** Stores a list in the compact denylist format, in place of any list with this name. Throws BAD_REQUEST. */
+  importList(name: string, text: AsyncIterable<Uint8Array>, options?: ChangeOptions): Promise<Takedown>
+  /** Throws TAKEDOWN_NOT_FOUND. */
+  removeList(name: string, options?: ChangeOptions): Promise<Takedown>
+}
