@@ -56,6 +56,8 @@ export interface GatewayInfo {
   readonly url: string | undefined
   /** Whether the gateway serves subdomains of the URL's host. */
   readonly hasSubdomains: boolean
+  /** All domains whose subdomains it serves. */
+  readonly domains?: readonly string[] | undefined
 }
 
 /** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */

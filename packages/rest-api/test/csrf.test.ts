@@ -5,8 +5,10 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 type Headers = readonly (readonly [string, string])[]
 
+const GATEWAY = { url: 'https://pages.example', hasSubdomains: true, domains: ['pages.example'] }
+
 const pinFrom = async (headers: Headers, config: Record<string, unknown> = {}, method = 'POST') => {
-  const api = fakeApi()
+  const api = Object.assign(fakeApi(), { gateway: () => GATEWAY })
   const { port } = await startServer(api, config)
   const own = headers.map(([name, value]) => [name, value.replace('PORT', String(port))] as const)
   const { status, body } = await rawRequest(port, { method, path: `/pins/${CID}`, headers: own })
@@ -34,6 +36,16 @@ describe('CSRF protection', () => {
     }
     expect(await pinFrom(headers, {}, 'GET')).toMatchObject({ status: 200, isDone: true })
   })
+
+  test.each(['https://blog.pages.example', 'http://blog.pages.example.:8090', 'null'])(
+    'no wildcard lets the gateway page %s write, but its exact origin does',
+    async (origin) => {
+      const from = (...cors_allowed_origins: string[]) =>
+        pinFrom([['Origin', origin]], { cors_allowed_origins, cors_allowed_methods: ['POST'] })
+      expect(await from('*', 'https://*', 'http://*', 'nul*')).toMatchObject({ status: 403, isDone: false })
+      expect(await from(origin)).toMatchObject({ status: 200, isDone: true })
+    },
+  )
 
   test.each<[string, Headers, Record<string, unknown>]>([
     ['without an origin, as from a script', [], {}],

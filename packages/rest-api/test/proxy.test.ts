@@ -202,6 +202,17 @@ describe('an intercepted request', () => {
     expect(api.pinset.size).toBe(1)
   })
 
+  test('from a page of the gateway is refused even if the daemon allows all origins', async () => {
+    const { post, api, seen } = await startProxy((_, res) => res.setHeader('Access-Control-Allow-Origin', '*').end())
+    Object.assign(api, {
+      gateway: () => ({ url: 'https://pages.example', hasSubdomains: true, domains: ['pages.example'] }),
+    })
+    for (const origin of ['https://blog.pages.example', 'null'])
+      for (const command of [`pin/add?arg=${CID}`, 'shutdown'])
+        expect((await post(command, undefined, [['Origin', origin]])).status).toBe(403)
+    expect([api.pinset.size, seen.length]).toEqual([0, 0])
+  })
+
   test('gets the CORS headers of the daemon', async () => {
     const { post, seen, clock } = await startProxy(
       (req, res) => {

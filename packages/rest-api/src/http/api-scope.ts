@@ -12,7 +12,7 @@ import {
 } from './authorization.ts'
 import type { RestApiConfig } from './config.ts'
 import { type Cors, createCors } from './cors.ts'
-import { isCrossSiteWrite, rebindableOrigin } from './csrf.ts'
+import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
@@ -96,9 +96,9 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
   reply.code(status).type('application/json').send()
 
 /** The CORS rules and fixed headers derived from one configuration. */
-const rulesOf = (config: RequestConfig) => ({
+const rulesOf = (config: RequestConfig, api: ClusterApi) => ({
   config,
-  cors: createCors(config),
+  cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway?.())),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
     values.length === 1 ? [name, values[0]] : [name, values],
   ),
@@ -154,10 +154,10 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
   deps.onConfigChange?.(() => authorization.usersChanged())
   app.addHook('onClose', async () => authorization.close())
   app.addHook('onRoute', ({ method, url, config }) => requireAccess(`${method} ${url}`, config))
-  let latest = rulesOf(config())
+  let latest = rulesOf(config(), deps.api)
   const rules = () => {
     const now = config()
-    if (now !== latest.config) latest = rulesOf(now)
+    if (now !== latest.config) latest = rulesOf(now, deps.api)
     return latest
   }
 

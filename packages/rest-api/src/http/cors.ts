@@ -50,7 +50,8 @@ export interface Cors {
   headers(request: IncomingMessage): Headers
 }
 
-export const createCors = (config: CorsConfig): Cors => {
+/** No wildcard lists an origin for which `isUntrusted` is true, or lets it write. */
+export const createCors = (config: CorsConfig, isUntrusted: (origin: string) => boolean): Cors => {
   const orDefault = (list: readonly string[], defaults: readonly string[]) => (list.length === 0 ? defaults : list)
   const origins = orDefault(config.cors_allowed_origins, ['*']).map((origin) => origin.toLowerCase())
   const everyOrigin = origins.includes('*')
@@ -66,7 +67,8 @@ export const createCors = (config: CorsConfig): Cors => {
   const maxAge =
     config.cors_max_age > 0 ? { 'access-control-max-age': String(Math.floor(config.cors_max_age / 1000)) } : {}
 
-  const lists = (origin: string) => rules.some((rule) => rule(origin.toLowerCase()))
+  const lists = (origin: string) =>
+    isUntrusted(origin) ? origins.includes(origin.toLowerCase()) : rules.some((rule) => rule(origin.toLowerCase()))
   const allowsOrigin = (origin: string) => everyOrigin || lists(origin)
   const allowsMethod = (method: string) => method === 'OPTIONS' || methods.has(method)
   const allowsHeaders = (list: string, more: readonly string[]) =>
@@ -82,7 +84,7 @@ export const createCors = (config: CorsConfig): Cors => {
     isPreflight: (request) =>
       request.method === 'OPTIONS' && request.headers['access-control-request-method'] !== undefined,
     allowsWrite: ({ headers: { origin = '' }, method = '' }) =>
-      origin !== '' && (lists(origin) || (everyOrigin && methods.has(method))),
+      origin !== '' && (lists(origin) || (everyOrigin && methods.has(method) && !isUntrusted(origin))),
     preflightHeaders: ({ headers: sent }, areAccountsEnabled) => {
       const origin = sent.origin ?? ''
       const method = (sent['access-control-request-method'] ?? '').toUpperCase()

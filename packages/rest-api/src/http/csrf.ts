@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
+import type { GatewayInfo } from '@cluster/interface'
 
 /** Safe methods. Any web page can send these, but they change nothing and the browser hides the response. */
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -70,3 +71,14 @@ export function isFromThisMachine({ headers, socket }: IncomingMessage): boolean
 /** Whether this is a cross-site request with an unsafe method. */
 export const isCrossSiteWrite = (req: IncomingMessage): boolean =>
   !SAFE_METHODS.has(req.method ?? '') && isCrossSite(req)
+
+/**
+ * Whether a page may have come from the gateway, and so from any user of the cluster. Browsers may take such a page for
+ * the same site as the API, or for a local one, and then send cookies or skip their checks of private networks. The
+ * pages of the path gateway are sandboxed, so their origin is `null`.
+ */
+export function isGatewayPage(origin: string, gateway: GatewayInfo | undefined): boolean {
+  if (gateway?.url === undefined) return false
+  const name = urlOf(origin)?.hostname.replace(/\.$/, '')
+  return name === undefined || (gateway.domains ?? []).some((domain) => name.endsWith(`.${domain}`))
+}

@@ -6,7 +6,7 @@ import type { Access } from '../contract/access.ts'
 import { type Refusal, refusalOf, type Users } from '../http/authentication.ts'
 import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
-import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
+import { isCrossSite, isGatewayPage, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
@@ -207,6 +207,13 @@ export const createProxyHandler = (
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)
+    // Many daemons allow every origin, which must not extend to the pages that users publish.
+    const { origin } = req.headers
+    if (origin !== undefined && isGatewayPage(origin, deps.api.gateway?.()))
+      return refuse(
+        res,
+        refusalOf(new ClusterError('FOREIGN_PAGE', { origin, allow: 'the page is not on the gateway' })),
+      )
     if (clean !== undefined) return void res.writeHead(301, ['Location', clean, 'Content-Length', '0']).end()
     const { view } = verdict
     if (found !== undefined && (view !== undefined || !found.accountsOnly)) return respond(req, res, found, verdict)
