@@ -27,6 +27,7 @@ const TYPES: Readonly<Record<string, UnixFsNode['type']>> = {
 }
 const EMPTY = new Uint8Array()
 
+/** Decodes a block. Throws if a DAG-PB block is malformed. */
 export function nodeOf({ cid, bytes }: DagBlock): UnixFsNode {
   if (cid.code === raw.code) return { cid, bytes, type: 'file', data: bytes, size: bytes.length, links: [] }
   const { Data, Links: links } = cid.code === dagPb.code ? dagPb.decode(bytes) : { Data: undefined, Links: [] }
@@ -36,6 +37,10 @@ export function nodeOf({ cid, bytes }: DagBlock): UnixFsNode {
   const size = unixFs.blockSizes.reduce((sum, part) => sum + Number(part), data.length)
   return { cid, bytes, type: TYPES[unixFs.type] ?? 'other', data, size, links, unixFs }
 }
+
+/** The cumulative size of a DAG, as its root block declares it. */
+export const dagSizeOf = ({ links, bytes }: UnixFsNode): bigint =>
+  links.reduce((sum, { Tsize = 0 }) => sum + BigInt(Tsize), BigInt(bytes.length))
 
 /** Returns undefined for other data, which DAG-PB allows. */
 function unixFsOf(data: Uint8Array): UnixFS | undefined {
@@ -61,6 +66,11 @@ export async function* fileBlocks(
     walk.descend(partsOf(part, offset).filter(({ offset, size }) => offset < end && offset + size > start))
     yield { ...block, data: part.data.subarray(Math.max(start - offset, 0), Math.max(end - offset, 0)) }
   }
+}
+
+/** Streams a file, or a range of it. The chunks are views of its blocks. */
+export async function* fileContent(get: GetBlock, file: UnixFsNode, range?: ByteRange): AsyncGenerator<Uint8Array> {
+  for await (const { data } of fileBlocks(get, file, range)) if (data.length > 0) yield data
 }
 
 interface FilePart {

@@ -12,6 +12,7 @@ export interface DagBlock {
   readonly cid: CID
   readonly bytes: Uint8Array
 }
+/** Returns a block. It is also asked for identity CIDs, whose block is their digest. */
 export type GetBlock = (cid: CID) => Promise<Uint8Array>
 
 interface Pending<T> {

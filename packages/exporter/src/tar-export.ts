@@ -5,9 +5,11 @@ import { type DirectoryLink, directoryLinks, fileBlocks, nodeOf, shardNodeOf, ty
 
 const RECORD = 512
 const SLASH = Buffer.from('/')
+const UP = Buffer.from('../')
 
 interface Directory {
   readonly cid: CID
+  readonly parent: Directory | undefined
   /** The directory's path is a prefix of every path below it, so only its length is kept. */
   readonly pathLength: number
   /** The entries so far. */
@@ -17,9 +19,18 @@ interface Directory {
 /** Only the root is in no directory. */
 type Link = Omit<DirectoryLink, 'size'> & { readonly directory?: Directory }
 
-/** Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`. */
-export async function* tarOf(get: GetBlock, root: UnixFsNode, now: Date): AsyncGenerator<Uint8Array> {
-  let path = Buffer.from(root.cid.toString())
+/**
+ * Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`. A name with a slash is an error.
+ * With `allowsParentNames`, a file named `../a` goes into the parent directory instead, if that is part of the archive.
+ */
+export async function* tarOf(
+  get: GetBlock,
+  root: UnixFsNode,
+  now: Date,
+  { allowsParentNames = false } = {},
+): AsyncGenerator<Uint8Array> {
+  /** The path of the latest directory. */
+  let path: Buffer = Buffer.from(root.cid.toString())
   const walk = new DepthFirstWalk<Link>(get, { cid: root.cid, bytes: root.bytes, name: path, shardOf: undefined })
   const enter = (node: UnixFsNode, directory: Directory): void => {
     const links = directoryLinks(node).map((link) => ({ ...link, directory }))
@@ -30,13 +41,12 @@ export async function* tarOf(get: GetBlock, root: UnixFsNode, now: Date): AsyncG
       enter(shardNodeOf(block, shardOf), directory)
       continue
     }
-    if (directory !== undefined) {
-      checkName(directory, name)
-      path = Buffer.concat([path.subarray(0, directory.pathLength), SLASH, name])
-    }
     const node = nodeOf(block)
-    yield* entryOf(get, node, path, now)
-    if (node.type === 'directory') enter(node, { cid: node.cid, pathLength: path.length, names: new Set() })
+    const entryPath = directory ? addEntry(directory, path, name, allowsParentNames && node.type === 'file') : path
+    yield* entryOf(get, node, entryPath, now)
+    if (node.type !== 'directory') continue
+    path = entryPath
+    enter(node, { cid: node.cid, parent: directory, pathLength: path.length, names: new Set() })
   }
   yield new Uint8Array(2 * RECORD)
 }
@@ -58,6 +68,15 @@ async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date
   } else {
     yield headerOf({ ...fields(0o755), type: 'Directory' }, path)
   }
+}
+
+/** Adds a name to its directory, and returns the path of the entry. `path` starts with that of the directory. */
+function addEntry(directory: Directory, path: Buffer, name: Buffer, allowsParent: boolean): Buffer {
+  let [target, rest] = [directory, name]
+  while (allowsParent && target.parent !== undefined && rest.subarray(0, UP.length).equals(UP))
+    [target, rest] = [target.parent, rest.subarray(UP.length)]
+  checkName(target, rest)
+  return Buffer.concat([path.subarray(0, target.pathLength), SLASH, rest])
 }
 
 /** Rejects a name that would make an extractor leave the directory, or replace an earlier entry. */

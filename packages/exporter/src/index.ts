@@ -1,0 +1,22 @@
+/**
+ * Reads files, directories, CAR files and tar archives out of IPFS blocks.
+ *
+ * @example
+ * ```ts
+ * import { fileContent, type GetBlock, nodeOf, resolvePath } from '@cluster/exporter'
+ *
+ * // A real getter reads a blockstore. This CID contains its own block.
+ * const get: GetBlock = async (cid) => cid.multihash.digest
+ *
+ * const { cid } = await resolvePath(get, '/ipfs/bafkqablimvwgy3y')
+ * const file = nodeOf({ cid, bytes: await get(cid) })
+ * const chunks = await Array.fromAsync(fileContent(get, file, { start: 1, end: 4 }))
+ * console.log(Buffer.concat(chunks).toString()) // ell
+ * ```
+ */
+
+export { carOf } from './car-export.ts'
+export type { DagBlock, GetBlock } from './depth-first.ts'
+export { type ResolvedPath, resolvePath, statOf } from './paths.ts'
+export { tarOf } from './tar-export.ts'
+export { type DirectoryLink, dagSizeOf, directoryEntries, fileContent, nodeOf, type UnixFsNode } from './unixfs.ts'
