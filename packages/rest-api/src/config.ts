@@ -1,2 +1,3 @@
-export { httpApiSection, initialCors } from './http/config.ts'
+export { httpApiSection, initialCors, listenAddresses } from './http/config.ts'
+export { httpTimes } from './http/http-times.ts'
 export { ipfsProxySection } from './proxy/config.ts'

@@ -1,9 +1,10 @@
 import { goDuration } from '@cluster/interface'
 import * as z from 'zod'
 import type { HttpServiceSettings } from './http-service.ts'
-import { httpTimes } from './http-times.ts'
+import { type HttpTimes, httpTimes } from './http-times.ts'
 
-const addresses = z
+/** One multiaddress, or a list of them. */
+export const listenAddresses = z
   .union([z.string(), z.array(z.string())])
   .transform((value) => (Array.isArray(value) ? value : [value]))
   .refine((list) => list.every((address) => address.startsWith('/')), {
@@ -35,7 +36,7 @@ const trimmedStrings = z.array(z.string().trim())
  * duration strings in the file, and milliseconds once parsed. Missing keys have the same defaults as in Go.
  */
 export const httpApiSection = z.strictObject({
-  http_listen_multiaddress: addresses
+  http_listen_multiaddress: listenAddresses
     .prefault('/ip4/127.0.0.1/tcp/9094')
     .describe(
       'One or more listen addresses of the API: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
@@ -50,7 +51,7 @@ export const httpApiSection = z.strictObject({
     ),
   ssl_key_file: z.string().prefault('').describe('PEM file with the unencrypted private key for `ssl_cert_file`.'),
   ...httpTimes('2m0s'),
-  libp2p_listen_multiaddress: addresses
+  libp2p_listen_multiaddress: listenAddresses
     .prefault([])
     .describe(
       'Listen addresses of a dedicated libp2p host that serves the API. Clients do not need the cluster secret to connect to this host. ' +
@@ -141,7 +142,8 @@ export type RestApiConfig = z.output<typeof restApiConfig>
 
 /** Converts an API's section of service.json to the settings of its HTTP server. */
 export const httpSettingsOf = (
-  config: RestApiConfig,
+  config: HttpTimes &
+    Pick<RestApiConfig, 'http_listen_multiaddress' | 'ssl_cert_file' | 'ssl_key_file' | 'http_log_file'>,
   labels: Pick<HttpServiceSettings, 'section' | 'what' | 'folder'>,
 ): HttpServiceSettings => ({
   ...labels,

@@ -32,6 +32,8 @@ export interface HttpServiceSettings {
   readonly logFile: string
   /** Base directory for relative paths. */
   readonly folder: string
+  /** Set if the handler limits its own concurrency. Its requests then do not count against the limits of the APIs. */
+  readonly isSelfLimited?: boolean
 }
 
 export interface RequestHandler {
@@ -110,7 +112,7 @@ export const createHttpService = (
         )
         handler.handle(req, res)
       })
-    })
+    }, settings.isSelfLimited)
 
   const stop = async () => {
     end()

@@ -12,7 +12,7 @@ const WAITING_MAX = 1_000
  * Handles the pipelined requests of a connection one at a time. By default, Node handles them concurrently, and buffers
  * the later responses until the first has been sent. A client that never reads could then exhaust the server's memory.
  */
-export function oneAtATime(handle: GoListener): GoListener {
+export function oneAtATime(handle: GoListener, isSelfLimited = false): GoListener {
   /** The unfinished requests of each connection. The first is in progress. */
   const queues = new WeakMap<Socket, (() => void)[]>()
   const queueOf = (socket: Socket): (() => void)[] => {
@@ -33,7 +33,7 @@ export function oneAtATime(handle: GoListener): GoListener {
         queue.shift()
         queue[0]?.()
       })
-      scheduleRequest(req, res, () => handle(req, res))
+      scheduleRequest(req, res, () => handle(req, res), isSelfLimited)
     }
     if (queue.push(begin) === 1) return begin()
     if (queue.length <= 1 + WAITING_MAX) return

@@ -119,7 +119,9 @@ const writes = new RequestQueue(256)
 const others = new RequestQueue(64)
 const uploads = new RequestQueue(16)
 const large = new RequestQueue(4)
-const QUEUES = [quick, writes, others, uploads, large]
+/** The queue of a server that limits its own concurrency. Its paths say nothing about the cost of a request. */
+const selfLimited = new RequestQueue(Number.POSITIVE_INFINITY)
+const QUEUES = [quick, writes, others, uploads, large, selfLimited]
 
 /** Callbacks that resume the streamed responses that are waiting to write their next chunk. */
 const chunks: (() => void)[] = []
@@ -148,7 +150,7 @@ const dispatch = (): void => {
     quick.dispatch()
     // While connections are being accepted, start only quick requests. Slower requests would lengthen each event-loop
     // iteration, and so delay the pending connections.
-    if (!hasAccepted) for (const queue of [writes, others, uploads, large]) queue.dispatch()
+    if (!hasAccepted) for (const queue of [writes, others, uploads, large, selfLimited]) queue.dispatch()
   }
   hasAccepted = false
   const waiting = QUEUES.filter((queue) => queue.isWaiting)
@@ -189,8 +191,13 @@ const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
  * Schedules a request. Under heavy load, accepting connections comes first, then requests that are served from memory.
  * Any other request waits until its queue is below its concurrency limit.
  */
-export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: () => void): void => {
-  const queue = queueOf(req)
+export const scheduleRequest = (
+  req: IncomingMessage,
+  res: GoResponse,
+  start: () => void,
+  isSelfLimited = false,
+): void => {
+  const queue = isSelfLimited ? selfLimited : queueOf(req)
   // Requests from different connections are started together, at the end of the event-loop iteration. The server then
   // reads them all, handles them all, and sends all the responses. That uses less CPU than finishing one request at a
   // time, both in the server and in the clients.

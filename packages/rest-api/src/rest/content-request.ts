@@ -16,15 +16,19 @@ function oneOf<const T extends string>(name: string, value: string | undefined, 
   return found
 }
 
-/** The formats that an `Accept` header names, the preferred one first. */
-const acceptedFormats = (accept: string) =>
+/** Those of `formats` that an `Accept` header names, the preferred one first. `types` has their media types. */
+export const acceptedFormats = <Format extends string>(
+  accept: string,
+  formats: readonly Format[],
+  types: Readonly<Record<Format, string>>,
+) =>
   accept
     .toLowerCase()
     .split(',')
     .flatMap((item) => {
       const [type, ...rest] = item.replace(/[\s"]/g, '').split(';')
       const parameters = new URLSearchParams(rest.join('&'))
-      const format = FORMATS.find((one) => CONTENT_TYPES[one] === type)
+      const format = formats.find((one) => types[one] === type)
       const weight = Number(parameters.get('q') ?? 1)
       return format && weight > 0 ? [{ format, parameters, weight }] : []
     })
@@ -39,7 +43,8 @@ function entityBytesOf(text: string | undefined): CarOptions['entityBytes'] {
   return { from, to }
 }
 
-function carOptionsOf(query: Query, accepted: URLSearchParams | undefined): CarOptions {
+/** Reads the options of a CAR. The parameters of the `Accept` header win over the query. Throws BAD_REQUEST. */
+export function carOptionsOf(query: Query, accepted: URLSearchParams | undefined): CarOptions {
   const parameter = (name: string, allowed: readonly string[]) =>
     oneOf(`car-${name}`, accepted?.get(name) ?? query.get(`car-${name}`), allowed)
   parameter('version', ['1'])
@@ -61,7 +66,7 @@ const fileDownload = (file: ContentFile): Download => ({
   read: (range) => file.read(range),
 })
 
-const rawDownload = ({ cid, block }: ContentDag): Download => ({
+export const rawDownload = ({ cid, block }: Pick<ContentDag, 'cid' | 'block'>): Download => ({
   name: `${cid}.bin`,
   type: CONTENT_TYPES.raw,
   etag: `"${cid}.raw"`,
@@ -71,7 +76,9 @@ const rawDownload = ({ cid, block }: ContentDag): Download => ({
   },
 })
 
-function carDownload(dag: ContentDag, options: CarOptions): Download {
+type Archived<Format extends 'car' | 'tar'> = Pick<ContentDag, 'cid' | Format> & { readonly size?: bigint }
+
+export function carDownload(dag: Archived<'car'>, options: CarOptions): Download {
   const { scope, entityBytes, hasDuplicates } = options
   const dups = hasDuplicates ? 'y' : 'n'
   const bytes = entityBytes ? `.${entityBytes.from}:${entityBytes.to ?? '*'}` : ''
@@ -84,7 +91,7 @@ function carDownload(dag: ContentDag, options: CarOptions): Download {
   }
 }
 
-const tarDownload = (dag: ContentDag): Download => ({
+export const tarDownload = (dag: Archived<'tar'>): Download => ({
   name: `${dag.cid}.tar`,
   type: CONTENT_TYPES.tar,
   etag: `W/"${dag.cid}.x-tar"`,
@@ -98,7 +105,7 @@ export async function downloadOf(
   request: RestRequest,
 ): Promise<Download> {
   const { query, signal } = request
-  const accepted = acceptedFormats(request.header('accept'))
+  const accepted = acceptedFormats(request.header('accept'), FORMATS, CONTENT_TYPES)
   const format = oneOf('format', query.get('format'), FORMATS) ?? accepted[0]?.format
   const car = format === 'car' && carOptionsOf(query, accepted.find((one) => one.format === 'car')?.parameters)
   if (api.dagAt === undefined) {

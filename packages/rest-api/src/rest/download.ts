@@ -1,5 +1,5 @@
 import { addAbortListener } from 'node:events'
-import type { IncomingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import type { ByteRange, Clock, Logger } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { parse as parseRange } from 'range-parser'
@@ -16,7 +16,7 @@ export interface Download {
   /** The exact length, if it is known in advance. Only then are ranges served. */
   readonly size?: number
   /** Approximates the length of an archive. */
-  readonly dagSize?: bigint
+  readonly dagSize?: bigint | undefined
   read(range?: ByteRange): AsyncIterable<Uint8Array>
 }
 
@@ -32,10 +32,10 @@ const DOWNLOAD_HEADERS = {
 }
 
 /** Percent-encodes a file name for RFC 8187, which requires escaping more characters than `encodeURIComponent` does. */
-const encoded = (name: string): string =>
+export const encodeParameter = (name: string): string =>
   encodeURIComponent(name.toWellFormed()).replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
-const isCached = ({ etag }: Download, tags = ''): boolean =>
+const isCached = (etag: string, tags = ''): boolean =>
   tags.split(',').some((tag) => ['*', etag.replace('W/', '')].includes(tag.trim().replace('W/', '')))
 
 interface Selection {
@@ -44,21 +44,23 @@ interface Selection {
   readonly range?: ByteRange
 }
 
-/** Applies the conditional and range headers. As RFC 9110 allows, malformed and multiple ranges are ignored. */
-function select(download: Download, request: IncomingHttpHeaders): Selection {
-  const { size, dagSize, etag } = download
-  if (isCached(download, request['if-none-match'])) return { status: 304, headers: {} }
-  const described = {
-    'Content-Type': download.type,
-    'Content-Disposition': `attachment; filename*=UTF-8''${encoded(download.name)}`,
-    'Accept-Ranges': size === undefined ? 'none' : 'bytes',
-    ...(dagSize !== undefined && { 'X-Dag-Size': String(dagSize) }),
-  }
+/**
+ * Applies the conditional and range headers. `description` has the headers that only a response with content has. As RFC
+ * 9110 allows, a malformed range is ignored, and so are multiple ranges, unless `servesFirstRange` is set.
+ */
+export function selectRange(
+  { size, etag }: Pick<Download, 'size' | 'etag'>,
+  request: IncomingHttpHeaders,
+  description: Readonly<Record<string, string>>,
+  { servesFirstRange = false } = {},
+): Selection {
+  if (isCached(etag, request['if-none-match'])) return { status: 304, headers: {} }
+  const described = { ...description, 'Accept-Ranges': size === undefined ? 'none' : 'bytes' }
   if (size === undefined) return { status: 200, headers: described }
   const whole = { status: 200, headers: { ...described, 'Content-Length': String(size) } } as const
   if (request.range === undefined || (request['if-range'] ?? etag) !== etag) return whole
   const { type, code, ranges } = parseRange(size, request.range)
-  if (type !== 'bytes' || code & MALFORMED || ranges.length > 1) return whole
+  if (type !== 'bytes' || code & MALFORMED || (ranges.length > 1 && !servesFirstRange)) return whole
   const [first] = ranges
   if (first === undefined)
     return code === 0 ? whole : { status: 416, headers: { 'Content-Range': `bytes */${size}`, 'Content-Length': '0' } }
@@ -92,38 +94,69 @@ interface DownloadDeps {
   readonly ended: AbortSignal
 }
 
+interface Body {
+  /** For the log. */
+  readonly name: string
+  /** Undefined for a response without a body. */
+  readonly chunks: AsyncIterable<Uint8Array> | undefined
+  readonly hasLength: boolean
+  /** The response starts once more than this has been read. Default: 0. */
+  readonly bufferBytes?: number
+  readonly onWrite?: (bytes: number) => void
+}
+
+/** Bounds the buffer of a body that consists of tiny chunks. */
+const BUFFERED_CHUNKS_MAX = 256
+
 /**
- * Streams a download with backpressure. A failure before the first byte becomes a normal error response. A later one
- * is logged and breaks the connection, so that the client cannot mistake a part for the whole.
+ * Streams a body with backpressure. `start` writes the headers. A failure before that is thrown, to become a normal error
+ * response. A later one is logged and breaks the connection, so that the client cannot mistake a part for the whole.
  */
-export async function sendDownload(reply: FastifyReply, deps: DownloadDeps, download: Download): Promise<void> {
+export async function sendBody(deps: DownloadDeps, body: Body, start: () => ServerResponse): Promise<void> {
   const { clock, logger, ended } = deps
-  const { status, headers, range } = select(download, reply.request.headers)
-  const hasBody = status < 300 && reply.request.method !== 'HEAD'
-  const isArchive = download.size === undefined
-  const read = () => (isArchive ? withoutBoundaries(download.read()) : download.read(range))
-  const chunks = hasBody ? read()[Symbol.asyncIterator]() : undefined
-  let next = await chunks?.next()
-  const res = hijackReply(reply)
-  res.appendHeader('Vary', 'Accept')
-  // Unlike a gateway's content, this may need credentials, so a cache must ask again each time.
-  res.writeHead(status, { ...DOWNLOAD_HEADERS, ...headers, ETag: download.etag, 'Cache-Control': 'private, no-cache' })
+  const { name, hasLength, bufferBytes = 0, onWrite } = body
+  const chunks = (body.chunks && !hasLength ? withoutBoundaries(body.chunks) : body.chunks)?.[Symbol.asyncIterator]()
+  const buffered: Uint8Array[] = []
+  for (let bytes = 0; bytes <= bufferBytes && buffered.length < BUFFERED_CHUNKS_MAX; ) {
+    const next = await chunks?.next()
+    if (next === undefined || next.done) break
+    buffered.push(next.value)
+    bytes += next.value.length
+  }
+  const nextChunk = async (): Promise<Uint8Array | undefined> => buffered.shift() ?? (await chunks?.next())?.value
+  const res = start()
   // In HTTP/1.0, which nginx uses by default, a normal close marks the end of a complete archive. A reset does not.
-  const endsWithClose = isArchive && !res.chunkedEncoding
+  const endsWithClose = !hasLength && !res.chunkedEncoding
   const cutShort = () => (endsWithClose ? resetConnection(res) : res.destroy())
   // A server that stops closes its remaining connections normally, so reset this one first.
   using _ = endsWithClose ? addAbortListener(ended, cutShort) : undefined
   try {
-    for (; next?.done === false && !res.destroyed; next = await chunks?.next()) {
-      if (!res.write(next.value)) await writable(res, clock, cutShort)
-      await yieldFairly()
+    for (let chunk = await nextChunk(); chunk !== undefined && !res.destroyed; chunk = await nextChunk()) {
+      onWrite?.(chunk.length)
+      if (!res.write(chunk)) await writable(res, clock, cutShort)
+      if (buffered.length === 0) await yieldFairly()
     }
     res.end()
   } catch (err) {
     // A client that disconnects cancels the read, which is not a failure.
-    if (!res.destroyed) logger.warn('a download failed after it had started', { name: download.name, err })
+    if (!res.destroyed) logger.warn('a download failed after it had started', { name, err })
     cutShort()
   } finally {
     await chunks?.return?.()
   }
+}
+
+export function sendDownload(reply: FastifyReply, deps: DownloadDeps, download: Download): Promise<void> {
+  const { name, type, etag, size, dagSize } = download
+  const { status, headers, range } = selectRange(download, reply.request.headers, {
+    'Content-Type': type,
+    'Content-Disposition': `attachment; filename*=UTF-8''${encodeParameter(name)}`,
+    ...(dagSize !== undefined && { 'X-Dag-Size': String(dagSize) }),
+  })
+  const chunks = status < 300 && reply.request.method !== 'HEAD' ? download.read(range) : undefined
+  return sendBody(deps, { name, chunks, hasLength: size !== undefined }, () => {
+    const res = hijackReply(reply).appendHeader('Vary', 'Accept')
+    // Unlike a gateway's content, this may need credentials, so a cache must ask again each time.
+    return res.writeHead(status, { ...DOWNLOAD_HEADERS, ...headers, ETag: etag, 'Cache-Control': 'private, no-cache' })
+  })
 }

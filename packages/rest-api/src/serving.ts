@@ -1,0 +1,10 @@
+// What `@cluster/gateway` shares with the REST API: the HTTP server, content negotiation, ranges and streaming.
+export { CONTENT_TYPES } from './contract/content-types.ts'
+export { httpSettingsOf } from './http/config.ts'
+export { errorStatus } from './http/error-status.ts'
+export { createFastifyHandler } from './http/fastify-handler.ts'
+export { createHttpService } from './http/http-service.ts'
+export { decodePercent, parseQuery } from './http/query.ts'
+export { yieldFairly } from './http/request-scheduler.ts'
+export { acceptedFormats, carDownload, carOptionsOf, rawDownload, tarDownload } from './rest/content-request.ts'
+export { type Download, encodeParameter, selectRange, sendBody } from './rest/download.ts'
