@@ -452,6 +452,9 @@ importers:
       '@cluster/consensus-raft':
         specifier: workspace:^
         version: link:../consensus-raft
+      '@cluster/exporter':
+        specifier: workspace:^
+        version: link:../exporter
       '@cluster/importer':
         specifier: workspace:^
         version: link:../importer
@@ -476,9 +479,6 @@ importers:
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime
-      '@ipld/car':
-        specifier: ^5.4.7
-        version: 5.4.7
       '@ipld/dag-cbor':
         specifier: ^10.0.2
         version: 10.0.2
@@ -506,18 +506,12 @@ importers:
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
-      ipfs-unixfs-exporter:
-        specifier: ^16.2.2
-        version: 16.2.2
       memory-level:
         specifier: ^3.1.0
         version: 3.1.0
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
-      tar:
-        specifier: ^8.2.1
-        version: 8.2.1
       zod:
         specifier: ^4.6.7
         version: 4.6.7
@@ -537,6 +531,9 @@ importers:
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      '@ipld/car':
+        specifier: 5.4.7
+        version: 5.4.7
       '@libp2p/crypto':
         specifier: 5.1.23
         version: 5.1.23
@@ -599,6 +596,86 @@ importers:
       preact:
         specifier: 11.3.0
         version: 11.3.0
+
+  packages/exporter:
+    dependencies:
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@ipld/car':
+        specifier: ^5.4.7
+        version: 5.4.7
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      ipfs-unixfs:
+        specifier: ^13.1.1
+        version: 13.1.1
+      ipfs-unixfs-exporter:
+        specifier: ^16.2.2
+        version: 16.2.2
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      tar:
+        specifier: ^8.2.1
+        version: 8.2.1
+    devDependencies:
+      '@cluster/importer':
+        specifier: workspace:*
+        version: link:../importer
+
+  packages/gateway:
+    dependencies:
+      '@cluster/exporter':
+        specifier: workspace:^
+        version: link:../exporter
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/rest-api':
+        specifier: workspace:^
+        version: link:../rest-api
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      fastify:
+        specifier: ^5.12.8
+        version: 5.12.8
+      file-type:
+        specifier: ^22.4.0
+        version: 22.4.0(supports-color@10.2.2)
+      lru-cache:
+        specifier: ^11.6.8
+        version: 11.6.8
+      mime:
+        specifier: ^4.1.2
+        version: 4.1.2
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/importer':
+        specifier: workspace:*
+        version: link:../importer
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@ipld/dag-cbor':
+        specifier: 10.0.2
+        version: 10.0.2
+      '@ipld/dag-pb':
+        specifier: 4.2.0
+        version: 4.2.0
+      ipfs-unixfs:
+        specifier: 13.1.1
+        version: 13.1.1
 
   packages/host:
     dependencies:
@@ -1272,6 +1349,9 @@ packages:
     engines: {node: '>=14.21.3'}
     cpu: [x64]
     os: [win32]
+
+  '@borewit/text-codec@1.0.0':
+    resolution: {integrity: sha512-pUdMADLizaWPvHsfdzbbOSjVwUoc6giqbMJlqXKNfWL9BlZ6ylKVDtHyb+AexhtlweGIsbobALKvhaBqbcq7fA==}
 
   '@chainsafe/as-chacha20poly1305@0.1.0':
     resolution: {integrity: sha512-BpNcL8/lji/GM3+vZ/bgRWqJ1q5kwvTFmGPk7pxm/QQZDbaMI98waOHjEymTjq2JmdD/INdNBFOVSyJofXg7ew==}
@@ -2188,6 +2268,13 @@ packages:
   '@so-ric/colorspace@1.1.6':
     resolution: {integrity: sha512-/KiKkpHNOBgkFJwu9sh48LkHSMYGyuTcSFK/qMBdnOAlrRJzRSXAOFB5qwzaVQuDl8wAvHVMkaASQDReTahxuw==}
 
+  '@tokenizer/inflate@0.6.1':
+    resolution: {integrity: sha512-EuqSyHdOXN61cc5/rsW6uUn1TJZJGZr56jlkUbsLwVJ6uHgvwQyFkYfOCf+zzPFAYjftPk1WeJnEhpLVvzbm1A==}
+    engines: {node: '>=18'}
+
+  '@tokenizer/token@1.0.0':
+    resolution: {integrity: sha512-Tjk9lFJpKHumVDx+AnOG4JZcdIiD2gbuJxDxaaS+5RJc3uM7vlxrH8UxTMehO1wg6JARkcohRqaECQ3vyw39gw==}
+
   '@turbo/darwin-64@2.11.11':
     resolution: {integrity: sha512-HMMeUIEAsmyIbSYn1ySvF/4gGMa0joiTMq4dQDuloIAnOpbtFT3JEiVsYnASdTWDXvplbRbZlqjU1EBeSR9G1A==}
     cpu: [x64]
@@ -2807,6 +2894,10 @@ packages:
   fecha@4.2.3:
     resolution: {integrity: sha512-OP2IUU6HeYKJi3i0z4A19kHMQoLVs4Hc+DPqqxI2h/DPZHTm/vjsfC6P0b4jCMy14XizLBqvndQ+UilD7707Jw==}
 
+  file-type@22.4.0:
+    resolution: {integrity: sha512-4oLhG4uOjHQWnJIR5bIXVws8K123Cxh2+wynhWsUIwUhEbIepfMHKS0huZfJvFplD9Ur0AHVxSzE38dspus9Gg==}
+    engines: {node: '>=22'}
+
   find-my-way@9.10.1:
     resolution: {integrity: sha512-UwbZdEdk59YXIGPW/rbDn/Ayr3mJ5fPH/HJeMPlK8Ez10aUin4iyRwgJvNTSkRfpZ2h8uLX0LbvZm/YUBUpymw==}
     engines: {node: '>=20'}
@@ -3122,6 +3213,10 @@ packages:
   lru-cache@10.4.3:
     resolution: {integrity: sha512-JNAzZcXrCt42VGLuYz0zfAzDfAvJWW6AfYlDBQyDV5DClI2m5sAmK+OIO7s59XfsRsWHp02jAJrRadPRGTt6SQ==}
 
+  lru-cache@11.6.8:
+    resolution: {integrity: sha512-i5hM0ZXY5JtjWdztpdosleuUR+K6aeGoSVFH/Z7lDjIqUnnBtE/2HtDUvlunLvWM1o/iGRUmjzV6mN1iDgtCyA==}
+    engines: {node: 20 || >=22}
+
   magic-string@0.30.21:
     resolution: {integrity: sha512-vd2F4YUyEXKGcLHoq+TEyCjxueSeHnFxyyjNp80yg0XV4vUhnDer/lvvlqM/arB5bXQN5K2/3oinyCRyx8T2CQ==}
 
@@ -3149,6 +3244,11 @@ packages:
   memory-level@3.1.0:
     resolution: {integrity: sha512-mTqFVi5iReKcjue/pag0OY4VNU7dlagCyjjPwWGierpk1Bpl9WjOxgXIswymPW3Q9bj3Foay+Z16mPGnKzvTkQ==}
     engines: {node: '>=18'}
+
+  mime@4.1.2:
+    resolution: {integrity: sha512-ikRzZ2RwbUVDyL9SsU0f2Phcmav4yq5r8faH5ZZKHtOZrMBLnrQOrj0uvqZ5R1uQnj+RO7Wcklw/lAf81mP9LQ==}
+    engines: {node: '>=16'}
+    hasBin: true
 
   minimatch@10.2.6:
     resolution: {integrity: sha512-vpLQEs+VLCr1nU0BXS07maYoFwlDAH0gngQuuttxIwutDFEMHq2blX+8vpgxDdK3J1PwjCJiep77OitTZ4Ll1A==}
@@ -3526,6 +3626,10 @@ packages:
     resolution: {integrity: sha512-Y38VPSHcqkFrCpFnQ9vuSXmquuv5oXOKpGeT6aGrr3o3Gc9AlVa6JBfUSOCnbxGGZF+/0ooI7KrPuUSztUdU5A==}
     engines: {node: '>=8'}
 
+  strtok3@10.11.0:
+    resolution: {integrity: sha512-ptaGBJqEqycXA16kl4C/uJMfGQS/zfg0mMOmkBUUS4yFf8R5m98aZNkvStLS1EhF/B2bEHFLnxFuZGPo7PRVZQ==}
+    engines: {node: '>=18'}
+
   supports-color@10.2.2:
     resolution: {integrity: sha512-SS+jx45GF1QjgEXQx4NJZV9ImqmO2NPz5FNsIHrsDjh2YsHnawpan7SNQ1o8NuhrbHZy9AZhIoCUiCeaW/C80g==}
     engines: {node: '>=18'}
@@ -3597,6 +3701,10 @@ packages:
     resolution: {integrity: sha512-m1TdR/rvT7kgGJZhspNtXdsdYk0fddFpJJFlG5s+UkPFo6lkLoZ3YLOaovPYjq1R75NP5JfeTlSHaOsE09peCg==}
     engines: {node: '>=20'}
 
+  token-types@6.2.2:
+    resolution: {integrity: sha512-NKp83p861xYP2DLeZ64ZLr2sAge8ihIGMyt6f1Z5StZO52URrNN094/jATTFRWxJ/sIHnV2hhfitEZ83kgHYdA==}
+    engines: {node: '>=14.16'}
+
   triple-beam@1.4.1:
     resolution: {integrity: sha512-aZbgViZrg1QNcG+LULa7nhZpJTZSLm/mXnHXnbAbjmN5aSa0y7V+wvv6+4WaBtpISJzThKy+PIPxc1Nq1EJ9mg==}
     engines: {node: '>= 14.0.0'}
@@ -3630,6 +3738,10 @@ packages:
 
   uint8-varint@3.0.0:
     resolution: {integrity: sha512-S4DdpXBaLwKcFo7f0bWzWfHjbZ/i3QhM842qn+ZvHjxqFCfUcEB9SQNcmI69S+zMlcmIcKxsk9Iyw77S2Kxv6Q==}
+
+  uint8array-extras@1.6.0:
+    resolution: {integrity: sha512-8iAasVS4wUx0gPLjH8Xtz2PeDzTSiy8QiLGu2DT3X5GU+egFEQhpnbtkehbAwjvDcxIERmCYcysiODFmE3Ud0Q==}
+    engines: {node: '>=18'}
 
   uint8arraylist@2.4.9:
     resolution: {integrity: sha512-KxWjyEFzchzik3aoQlK66oaoxIReoMo5bQRm1fcjBUZvE8xv/tyR3CTKhjh6K/faV8VaF6hd5pjr45CzbwuwkA==}
@@ -3917,6 +4029,8 @@ snapshots:
 
   '@biomejs/cli-win32-x64@2.6.8':
     optional: true
+
+  '@borewit/text-codec@1.0.0': {}
 
   '@chainsafe/as-chacha20poly1305@0.1.0': {}
 
@@ -4975,6 +5089,16 @@ snapshots:
       color: 5.0.3
       text-hex: 1.0.0
 
+  '@tokenizer/inflate@0.6.1(supports-color@10.2.2)':
+    dependencies:
+      debug: 4.4.3(supports-color@10.2.2)
+      strtok3: 10.11.0
+      token-types: 6.2.2
+    transitivePeerDependencies:
+      - supports-color
+
+  '@tokenizer/token@1.0.0': {}
+
   '@turbo/darwin-64@2.11.11':
     optional: true
 
@@ -5517,6 +5641,15 @@ snapshots:
 
   fecha@4.2.3: {}
 
+  file-type@22.4.0(supports-color@10.2.2):
+    dependencies:
+      '@tokenizer/inflate': 0.6.1(supports-color@10.2.2)
+      strtok3: 10.11.0
+      token-types: 6.2.2
+      uint8array-extras: 1.6.0
+    transitivePeerDependencies:
+      - supports-color
+
   find-my-way@9.10.1:
     dependencies:
       fast-deep-equal: 3.1.3
@@ -5843,6 +5976,8 @@ snapshots:
 
   lru-cache@10.4.3: {}
 
+  lru-cache@11.6.8: {}
+
   magic-string@0.30.21:
     dependencies:
       '@jridgewell/sourcemap-codec': 1.6.0
@@ -5873,6 +6008,8 @@ snapshots:
       abstract-level: 3.1.1
       functional-red-black-tree: 1.0.1
       module-error: 1.0.2
+
+  mime@4.1.2: {}
 
   minimatch@10.2.6:
     dependencies:
@@ -6278,6 +6415,10 @@ snapshots:
     dependencies:
       ansi-regex: 5.0.1
 
+  strtok3@10.11.0:
+    dependencies:
+      '@tokenizer/token': 1.0.0
+
   supports-color@10.2.2: {}
 
   supports-color@7.2.0:
@@ -6351,6 +6492,12 @@ snapshots:
 
   toad-cache@3.7.4: {}
 
+  token-types@6.2.2:
+    dependencies:
+      '@borewit/text-codec': 1.0.0
+      '@tokenizer/token': 1.0.0
+      ieee754: 1.2.1
+
   triple-beam@1.4.1: {}
 
   truncate-utf8-bytes@1.0.2:
@@ -6405,6 +6552,8 @@ snapshots:
     dependencies:
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
+
+  uint8array-extras@1.6.0: {}
 
   uint8arraylist@2.4.9:
     dependencies:

@@ -1,0 +1,58 @@
+import { type ErrorCode, isClusterError } from '@cluster/interface'
+import { type Download, errorStatus } from '@cluster/rest-api/serving'
+
+export type ResponseKind = 'file' | 'listing' | 'raw' | 'car' | 'tar' | 'codec' | 'redirect' | 'error'
+
+export interface Content extends Pick<Download, 'name' | 'type' | 'etag' | 'size' | 'read'> {
+  /** The whole content, if it is in memory. */
+  readonly bytes?: Uint8Array | undefined
+}
+
+/** A response that has not been sent yet. */
+export interface Answer {
+  readonly kind: ResponseKind
+  /** Conditional and range headers apply only to 200. */
+  readonly status: number
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: Content | string
+}
+
+export const IMMUTABLE = 'public, max-age=29030400, immutable'
+
+export const refusal = (status: number, text: string): Answer => ({
+  kind: 'error',
+  status,
+  headers: { 'Cache-Control': 'no-store', ...([429, 503, 504].includes(status) && { 'Retry-After': '5' }) },
+  body: `${text}\n`,
+})
+
+export const redirect = (status: number, location: string): Answer => ({
+  kind: 'redirect',
+  status,
+  headers: { Location: location },
+  body: '',
+})
+
+export const withHeaders = (answer: Answer, headers: Answer['headers']): Answer => ({
+  ...answer,
+  headers: { ...answer.headers, ...headers },
+})
+
+/** The errors whose message is about the request. Any other may name peers, addresses or files. */
+const PUBLIC_CODES: ReadonlySet<ErrorCode> = new Set([
+  'BAD_REQUEST',
+  'PATH_NOT_FOUND',
+  'CONTENT_NOT_FOUND',
+  'CONTENT_BLOCKED',
+  'SITE_NOT_FOUND',
+])
+
+export function refusalOf(err: unknown, isLocal: boolean): Answer {
+  if (isLocal && (isClusterError(err, 'CONTENT_NOT_FOUND') || isClusterError(err, 'CONTENT_UNAVAILABLE')))
+    return refusal(412, 'this peer does not store the content: retry without "Cache-Control: only-if-cached"')
+  const status = errorStatus(err)
+  if (isClusterError(err) && PUBLIC_CODES.has(err.code)) return refusal(status, err.message)
+  if (status === 503) return refusal(503, 'the gateway is not ready or is busy: retry later')
+  if (status === 504) return refusal(504, 'the content is not available at the moment: retry later')
+  return refusal(500, 'the content cannot be read in this format: try ?format=car or ?format=raw')
+}

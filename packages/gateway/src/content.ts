@@ -1,0 +1,106 @@
+// Decides what answers a path: the entity itself, an index.html, a listing or a rule of `_redirects`.
+import { fileContent } from '@cluster/exporter'
+import { ClusterError } from '@cluster/interface'
+import { LRUCache } from 'lru-cache'
+import { type Answer, IMMUTABLE, redirect, refusal, withHeaders } from './answer.ts'
+import type { DagReader, Entity } from './dag-reader.ts'
+import { listingPage } from './pages.ts'
+import { applyRules, isRedirect, parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, withQuery } from './redirects.ts'
+import { type Context, codecAnswer, dagAnswer, fileAnswer, notAcceptable } from './representations.ts'
+import { isDagFormat } from './request.ts'
+import { encodePath, joinPath, namesOf } from './url-path.ts'
+
+/** Parsed `_redirects` files by CID. The size is that of the files; their rules take about 30 times as much. */
+export const createRedirectsCache = () =>
+  new LRUCache<string, Redirects>({ maxSize: 8 * REDIRECTS_BYTES_MAX, max: 1000 })
+type RedirectsCache = ReturnType<typeof createRedirectsCache>
+
+const notFound = ({ target }: Context, names: readonly string[]) =>
+  new ClusterError('PATH_NOT_FOUND', { path: target.rootPath + joinPath(names) })
+
+async function findFile(dag: DagReader, names: readonly string[]) {
+  const entity = await dag.find(names)
+  const file = entity && dag.nodeUnlessDirectory(entity)
+  return entity && file?.type === 'file' ? { entity, file } : undefined
+}
+
+async function directoryAnswer(context: Context, directory: Entity): Promise<Answer> {
+  const index = await findFile(context.dag, [...directory.names, 'index.html'])
+  if (index === undefined) return listingPage(context.dag.get, context.target, directory)
+  return fileAnswer(context, index.entity, index.file, directory.cid)
+}
+
+async function entityAnswer(context: Context, entity: Entity, isRewrite: boolean): Promise<Answer> {
+  const { request, target, dag } = context
+  const { formats } = request
+  if (entity.isInside)
+    return refusal(501, `the path ends inside the block ${entity.cid}, but only whole blocks are served`)
+  if (isDagFormat(formats[0])) return dagAnswer(context, entity, formats[0])
+  const node = dag.nodeUnlessDirectory(entity)
+  if (node?.type === 'other') return codecAnswer(context, entity)
+  // A UnixFS file may well contain JSON or CBOR, so only the DAG codecs rule it out.
+  if (!request.acceptsAny && formats.every((format) => format.startsWith('dag-'))) return notAcceptable(entity, request)
+  if (node !== undefined) return fileAnswer(context, entity, node)
+  // Relative links need the slash.
+  if (!request.hasFinalSlash && !isRewrite)
+    return redirect(301, `${target.base}${encodePath(entity.names)}/${request.search}`)
+  return directoryAnswer(context, entity)
+}
+
+/** Adds the headers that say which content this is, and how long it may be cached. */
+function described({ request, target }: Context, entity: Entity, answer: Answer): Answer {
+  if (typeof answer.body === 'string') return answer
+  const { query, search, formats } = request
+  const path = encodePath(target.names) + (request.hasFinalSlash ? '/' : '')
+  const headers: Record<string, string> = {
+    'Cache-Control': IMMUTABLE,
+    'X-Ipfs-Path': target.rootPath + path,
+    'X-Ipfs-Roots': entity.steps.map(({ cid }) => cid.toString()).join(','),
+    ...answer.headers,
+  }
+  // Lets a cache that ignores `Vary` keep the formats apart.
+  if (isDagFormat(formats[0]) && !query.has('format'))
+    headers['Content-Location'] = `${target.base}${path}${search.length > 1 ? `${search}&` : '?'}format=${formats[0]}`
+  return { ...answer, headers }
+}
+
+async function redirectsOf(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
+  const { file } = (await findFile(dag, ['_redirects'])) ?? {}
+  if (file === undefined) return { rules: [] }
+  if (file.size > REDIRECTS_BYTES_MAX)
+    return { problem: `redirects file size cannot exceed ${REDIRECTS_BYTES_MAX} bytes` }
+  const key = file.cid.toString()
+  const known = cache.get(key)
+  if (known !== undefined) return known
+  const parsed = parseRedirects(Buffer.concat(await Array.fromAsync(fileContent(dag.get, file))).toString())
+  cache.set(key, parsed, { size: file.size + 1 })
+  return parsed
+}
+
+/** Rules apply once: not to the destination of a rule. */
+async function missingAnswer(context: Context, cache: RedirectsCache): Promise<Answer> {
+  const { request, target, dag } = context
+  // The rules need an origin of their own, and a client that verifies blocks must get the path that it asked for.
+  if (target.origin === 'path' || isDagFormat(request.formats[0])) throw notFound(context, target.names)
+  const redirects = await redirectsOf(dag, cache)
+  if (redirects.problem !== undefined) return refusal(500, `could not parse _redirects: ${redirects.problem}`)
+  const rule = applyRules(redirects.rules, target.names)
+  if (rule === undefined) throw notFound(context, target.names)
+  if (isRedirect(rule.status)) return redirect(rule.status, withQuery(rule.to, request.search))
+  const names = namesOf(rule.to.replace(/[?#].*/, ''))
+  const entity = await dag.find(names)
+  if (entity === undefined) throw notFound(context, names)
+  const answer = described(context, entity, await entityAnswer(context, entity, true))
+  return answer.status === 200 ? { ...answer, status: rule.status } : answer
+}
+
+export async function contentAnswer(context: Context, cache: RedirectsCache): Promise<Answer> {
+  const { target, dag } = context
+  const entity = await dag.find(target.names)
+  const answer = entity
+    ? described(context, entity, await entityAnswer(context, entity, false))
+    : await missingAnswer(context, cache)
+  if (target.origin !== 'site') return answer
+  // The next version of a site may change any response, even a permanent redirect.
+  return withHeaders(answer, { 'Cache-Control': answer.status === 200 ? 'public, no-cache' : 'no-store' })
+}

@@ -1,0 +1,152 @@
+import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/exporter'
+import { type BlockReader, ClusterError, type Denylist, type GatewaySource, isClusterError } from '@cluster/interface'
+import { isIdentity } from '@cluster/interface/forms'
+import { yieldFairly } from '@cluster/rest-api/serving'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import type { Target } from './routing.ts'
+import { joinPath } from './url-path.ts'
+
+/** The empty block, which clients request to learn whether a server is a gateway. */
+const PROBE = 'bafkqaaa'
+/** Blocks from memory arrive without a turn of the event loop, and a DAG may have many that produce no output. */
+const READS_PER_TURN = 32
+const PATH_CACHE_BYTES = 16 * 1024 * 1024
+/** Roughly what a parsed CID and its text take. */
+const CID_BYTES = 800
+
+/** What a path leads to. It follows from the CID of the root, so it never changes. */
+interface Resolved {
+  readonly cid: CID
+  readonly steps: readonly { readonly cid: CID; readonly depth: number }[]
+  /** The blocks that lead to `cid`. */
+  readonly trail: readonly CID[]
+  readonly isInside: boolean
+}
+
+export interface Entity extends Resolved {
+  readonly names: readonly string[]
+  readonly bytes: Uint8Array
+}
+
+/** Saves decoding, and nothing else: the blocks are still read from the source, and checked against the denylist. */
+export class DagCache {
+  readonly paths = new LRUCache<string, Resolved | 'missing'>({
+    maxSize: PATH_CACHE_BYTES,
+    sizeCalculation: (found, path) =>
+      (found === 'missing' ? [] : [...found.trail, ...found.steps.map(({ cid }) => cid)]).reduce(
+        (sum, cid) => sum + CID_BYTES + 3 * cid.bytes.length,
+        CID_BYTES + 2 * path.length,
+      ),
+  })
+  /** A directory with an index.html would otherwise be decoded for each request, only to learn its type. */
+  readonly directories = new WeakSet<CID>()
+}
+
+/** Reads the DAG of one request. Nothing that the denylist blocks comes out of it. */
+export class DagReader {
+  readonly #target: Target
+  readonly #denylist: Denylist
+  readonly #cache: DagCache
+  readonly #signal: AbortSignal
+  #read: BlockReader | undefined
+  #reads = 0
+
+  private constructor(target: Target, denylist: Denylist, cache: DagCache, signal: AbortSignal) {
+    this.#target = target
+    this.#denylist = denylist
+    this.#cache = cache
+    this.#signal = signal
+  }
+
+  /** Throws CONTENT_BLOCKED, and the errors of the source. */
+  static async open(
+    { source, cache }: { readonly source: GatewaySource; readonly cache: DagCache },
+    target: Target,
+    options: { readonly isLocal: boolean; readonly signal: AbortSignal },
+  ): Promise<DagReader> {
+    const { signal } = options
+    const reader = new DagReader(target, await source.denylist({ signal }), cache, signal)
+    // A takedown also answers for content that is no longer pinned.
+    reader.#refuse(() => reader.#pathsOf(target.names))
+    const root = target.root.toString()
+    if (root !== PROBE) reader.#read = await source.open(root, options)
+    return reader
+  }
+
+  /** Returns what is at a path, or undefined if it does not exist. Throws CONTENT_BLOCKED. */
+  async find(names: readonly string[]): Promise<Entity | undefined> {
+    const found = await this.#resolve(names)
+    if (found === 'missing') return undefined
+    this.#refuse(() => this.#pathsOf(names, found))
+    return { ...found, names, bytes: await this.#getAny(found.cid) }
+  }
+
+  /** Decodes an entity, unless it is a directory. */
+  nodeUnlessDirectory(entity: Entity): UnixFsNode | undefined {
+    if (this.#cache.directories.has(entity.cid)) return undefined
+    const node = nodeOf(entity)
+    if (node.type !== 'directory') return node
+    this.#cache.directories.add(entity.cid)
+    return undefined
+  }
+
+  /** Reads a block that will be sent. */
+  readonly get: GetBlock = async (cid) => {
+    this.#refuse(() => [`/ipfs/${cid}`])
+    return this.#getAny(cid)
+  }
+
+  /** Returns the getter for an archive of everything below an entity. Throws CONTENT_BLOCKED if any of that is blocked. */
+  getterBelow(entity: Entity): GetBlock {
+    this.#refuse(() => this.#pathsOf(entity.names, entity), 'blocksBelow')
+    return async (cid) => {
+      this.#refuse(() => [`/ipfs/${cid}`], 'blocksBelow')
+      return this.get(cid)
+    }
+  }
+
+  /** A blocked CID does not block the paths through it, so this does not ask the denylist. */
+  readonly #getAny: GetBlock = async (cid) => {
+    if (++this.#reads % READS_PER_TURN === 0) await yieldFairly()
+    this.#signal.throwIfAborted()
+    if (isIdentity(cid) || this.#read === undefined) return cid.multihash.digest
+    return this.#read(cid.toString(), { signal: this.#signal })
+  }
+
+  async #resolve(names: readonly string[]): Promise<Resolved | 'missing'> {
+    const path = `/ipfs/${this.#target.root}${joinPath(names)}`
+    const known = this.#cache.paths.get(path)
+    if (known !== undefined) {
+      // The source decides whether each block on the way is available, and may learn from it where its links are.
+      if (known !== 'missing') for (const cid of known.trail) await this.#getAny(cid)
+      return known
+    }
+    let found: Resolved | 'missing' = 'missing'
+    try {
+      const { cid, steps, blocks, isInside } = await resolvePath(this.#getAny, path)
+      found = { cid, steps, trail: blocks.map((block) => block.cid), isInside }
+    } catch (err) {
+      if (!isClusterError(err, 'PATH_NOT_FOUND')) throw err
+    }
+    this.#cache.paths.set(path, found)
+    return found
+  }
+
+  /** Every content path of what is at `names`: from the site, from the root, and from each CID on the way. */
+  #pathsOf(names: readonly string[], found?: Resolved): string[] {
+    const { root, siteHosts } = this.#target
+    const steps = found?.steps ?? [{ cid: root, depth: 0 }]
+    return [
+      ...siteHosts.map((host) => `/ipns/${host}${joinPath(names)}`),
+      ...steps.map(({ cid, depth }) => `/ipfs/${cid}${joinPath(names.slice(depth))}`),
+    ]
+  }
+
+  #refuse(paths: () => readonly string[], test: 'blocks' | 'blocksBelow' = 'blocks'): void {
+    if (this.#denylist.isEmpty) return
+    const path = paths().find((one) => this.#denylist[test](one))
+    if (path !== undefined)
+      throw new ClusterError('CONTENT_BLOCKED', { path: test === 'blocks' ? path : `a part of ${path}` })
+  }
+}

@@ -1,0 +1,125 @@
+import { setMaxListeners } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import { type Clock, type GatewaySource, isClusterError, type Logger, type Tracing } from '@cluster/interface'
+import type { HttpService } from '@cluster/rest-api'
+import { createFastifyHandler, createHttpService, httpSettingsOf } from '@cluster/rest-api/serving'
+import { silentLogger, systemClock } from '@cluster/runtime'
+import type { FastifyPluginAsync } from 'fastify'
+import { type Answer, type ResponseKind, refusal, refusalOf, withHeaders } from './answer.ts'
+import { contentAnswer, createRedirectsCache } from './content.ts'
+import { DagCache, DagReader } from './dag-reader.ts'
+import { isOnlyIfCached, parseRequest } from './request.ts'
+import { createRouter } from './routing.ts'
+import { type GatewayConfig, gatewaySection } from './section.ts'
+import { CORS_HEADERS, METHODS, type SendDeps, send } from './send.ts'
+import { Slots } from './slots.ts'
+
+/** A response that has ended, completely or not. */
+export interface ResponseRecord {
+  /** 499 if the client left before the response started. */
+  readonly status: number
+  readonly kind: ResponseKind
+  /** The bytes of the body that were written. */
+  readonly bytes: number
+  readonly firstByteSeconds: number
+  readonly seconds: number
+}
+
+export interface GatewayDeps {
+  readonly source: GatewaySource
+  /** Default: nothing is logged. */
+  readonly logger?: Logger
+  readonly clock?: Clock
+  readonly tracing?: Tracing | undefined
+  /** Called after each response, except for those to OPTIONS. */
+  readonly onResponse?: ((record: ResponseRecord) => void) | undefined
+}
+
+export interface GatewayOptions {
+  /** Base directory for relative paths in the configuration. */
+  readonly folder?: string
+}
+
+const CLIENT_LEFT = 499
+/** Shared, because the default reason of an abort captures a stack trace for each request. */
+const CLOSED = new DOMException('the response has ended', 'AbortError')
+
+function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
+  const { source, clock, logger, onResponse } = deps
+  const route = createRouter(source, config)
+  const slots = new Slots(clock, config.max_concurrent_requests)
+  const [reading, redirects] = [{ source, cache: new DagCache() }, createRedirectsCache()]
+
+  return async (url: string, res: ServerResponse): Promise<void> => {
+    const { headers, method = '' } = res.req
+    const control = new AbortController()
+    const { signal } = control
+    const startedAt = clock.monotonic()
+    let firstByteAt: number | undefined
+    let kind: ResponseKind = 'error'
+    let bytes = 0
+    res.once('close', () => {
+      // This also cancels the blocks that were requested ahead.
+      control.abort(CLOSED)
+      slots.release(res)
+      const now = clock.monotonic()
+      const times = { firstByteSeconds: ((firstByteAt ?? now) - startedAt) / 1000, seconds: (now - startedAt) / 1000 }
+      onResponse?.({ status: firstByteAt === undefined ? CLIENT_LEFT : res.statusCode, kind, bytes, ...times })
+    })
+    const onWrite = (written: number) => {
+      firstByteAt ??= clock.monotonic()
+      bytes += written
+      slots.noteWrite(res)
+    }
+    const respond = (answer: Answer, isIsolated = false) => {
+      kind = answer.kind
+      return send(deps, res, answer, { isIsolated, onWrite })
+    }
+
+    const isLocal = isOnlyIfCached(headers)
+    try {
+      if (!METHODS.includes(method))
+        return await respond(withHeaders(refusal(405, 'the gateway is read-only'), { Allow: METHODS.join(', ') }))
+      if (!(await slots.take(res))) return await respond(refusal(429, 'the gateway has too many requests: retry later'))
+      const request = parseRequest(url, headers, config.ssl_cert_file !== '')
+      const target = await route(request, signal)
+      if ('status' in target) return await respond(target)
+      // Each block that is read ahead may listen.
+      setMaxListeners(0, signal)
+      const dag = await DagReader.open(reading, target, { isLocal, signal })
+      await respond(await contentAnswer({ request, target, dag, clock }, redirects), target.origin !== 'path')
+    } catch (err) {
+      if (signal.aborted) return
+      const answer = refusalOf(err, isLocal)
+      if (answer.status >= 500) logger[isClusterError(err) ? 'debug' : 'warn']('cannot serve a request', { url, err })
+      await respond(answer)
+    }
+  }
+}
+
+/** Creates a gateway. It listens after `start`. If that throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
+export function createGateway(
+  deps: GatewayDeps,
+  config: GatewayConfig = gatewaySection.parse({}),
+  { folder = '.' }: GatewayOptions = {},
+): HttpService {
+  const { logger = silentLogger, clock = systemClock, tracing } = deps
+  const plugin: FastifyPluginAsync = async (app) => {
+    const ending = new AbortController()
+    setMaxListeners(0, ending.signal)
+    const handle = createHandler({ ...deps, logger, clock, ended: ending.signal }, config)
+    app.addHook('preClose', async () => ending.abort())
+    // A hook and not a route, because it answers every method, and before fastify would read a body.
+    app.addHook('onRequest', ({ method, originalUrl }, reply) => {
+      const res = reply.hijack().raw
+      if (method === 'OPTIONS') res.writeHead(204, { ...CORS_HEADERS, 'Access-Control-Max-Age': '86400' }).end()
+      else handle(originalUrl, res).catch(() => res.destroy())
+    })
+    app.setNotFoundHandler(() => {})
+  }
+  const settings = httpSettingsOf(config, { section: 'gateway', what: 'gateway', folder })
+  return createHttpService({ logger, clock, tracing }, { ...settings, isSelfLimited: true }, () =>
+    // What a path means depends on the host, so fastify's router must neither decode nor reject it.
+    createFastifyHandler(plugin, {}, { settings: { rewriteUrl: () => '/' } }),
+  )
+}

@@ -1,0 +1,93 @@
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
+import type { Clock, Logger } from '@cluster/interface'
+import { selectRange, sendBody } from '@cluster/rest-api/serving'
+import type { Answer } from './answer.ts'
+
+export const METHODS = ['GET', 'HEAD', 'OPTIONS']
+
+/** Any page may read the content, which is public. */
+export const CORS_HEADERS = {
+  'Access-Control-Allow-Origin': '*',
+  'Access-Control-Allow-Methods': METHODS.join(', '),
+  'Access-Control-Allow-Headers': [
+    'Cache-Control',
+    'Content-Type',
+    'If-None-Match',
+    'If-Range',
+    'Range',
+    'User-Agent',
+    'X-Requested-With',
+  ].join(', '),
+  'Access-Control-Expose-Headers': [
+    'Content-Disposition',
+    'Content-Length',
+    'Content-Range',
+    'Etag',
+    'X-Chunked-Output',
+    'X-Ipfs-Path',
+    'X-Ipfs-Roots',
+    'X-Stream-Output',
+  ].join(', '),
+}
+
+/** Without `allow-same-origin`, a page has no cookies, storage or service workers, and its requests are cross-origin. */
+const SANDBOX =
+  'sandbox allow-scripts allow-forms allow-modals allow-downloads allow-popups allow-popups-to-escape-sandbox'
+
+/** A failure or a takedown within this many bytes gets a status of its own, and not a broken connection. */
+const BUFFER_BYTES = 256 * 1024
+
+export interface SendDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Aborts on shutdown. */
+  readonly ended: AbortSignal
+}
+
+export interface SendOptions {
+  /** Whether the origin serves only one root. */
+  readonly isIsolated: boolean
+  /** Called for the headers, with 0, and for each chunk of the body. */
+  readonly onWrite: (bytes: number) => void
+}
+
+/** A proxy that passes on a visitor's forwarding headers must not serve the result to others. */
+const varyOf = (request: IncomingHttpHeaders): string =>
+  ['Accept', ...['x-forwarded-host', 'x-forwarded-proto'].filter((name) => name in request)].join(', ')
+
+/** Throws only before the response has started. */
+export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, options: SendOptions): Promise<void> {
+  const { isIsolated, onWrite } = options
+  const { headers: request, method } = res.req
+  const { body } = answer
+  const start = (status: number, described: Answer['headers']): ServerResponse => {
+    const common = { 'X-Content-Type-Options': 'nosniff', Vary: varyOf(request) }
+    const headers: Record<string, string> = { ...CORS_HEADERS, ...common, ...answer.headers, ...described }
+    const policy = answer.headers['Content-Security-Policy']
+    if (!isIsolated) headers['Content-Security-Policy'] = policy === undefined ? SANDBOX : `${SANDBOX}; ${policy}`
+    if (status === 416) headers['Cache-Control'] = 'no-store'
+    onWrite(0)
+    return res.writeHead(status, headers)
+  }
+  const end = (bytes: Uint8Array | undefined): void => {
+    if (bytes === undefined || method === 'HEAD') return void res.end()
+    onWrite(bytes.length)
+    res.end(bytes)
+  }
+  if (typeof body === 'string') {
+    const text = Buffer.from(body)
+    start(answer.status, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': String(text.length) })
+    return end(text)
+  }
+  const isOk = answer.status === 200
+  const selected = selectRange(body, isOk ? request : {}, { 'Content-Type': body.type }, { servesFirstRange: true })
+  const { range } = selected
+  const startContent = () => start(isOk ? selected.status : answer.status, { ...selected.headers, ETag: body.etag })
+  const hasBody = selected.status < 300 && method !== 'HEAD'
+  if (!hasBody || body.bytes !== undefined) {
+    startContent()
+    return end(hasBody ? body.bytes?.subarray(range?.start, range?.end) : undefined)
+  }
+  const stream = { name: body.name, chunks: body.read(range), hasLength: body.size !== undefined }
+  return sendBody(deps, { ...stream, bufferBytes: BUFFER_BYTES, onWrite }, startContent)
+}
