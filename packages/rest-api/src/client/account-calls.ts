@@ -57,7 +57,7 @@ export interface AccountCalls {
 }
 
 /** Throws TypeError for a name that would select another route, because servers decode and normalize paths. */
-function segment(name: string): string {
+export function segment(name: string): string {
   if (/\/|^\.\.?$/.test(name))
     throw new TypeError(`invalid name ${JSON.stringify(name)}: it cannot contain "/", or be "." or ".."`)
   return name

@@ -212,15 +212,32 @@ export class Exchange {
     name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): AsyncIterable<ValueOf<N>> {
-    // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
-    if (this.#deps.endpoints.length > 1) await this.one('version', { signal: call.signal })
-    const upload = watched(call.body)
+    const upload = await this.#prepareUpload(call)
     try {
       yield* this.stream(name, { ...call, body: upload.body })
     } catch (err) {
       // If reading the content to upload failed, report that error. The broken connection is only its consequence.
       throw upload.failure() ?? err
     }
+  }
+
+  /** Like `uploaded`, for a response with one value. */
+  async uploadedOne<N extends RouteName>(
+    name: N,
+    call: Call & { body: AsyncIterable<Uint8Array> },
+  ): Promise<ValueOf<N>> {
+    const upload = await this.#prepareUpload(call)
+    try {
+      return await this.one(name, { ...call, body: upload.body })
+    } catch (err) {
+      throw upload.failure() ?? err
+    }
+  }
+
+  async #prepareUpload({ body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
+    // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
+    if (this.#deps.endpoints.length > 1) await this.one('version', { signal })
+    return watched(body)
   }
 
   async #send(name: RouteName, call: Call): Promise<{ response: TransportResponse; endpoint: Endpoint }> {

@@ -34,6 +34,7 @@ import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
+import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
 import { withDryRunCheck } from './known-options.ts'
@@ -132,7 +133,14 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  * The methods whose name, arguments or documentation differ from those that derive from their routes (`RouteCalls`).
  * A new route needs no entry.
  */
-interface DeclaredCalls extends OperatorCalls, AdminCalls, BulkCalls, HistoryCalls, ContentCalls, AccountCalls {
+interface DeclaredCalls
+  extends OperatorCalls,
+    AdminCalls,
+    BulkCalls,
+    HistoryCalls,
+    ContentCalls,
+    AccountCalls,
+    GatewayCalls {
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
   add(sources: AddInput, add?: Partial<AddOptions>, options?: UploadOptions): AsyncIterable<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
@@ -294,6 +302,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): FullRest
     ...adminCalls(exchange, calls),
     ...bulkCalls(exchange),
     ...accountCalls(exchange, calls),
+    ...gatewayCalls(exchange, calls),
     ...historyCalls(calls),
     ...contentCalls(exchange),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),

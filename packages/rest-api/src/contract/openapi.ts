@@ -33,7 +33,7 @@ const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
   peer: { description: "a peer's ID, its name, or a unique prefix of its ID", schema: { type: 'string' } },
   account: { description: 'account name', schema: { type: 'string' } },
-  name: { description: 'name of the metric or pin', schema: { type: 'string' } },
+  name: { description: 'name of the metric, pin or denylist', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
   id: { description: 'id of the invitation, token or pin request', schema: { type: 'string' } },
   namespace: { description: 'path namespace', schema: { type: 'string', enum: PATH_NAMESPACES } },
@@ -142,6 +142,7 @@ const BODIES: Readonly<Record<string, Json>> = {
   json: json({ type: 'object', properties: { peer_id: { type: 'string' } }, required: ['peer_id'] }),
   lines: { content: { [NDJSON]: { schema: reference(backupLine.name) } } },
   changes: { content: { [NDJSON]: { schema: reference('BulkLine') } } },
+  text: { content: { 'text/plain': { schema: { type: 'string' } } } },
   frames: { content: { [UPLOAD_TYPE]: { schema: { type: 'string', format: 'binary' } } } },
   multipart: {
     content: {

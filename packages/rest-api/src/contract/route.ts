@@ -38,7 +38,16 @@ export interface Parameter {
 /** What only some routes have. */
 interface RouteDetails {
   /** The kind of the request body. Three JSON bodies have the name of their schema instead. */
-  readonly body?: 'json' | 'multipart' | 'frames' | 'lines' | 'changes' | 'NewAccount' | 'QuotaChange' | 'TokenOptions'
+  readonly body?:
+    | 'json'
+    | 'multipart'
+    | 'frames'
+    | 'lines'
+    | 'changes'
+    | 'text'
+    | 'NewAccount'
+    | 'QuotaChange'
+    | 'TokenOptions'
   /** Validates and documents a JSON body. */
   readonly bodySchema?: BodySchema
   /** Accepts pin options in the request body, although it has no `body`. */

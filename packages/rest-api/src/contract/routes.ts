@@ -2,6 +2,7 @@ import type { Codec } from './codec.ts'
 import { ACCOUNT_ROUTES } from './routes/accounts.ts'
 import { ADMIN_ROUTES } from './routes/admin.ts'
 import { CONTENT_ROUTES } from './routes/content.ts'
+import { GATEWAY_ROUTES } from './routes/gateway.ts'
 import { HISTORY_ROUTES } from './routes/history.ts'
 import { MONITORING_ROUTES } from './routes/monitoring.ts'
 import { PEER_ROUTES } from './routes/peers.ts'
@@ -15,6 +16,7 @@ const DEFINED = {
   ...MONITORING_ROUTES,
   ...HISTORY_ROUTES,
   ...ACCOUNT_ROUTES,
+  ...GATEWAY_ROUTES,
 }
 
 export type RouteName = keyof typeof DEFINED

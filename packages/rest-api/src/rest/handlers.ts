@@ -30,6 +30,7 @@ import type { RestRequest } from '../http/rest-request.ts'
 import { accountHandlers, requestHandlers } from './accounts.ts'
 import { adminHandlers } from './admin.ts'
 import { downloadOf } from './content-request.ts'
+import { gatewayHandlers } from './gateway.ts'
 import type { Handlers } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { invitationHandlers } from './invitations.ts'
@@ -298,6 +299,7 @@ export const createHandlers = (
       return api.backup({ signal })
     },
     ...historyHandlers(api, clock),
+    ...gatewayHandlers(api, clock),
     reloadConfig: () => {
       if (api.reloadConfig === undefined) throw badRequest('this peer has no configuration file')
       return api.reloadConfig()

@@ -5,10 +5,7 @@ import type { RestRequest } from '../http/rest-request.ts'
 import { bulkLinesOf } from './bulk-body.ts'
 import type { Handlers } from './handler-types.ts'
 import { optionsOf } from './options.ts'
-
-/** Limits for draining the upload after an error. Browsers only read the response once they have sent everything. */
-const DRAIN_BYTES = 256 * 1024 * 1024
-const DRAIN_MS = 5_000
+import { abandonUpload } from './upload-errors.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -27,8 +24,7 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
     try {
       yield* run()
     } catch (err) {
-      request.setHeader('connection', 'close')
-      await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
+      await abandonUpload(request, clock)
       throw err
     }
   }

@@ -1,0 +1,105 @@
+/** The gateway, the sites that it serves, and takedowns. */
+
+import type { GatewayInfo, Site, Takedown } from '@cluster/interface'
+import { DRY_RUN, option } from '../parameters.ts'
+import { one, route } from '../route.ts'
+import * as s from '../schema.ts'
+
+const string = s.plainString
+
+const gatewayInfo = s.named('GatewayInfo', () =>
+  s.object<GatewayInfo>({
+    url: s.nullable(string, 'where browsers reach the gateway; null if the peer has none'),
+    hasSubdomains: s.keyed('subdomains', s.doc(s.boolean, "whether it serves subdomains of the URL's host")),
+  }),
+)
+
+const site = s.named('Site', () =>
+  s.convert(
+    s.object({
+      host: s.optional(string, 'the host name, unless the site has a subdomain'),
+      subdomain: s.optional(string, 'what precedes each domain of the gateway, such as blog or blog.alice'),
+      account: string,
+      name: s.optional(string, 'the named pin; absent for a host that the account has been given, but does not use'),
+      cid: s.optional(s.cid, 'the version that is served; absent until one is replicated'),
+    }),
+    ({ host, subdomain, account, name, cid }: Site) => ({ host, subdomain, account, name, cid }),
+    ({ host, subdomain = '', ...others }): Site => ({ ...(host === undefined ? { subdomain } : { host }), ...others }),
+  ),
+)
+const siteList = s.named('SiteList', () => s.list(site))
+
+const takedown = s.named('Takedown', () =>
+  s.convert(
+    s.object({
+      path: s.optional(string, 'the blocked path, unless this is a list'),
+      list: s.optional(string, 'the name of an imported list'),
+      cid: s.optional(s.cid, 'the content of the list'),
+      rules: s.optional(s.count, 'the number of rules in the list'),
+      reason: string,
+      createdAt: s.withDefault(s.doc(s.timeMs, 'when the path was blocked, or the list was imported'), 0),
+    }),
+    (value: Takedown) => ({ path: undefined, list: undefined, cid: undefined, rules: undefined, ...value }),
+    ({ path = '', list, cid = '', rules = 0, ...others }): Takedown => ({
+      ...(list === undefined ? { path } : { list, cid, rules }),
+      ...others,
+    }),
+  ),
+)
+const takedownList = s.named('TakedownList', () => s.list(takedown))
+
+const NAME = option.string('name', 'name', 'the named pin, which need not exist yet; required')
+const LABEL = option.string('label', 'label', 'the first label of the subdomain; the default is the name')
+const HOST = option.string('host', 'host', 'a host name of its own, such as www.example.org')
+const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
+const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
+const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path or /ipns/HOST/path; required')
+const REASON = option.string('reason', 'reason', 'a note that only administrators see')
+
+export const GATEWAY_ROUTES = {
+  gateway: route('GET /gateway', 'any', 'Get the URL of the gateway of this peer.', one(gatewayInfo)),
+  sites: route(
+    'GET /sites',
+    'read',
+    'List the sites and hosts of the account or, for an administrator, of all accounts.',
+    one(siteList),
+    { isPrivate: true },
+  ),
+  setSite: route(
+    'POST /sites',
+    'pin and unpin',
+    'Publish a named pin under a subdomain of the gateway, or under a host name.',
+    one(site),
+    { query: [NAME, LABEL, HOST, DRY_RUN] },
+  ),
+  removeSite: route(
+    'DELETE /sites',
+    'pin and unpin',
+    'Stop serving the site at a host or subdomain. Its named pin stays.',
+    one(site),
+    { query: [HOST, SUBDOMAIN] },
+  ),
+  grantHost: route('POST /sites/grants', 'admin', 'Let an account publish under a host name.', one(site), {
+    query: [HOST, ACCOUNT],
+    managesAccounts: true,
+  }),
+  takedowns: route('GET /denylist', 'admin', 'List the blocked paths and the imported denylists.', one(takedownList), {
+    isPrivate: true,
+  }),
+  blockPath: route(
+    'POST /denylist',
+    'admin',
+    'Block a path, and everything below it, on the gateways of all peers.',
+    one(takedown),
+    { query: [PATH, REASON] },
+  ),
+  unblockPath: route('DELETE /denylist', 'admin', 'Lift the takedown of a path.', one(takedown), { query: [PATH] }),
+  importDenylist: route(
+    'POST /denylist/lists/:name',
+    'admin',
+    'Import a list in the compact denylist format, in place of any list with this name.',
+    one(takedown),
+    { body: 'text' },
+  ),
+  removeDenylist: route('DELETE /denylist/lists/:name', 'admin', 'Remove an imported denylist.', one(takedown)),
+} as const

@@ -1,0 +1,61 @@
+import { type Clock, type ClusterApi, ClusterError, type SiteAddress } from '@cluster/interface'
+import { ROUTES } from '../contract/routes.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+import type { Handlers } from './handler-types.ts'
+import { optionsOf } from './options.ts'
+import { abandonUpload } from './upload-errors.ts'
+
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+
+function supported<T>(port: T | undefined, what: string): T {
+  if (port === undefined) throw badRequest(`this peer does not support ${what}`)
+  return port
+}
+
+function required(value: string | undefined, parameter: string): string {
+  if (value === undefined) throw badRequest(`parameter ${parameter} is required`)
+  return value
+}
+
+function addressOf({ query }: RestRequest): SiteAddress {
+  const { host, subdomain } = optionsOf(ROUTES.removeSite, query)
+  if (host !== undefined && subdomain === undefined) return { host }
+  if (subdomain !== undefined && host === undefined) return { subdomain }
+  throw badRequest('a site is selected by either the parameter host or subdomain')
+}
+
+/** Handlers for sites and takedowns. */
+export function gatewayHandlers(api: ClusterApi, clock: Clock) {
+  const sites = () => supported(api.sites, 'sites')
+  const takedowns = () => supported(api.takedowns, 'takedowns')
+  return {
+    gateway: () => api.gateway?.() ?? { url: undefined, hasSubdomains: false },
+    sites: ({ signal }) => sites().list({ signal }),
+    setSite: ({ query, write }) => {
+      const { name, isDryRun, ...address } = optionsOf(ROUTES.setSite, query)
+      return sites().set({ name: required(name, 'name'), ...address }, { isDryRun, ...write })
+    },
+    removeSite: (request) => sites().remove(addressOf(request), request.write),
+    grantHost: ({ query, write }) => {
+      const { host, account } = optionsOf(ROUTES.grantHost, query)
+      return sites().grant(required(host, 'host'), required(account, 'account'), write)
+    },
+    takedowns: ({ signal }) => takedowns().list({ signal }),
+    blockPath: ({ query, write }) => {
+      const { path, ...options } = optionsOf(ROUTES.blockPath, query)
+      return takedowns().block(required(path, 'path'), { ...options, ...write })
+    },
+    unblockPath: ({ query, write }) =>
+      takedowns().unblock(required(optionsOf(ROUTES.unblockPath, query).path, 'path'), write),
+    importDenylist: async (request) => {
+      const { params, stream, signal } = request
+      try {
+        return await takedowns().importList(params.name ?? '', stream, { signal, by: request })
+      } catch (err) {
+        await abandonUpload(request, clock)
+        throw err
+      }
+    },
+    removeDenylist: ({ params, write }) => takedowns().removeList(params.name ?? '', write),
+  } satisfies Partial<Handlers>
+}
