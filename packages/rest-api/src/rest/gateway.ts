@@ -29,7 +29,6 @@ export function gatewayHandlers(api: ClusterApi, clock: Clock) {
   const sites = () => supported(api.sites, 'sites')
   const takedowns = () => supported(api.takedowns, 'takedowns')
   return {
-    gateway: () => api.gateway?.() ?? { url: undefined, hasSubdomains: false },
     sites: ({ signal }) => sites().list({ signal }),
     setSite: ({ query, write }) => {
       const { name, isDryRun, ...address } = optionsOf(ROUTES.setSite, query)

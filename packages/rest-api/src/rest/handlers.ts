@@ -159,7 +159,7 @@ export const createHandlers = (
   clock: Clock,
   credentials: Credentials,
   view?: AccountView,
-): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
+): Omit<Handlers, 'logLevels' | 'setLogLevels' | 'gateway'> => {
   const { tokenFor, login, logout } = credentials
   const pinOptionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')

@@ -23,6 +23,8 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const create = (view?: AccountView): AllHandlers => ({
     ...createHandlers(view ?? api, clock, credentials, view),
     ...logLevelHandlers(view === undefined ? logger.levels : undefined),
+    // Accounts get the same URL as administrators.
+    gateway: () => api.gateway?.() ?? { url: undefined, hasSubdomains: false },
     ...uploadHandlers({ api: view ?? api, clock }),
   })
   const ofCluster = create()
