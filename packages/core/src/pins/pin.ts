@@ -17,6 +17,7 @@ import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { assertWritable } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
+import { assertNoRecord } from '../common/record-pins.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation } from '../history/operation.ts'
 import { replicationFault } from '../settings/cluster.ts'
@@ -45,6 +46,8 @@ const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =
 export interface PlanOptions extends ChangeOptions {
   /** The size of the content, if the caller has already started to look it up. */
   readonly size?: Promise<number | undefined> | undefined
+  /** The pin comes from a backup or the history, so it may replace a site or a takedown. */
+  readonly isRestore?: boolean
 }
 
 /**
@@ -63,6 +66,7 @@ export async function planPin(
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await deps.policy.catchUp(options)
   const { effective, own: existing } = await readPin(deps.state, request.cid)
+  if (!options.isRestore) assertNoRecord(existing)
   // A pin may still be changed, since lowering its replication frees space.
   if (effective === undefined) deps.capacity.assertStateRoom()
   // Shards would take the place of the replicas that accounts have asked for.
@@ -179,6 +183,7 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
 export async function pinToUpdate({ state }: WriteDeps, cid: CidText): Promise<Pin> {
   const pin = await ownPin(state, cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  assertNoRecord(pin)
   // The root of sharded content represents the pins of many shards.
   if (pin.type !== PinType.data) throw refuse('this pin type cannot be updated')
   return pin

@@ -15,6 +15,7 @@ import { assertWritable, missingCapability, readModifyWrite } from '../common/co
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { logUnpinned } from '../common/log-lines.ts'
 import { alsoRequestedBy, isRequested, removablePinOf, requestedError } from '../common/own-pins.ts'
+import { assertNoRecord } from '../common/record-pins.ts'
 import { asOperation, formatOperation, newOperation } from '../history/operation.ts'
 import type { WriteDeps } from './deps.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
@@ -53,11 +54,13 @@ export interface UnpinOptions extends WriteOptions {
 }
 
 /**
- * Throws PIN_INVALID for a shard or cluster DAG node, which is unpinned only together with its root. Throws PIN_REQUESTED
- * if there is nothing to remove but what accounts need: they alone need the CID, or they rely on its shards.
+ * Throws PIN_INVALID for a site or a takedown, and for a shard or cluster DAG node, which is unpinned only together with
+ * its root. Throws PIN_REQUESTED if there is nothing to remove but what accounts need: they alone need the CID, or they
+ * rely on its shards.
  */
 export function assertRemovable(pin: Pin): void {
   if (removablePinOf(pin) === undefined) throw requestedError(pin)
+  assertNoRecord(pin)
   if (!isPart(pin)) return
   const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
   throw new ClusterError('PIN_INVALID', { why: `cannot unpin ${what} directly. Unpin content root CID instead` })

@@ -1,5 +1,6 @@
 import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import { isRecord } from '../common/record-pins.ts'
 import { cannotStore } from '../tracker/cannot-store.ts'
 import type { Deviation } from '../tracker/deviations.ts'
 
@@ -62,6 +63,8 @@ export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boole
  */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
   const { pin, replicas } = observed
+  // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
+  if (isRecord(pin)) return { confirmed: confirmedOf(observed), required: 1 }
   const minimum = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin
   const excused = inMaintenance.filter((peer) => isAllocatedTo(pin, peer) && replicas.get(peer) === 'unknown')
   return { confirmed: confirmedOf(observed), required: Math.max(1, minimum - excused.length) }

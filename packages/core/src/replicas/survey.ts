@@ -5,7 +5,6 @@ import {
   isAllocatedTo,
   type PeerId,
   type Pin,
-  PinType,
   type StateReader,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
@@ -16,7 +15,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { FailureDomains } from './domains.ts'
 import { adjustForUnknownMembers, type ObservedPin, type ReplicaState } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
-import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
+import { type HealthyPeers, isSuspect, needsReplicas, type Suspects } from './suspects.ts'
 
 const CHUNK = 256
 /**
@@ -101,7 +100,7 @@ export class Survey implements Disposable {
         const pin = await state.get(cid)
         const isWritten = this.#result.written.has(cid)
         if (!isWritten) suspects.review(cid, pin)
-        if (pin !== undefined && pin.type !== PinType.meta && (isWritten || this.#isException(pin))) pins.push(pin)
+        if (pin !== undefined && needsReplicas(pin) && (isWritten || this.#isException(pin))) pins.push(pin)
       }
       yield await this.observe(pins)
     }
@@ -153,7 +152,7 @@ export class Survey implements Disposable {
 
   async *#scan(includes: (pin: Pin) => boolean): AsyncIterable<readonly ObservedPin[]> {
     for await (const pins of this.#deps.state.list(this.#options))
-      yield await this.observe(pins.filter((pin) => pin.type !== PinType.meta && includes(pin)))
+      yield await this.observe(pins.filter((pin) => needsReplicas(pin) && includes(pin)))
   }
 
   #isException(pin: Pin): boolean {

@@ -8,6 +8,7 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
+import { isInlineRecord } from '../common/record-pins.ts'
 import { type FailureDomains, isPlacedByUser } from './domains.ts'
 
 /** The healthy members. */
@@ -19,6 +20,9 @@ export interface HealthyPeers {
   readonly domains: FailureDomains
 }
 
+/** The root of sharded content has no replicas of its own, and a site or a blocked path is complete in the pinset. */
+export const needsReplicas = (pin: Pin): boolean => pin.type !== PinType.meta && !isInlineRecord(pin)
+
 /** Maximum number of CIDs to track. Beyond it, scanning the pinset is cheaper than storing and looking up each CID. */
 export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Math.max(10_000, count / 10)
 
@@ -28,7 +32,7 @@ export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Ma
  */
 export function isSuspect(pin: Pin, { peers, doAllConfirm, domains }: HealthyPeers): boolean {
   const { allocations, replicationFactorMin: min, replicationFactorMax: max } = pin
-  if (pin.type === PinType.meta) return false
+  if (!needsReplicas(pin)) return false
   if (isEverywhere(pin)) return !doAllConfirm || min > peers.size
   if (allocations.length < Math.max(min, Math.min(max, domains.poolSize)) || (max > 0 && allocations.length > max))
     return true

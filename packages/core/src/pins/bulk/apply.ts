@@ -21,6 +21,7 @@ import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { isOnlyRequested, isRequested, ownPin } from '../../common/own-pins.ts'
+import { isRecord, recordNote } from '../../common/record-pins.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'
@@ -235,6 +236,7 @@ export class BulkOperation implements Disposable {
     if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
     if (isOnlyRequested(pin)) return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
     result.name = pin.name
+    if (isRecord(pin)) return void Object.assign(result, { change: 'keep', what: recordNote(pin) })
     result.what = isRequested(pin) ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)

@@ -30,7 +30,11 @@ export async function planRestoredPin(
   const { pin, gained } = await orWithOneReplica(min, (replicationFactorMin) => {
     const isPreset = replicationFactorMin < min || (min > 0 && preferred.length >= min && preferred.length <= max)
     const peers = { allocations: isPreset ? preferred : [], userAllocations: preferred }
-    return planPin(deps, { ...former, ...peers, replicationFactorMin, pinUpdate: undefined }, options)
+    return planPin(
+      deps,
+      { ...former, ...peers, replicationFactorMin, pinUpdate: undefined },
+      { ...options, isRestore: true },
+    )
   })
   const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
   const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin

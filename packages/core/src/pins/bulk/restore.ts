@@ -21,6 +21,7 @@ import {
   withNeeds,
 } from '@cluster/pinset'
 import { ownPins } from '../../common/own-pins.ts'
+import { isRecord, recordNote } from '../../common/record-pins.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
@@ -115,6 +116,7 @@ function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: R
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
   // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored)) return []
+  if (isRecord(stored)) return [{ change: 'keep', pin: stored, what: recordNote(stored) }]
   return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
 }
 

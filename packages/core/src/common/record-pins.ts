@@ -1,0 +1,27 @@
+/** Recognizes the pins in which the gateway stores its sites and takedowns, so that ordinary changes leave them alone. */
+
+import { ClusterError, ownPinOf, type Pin } from '@cluster/interface'
+
+/** Its value is the pin's CID, because `pin update` copies metadata to another CID. */
+export const RECORD = 'pin-record'
+export const RECORD_KIND = 'pin-record-kind'
+
+/** The metadata of an account's request never reaches the pinset, so only administrators can write a record. */
+export const isRecord = (pin: Pin): boolean => pin.metadata[RECORD] === pin.cid && ownPinOf(pin) !== undefined
+
+/** Whether the pin is a record that is complete in the pinset. Only an imported denylist has blocks. */
+export const isInlineRecord = (pin: Pin): boolean => isRecord(pin) && pin.metadata[RECORD_KIND] !== 'list'
+
+const isSite = (pin: Pin): boolean => pin.metadata[RECORD_KIND] === 'site'
+
+/** Why a bulk change keeps the record. */
+export const recordNote = (pin: Pin): string => (isSite(pin) ? 'a site' : 'a takedown')
+
+/** Throws PIN_INVALID for a record: a script that unpins what it does not know must not lift a takedown. */
+export function assertNoRecord(pin: Pin | undefined): void {
+  if (pin === undefined || !isRecord(pin)) return
+  const command = isSite(pin) ? 'sites' : 'denylist'
+  throw new ClusterError('PIN_INVALID', {
+    why: `${pin.cid} stores ${recordNote(pin)} (${pin.name}): change or remove it with \`ipfs-cluster-ctl ${command}\``,
+  })
+}
