@@ -1,4 +1,4 @@
-import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random } from '@cluster/interface'
+import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random, SiteApi } from '@cluster/interface'
 import type { ContentService } from '../content/index.ts'
 import type { AdminStates, PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
@@ -20,6 +20,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>
   readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs'>
   readonly remote: Pick<RemotePeers, 'progress'>
+  readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean
   readonly random: Random

@@ -57,6 +57,13 @@ export class AccountStore {
     return accountLog
   }
 
+  /** Throws ACCOUNTS_UNSUPPORTED if a command would be refused because of a member. Writes nothing. */
+  async assertSupported({ signal }: AbortOptions): Promise<void> {
+    const log = this.writableLog()
+    // The leader checks the members before it looks at the commands.
+    if (!this.tables.isInUse) await log.commit([], signal && { signal })
+  }
+
   /** Commits one command, and throws its refusal. */
   async commit(command: Command, options: AbortOptions): Promise<Outcome> {
     const [outcome = {}] = await this.commitAll([command], options)

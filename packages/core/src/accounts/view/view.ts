@@ -22,6 +22,7 @@ import { bulkSteps } from './bulk.ts'
 import type { RequestFeed } from './events.ts'
 import { accountHistory, accountOperations } from './history.ts'
 import type { AccountRequests } from './requests.ts'
+import { accountSites } from './sites.ts'
 import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
 
 const adminOnly = (): never => {
@@ -58,6 +59,7 @@ export function accountView(
     ...writes(requests),
     ...downloads(requests),
     requests,
+    sites: accountSites(requests),
     id: async () => ({
       id: self,
       addresses: [],
