@@ -1,0 +1,164 @@
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  type Denylist,
+  isClusterError,
+  type Pinset,
+  type StateChange,
+} from '@cluster/interface'
+import { Deadline, unlessAborted } from '@cluster/runtime'
+import { type GatewayRecord, listRecords, recordOf } from '../records.ts'
+import { BlockedPaths } from './blocked-paths.ts'
+import { ListLoader, type LoaderDeps } from './list-loader.ts'
+import { type ContentPath, splitPath } from './paths.ts'
+import { listsBlock, listsBlockBelow, type RuleList } from './rule-list.ts'
+import { currentLists } from './stored-lists.ts'
+
+/** How long a request waits for a list of which no version has been read yet. */
+const WAIT_MS = 10_000
+
+/** Undefined for a path that is invalid, and so cannot be served either. */
+function pathOf(text: string): ContentPath | undefined {
+  try {
+    return splitPath(text)
+  } catch (err) {
+    if (isClusterError(err, 'BAD_REQUEST')) return undefined
+    throw err
+  }
+}
+
+/** The takedowns of the pinset, in memory. It follows the pinset, so a long download meets later takedowns too. */
+export class LiveDenylist implements Denylist {
+  readonly #deps: LoaderDeps
+  readonly #pinset: Pinset
+  readonly #unsubscribe: () => void
+  readonly #paths = new BlockedPaths()
+  readonly #blocks = new Map<CidText, ContentPath>()
+  readonly #versions = new Map<CidText, GatewayRecord>()
+  /** In the order of their names. */
+  #loaders = new Map<string, ListLoader>()
+  /** Whether the records have to be listed: at first, and after a snapshot. */
+  #isStale = true
+  /** While the records are listed: the result, and the changes that it may lack. */
+  #listing: { done: Promise<void>; readonly missed: Map<CidText, GatewayRecord | undefined> } | undefined
+  readonly #stopping = new AbortController()
+
+  constructor(deps: LoaderDeps, pinset: Pinset) {
+    this.#deps = deps
+    this.#pinset = pinset
+    this.#unsubscribe = pinset.onChange((changes) => this.#apply(changes))
+  }
+
+  get isEmpty(): boolean {
+    return this.#paths.isEmpty && this.#lists().every((list) => list.isEmpty)
+  }
+
+  // Lists come second, so that their negations cannot lift what an administrator has blocked.
+  blocks(text: string): boolean {
+    const path = this.isEmpty ? undefined : pathOf(text)
+    return path !== undefined && (this.#paths.blocks(path) || listsBlock(this.#lists(), path))
+  }
+
+  blocksBelow(text: string): boolean {
+    const path = this.isEmpty ? undefined : pathOf(text)
+    return path !== undefined && (this.#paths.blocksBelow(path) || listsBlockBelow(this.#lists(), path))
+  }
+
+  /** Resolves when every takedown is in force. Throws CONTENT_UNAVAILABLE. */
+  async whenComplete({ signal }: AbortOptions): Promise<void> {
+    while (this.#isStale || this.#listing !== undefined)
+      await unlessAborted(this.#listing?.done ?? this.#list(), signal)
+    let unread = this.#unread()
+    if (unread === undefined) return
+    const expired = () => this.#unread()?.error ?? new ClusterError('STARTING', {})
+    using deadline = new Deadline(this.#deps.clock, WAIT_MS, { signal, expired })
+    for (; unread !== undefined; unread = this.#unread()) {
+      const { attempted } = unread
+      await unlessAborted(attempted, deadline.signal)
+      // The list may have been replaced or removed meanwhile.
+      if (this.#unread() === unread && unread.attempted === attempted) throw unread.error
+    }
+  }
+
+  stop(): void {
+    this.#unsubscribe()
+    this.#stopping.abort(new ClusterError('STOPPED', {}))
+    for (const loader of this.#loaders.values()) loader.stop()
+  }
+
+  #lists(): readonly RuleList[] {
+    const lists: RuleList[] = []
+    for (const { rules } of this.#loaders.values()) if (rules !== undefined) lists.push(rules)
+    return lists
+  }
+
+  #unread(): ListLoader | undefined {
+    return this.#loaders.values().find(({ rules }) => rules === undefined)
+  }
+
+  #apply(changes: readonly StateChange[]): void {
+    let haveListsChanged = false
+    for (const change of changes) {
+      if (change.type === 'replaced') {
+        this.#isStale = true
+        continue
+      }
+      const [cid, record] = change.type === 'pin' ? [change.pin.cid, recordOf(change.pin)] : [change.cid, undefined]
+      this.#listing?.missed.set(cid, record)
+      haveListsChanged ||= record?.kind === 'list' || this.#versions.has(cid)
+      this.#set(cid, record)
+    }
+    if (haveListsChanged && !this.#isStale && this.#listing === undefined) this.#loadLists()
+  }
+
+  #list(): Promise<void> {
+    const missed = new Map<CidText, GatewayRecord | undefined>()
+    const { signal } = this.#stopping
+    const run = async () => {
+      const blocks = await listRecords(this.#pinset, 'block', { signal })
+      const lists = await listRecords(this.#pinset, 'list', { signal })
+      signal.throwIfAborted()
+      if (this.#isStale) return
+      for (const cid of [...this.#blocks.keys(), ...this.#versions.keys()]) this.#set(cid, undefined)
+      for (const record of [...blocks, ...lists]) this.#set(record.cid, record)
+      for (const [cid, record] of missed) this.#set(cid, record)
+      this.#listing = undefined
+      this.#loadLists()
+    }
+    this.#isStale = false
+    const done: Promise<void> = run()
+      .catch((err: unknown) => {
+        this.#isStale = true
+        throw err
+      })
+      .finally(() => {
+        if (this.#listing?.done === done) this.#listing = undefined
+      })
+    this.#listing = { done, missed }
+    return done
+  }
+
+  #set(cid: CidText, record: GatewayRecord | undefined): void {
+    const before = this.#blocks.get(cid)
+    if (before !== undefined) this.#paths.count(before, -1)
+    this.#blocks.delete(cid)
+    this.#versions.delete(cid)
+    if (record?.kind === 'list') this.#versions.set(cid, record)
+    const path = record?.kind === 'block' ? pathOf(record.fields.path ?? '') : undefined
+    if (path === undefined) return
+    this.#blocks.set(cid, path)
+    this.#paths.count(path, 1)
+  }
+
+  #loadLists(): void {
+    const former = this.#loaders
+    this.#loaders = new Map()
+    for (const { key: name, cid } of currentLists(this.#versions.values())) {
+      const loader = former.get(name) ?? new ListLoader(this.#deps, name)
+      this.#loaders.set(name, loader)
+      loader.load(cid)
+    }
+    for (const [name, loader] of former) if (!this.#loaders.has(name)) loader.stop()
+  }
+}

@@ -1,0 +1,172 @@
+import {
+  type AbortOptions,
+  ADMIN_ACCOUNT,
+  type ChangeOptions,
+  ClusterError,
+  type Denylist,
+  type StateReader,
+  type Takedown,
+  type TakedownApi,
+} from '@cluster/interface'
+import { assertWritable } from '../../common/consensus.ts'
+import type { ContentService } from '../../content/index.ts'
+import {
+  assertRecordsKnown,
+  type GatewayRecord,
+  listRecords,
+  type RecordDeps,
+  recordCid,
+  removeRecord,
+  writeRecord,
+} from '../records.ts'
+import { parseBlockedPath } from './blocked-paths.ts'
+import type { LoaderDeps } from './list-loader.ts'
+import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
+import { LiveDenylist } from './live-denylist.ts'
+import { badRequest, quoted } from './paths.ts'
+import { createdAtOf, currentLists, listAddOptions, oldestFirst } from './stored-lists.ts'
+
+const REASON_MAX = 1_000
+/** Each list costs a lookup for every block that a gateway serves. */
+const LISTS_MAX = 32
+const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
+
+export interface TakedownDeps extends RecordDeps, LoaderDeps {
+  readonly state: StateReader
+  readonly content: Pick<ContentService, 'add'>
+}
+
+function takedownOf(record: GatewayRecord): Takedown {
+  const { kind, key, cid, fields } = record
+  const common = { reason: fields.reason ?? '', createdAt: createdAtOf(record) }
+  return kind === 'list'
+    ? { list: key, cid, rules: Number(fields.rules) || 0, ...common }
+    : { path: fields.path ?? '', ...common }
+}
+
+/** Blocks content on the gateways of all peers. */
+export class TakedownService implements TakedownApi {
+  readonly #deps: TakedownDeps
+  /** Created by the first request, so that a peer without a gateway reads no list. */
+  #live: LiveDenylist | undefined
+  #isStopped = false
+
+  constructor(deps: TakedownDeps) {
+    this.#deps = deps
+  }
+
+  /** Reads only this peer's state, and the blocks of the lists. */
+  async denylist(options: AbortOptions = {}): Promise<Denylist> {
+    if (this.#isStopped) throw new ClusterError('STOPPED', {})
+    assertRecordsKnown(this.#deps)
+    this.#live ??= new LiveDenylist(this.#deps, this.#deps.consensus.pinset)
+    await this.#live.whenComplete(options)
+    return this.#live
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#live?.stop()
+  }
+
+  async list(options: AbortOptions = {}): Promise<readonly Takedown[]> {
+    const { state, policy } = this.#deps
+    if (policy.isInFirstSync()) await policy.catchUp(options)
+    const blocks = oldestFirst(await listRecords(state, 'block', options))
+    return [...blocks, ...currentLists(await listRecords(state, 'list', options))].map(takedownOf)
+  }
+
+  async block(input: string, options: { readonly reason?: string } & ChangeOptions = {}): Promise<Takedown> {
+    const { key, text: path } = parseBlockedPath(input)
+    const given = options.reason?.toWellFormed()
+    if (given !== undefined && given.length > REASON_MAX)
+      throw badRequest(`the reason has ${given.length} characters: the maximum is ${REASON_MAX}`)
+    let [reason, createdAt] = ['', 0]
+    // It is written even if it exists, so it does not depend on this peer being in sync.
+    const decide = (stored: GatewayRecord | undefined) => {
+      reason = given ?? stored?.fields.reason ?? ''
+      createdAt = stored === undefined ? Math.round(this.#deps.clock.now()) : createdAtOf(stored)
+      return { title: `takedown ${path}`, fields: { path, reason, 'created-at': String(createdAt) } }
+    }
+    await writeRecord(this.#deps, { kind: 'block', key }, decide, options)
+    return { path, reason, createdAt }
+  }
+
+  async unblock(input: string, options: ChangeOptions = {}): Promise<Takedown> {
+    const { key, text } = parseBlockedPath(input)
+    await this.#begin(options)
+    const removed = await removeRecord(this.#deps, recordCid('block', key), options)
+    if (removed === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: text })
+    return takedownOf(removed)
+  }
+
+  async importList(name: string, text: AsyncIterable<Uint8Array>, options: ChangeOptions = {}): Promise<Takedown> {
+    if (!LIST_NAME.test(name))
+      throw badRequest(
+        `${quoted(name)} cannot be the name of a denylist: use up to 64 letters, digits, dots, hyphens and underscores, starting with a letter or digit`,
+      )
+    await this.#begin(options)
+    const others = currentLists(await listRecords(this.#deps.state, 'list', options)).filter(({ key }) => key !== name)
+    if (others.length >= LISTS_MAX) throw badRequest(`a cluster can have ${LISTS_MAX} denylists: merge or remove some`)
+    const chunks: Uint8Array[] = []
+    const rules = await parseList(keptIn(chunks, text), () => {}, options)
+    const imported = await this.#store(name, chunks, rules, options)
+    const superseded = (await this.#versionsOf(name, options)).slice(0, -1)
+    for (const { cid } of superseded) await removeRecord(this.#deps, cid, options)
+    return imported
+  }
+
+  async removeList(name: string, options: ChangeOptions = {}): Promise<Takedown> {
+    await this.#begin(options)
+    const versions = await this.#versionsOf(name, options)
+    const newest = versions.at(-1)
+    if (newest === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: `the list ${quoted(name)}` })
+    // The newest goes last, so that no older one comes into force. Its content is kept, since a list that an undo
+    // brings back without it would stop the gateways.
+    for (const { cid } of versions) await removeRecord(this.#deps, cid, { ...options, hasGrace: cid === newest.cid })
+    return takedownOf(newest)
+  }
+
+  async #begin(options: AbortOptions): Promise<void> {
+    assertWritable(this.#deps)
+    await this.#deps.policy.catchUp(options)
+  }
+
+  async #versionsOf(name: string, options: AbortOptions): Promise<GatewayRecord[]> {
+    return oldestFirst((await listRecords(this.#deps.state, 'list', options)).filter(({ key }) => key === name))
+  }
+
+  /** Adds the list. Its record takes the place of the upload's pin. */
+  async #store(name: string, chunks: readonly Uint8Array[], rules: number, options: ChangeOptions): Promise<Takedown> {
+    const { content, clock } = this.#deps
+    const imported = { list: name, cid: '', rules, reason: '', createdAt: 0 }
+    const pin = async ({ cid }: { readonly cid: string }) => {
+      const newest = (await this.#versionsOf(name, options)).at(-1)
+      // The newest version is in force, so this one must be newer even if the clocks of two peers differ.
+      const createdAt = Math.max(Math.round(clock.now()), newest === undefined ? 0 : createdAtOf(newest) + 1)
+      const entry = { title: `denylist ${name}`, fields: { rules: String(rules), 'created-at': String(createdAt) } }
+      await writeRecord(this.#deps, { kind: 'list', key: name, cid }, () => entry, options)
+      Object.assign(imported, { cid, createdAt })
+    }
+    const owner = { name: ADMIN_ACCOUNT, bytesMax: Number.MAX_SAFE_INTEGER, assertFits() {}, onBlock() {}, pin }
+    const file = { type: 'file', path: `${name}.deny`, content: streamOf(chunks) } as const
+    const size = chunks.reduce((sum, { length }) => sum + length, 0)
+    await Array.fromAsync(content.add(streamOf([file]), listAddOptions(size), { ...options, owner }))
+    return imported
+  }
+}
+
+async function* streamOf<T>(items: readonly T[]): AsyncGenerator<T> {
+  yield* items
+}
+
+/** Passes the bytes on, and keeps a copy, since nothing is stored before all of them are known to be valid. */
+async function* keptIn(chunks: Uint8Array[], bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let size = 0
+  for await (const chunk of bytes) {
+    size += chunk.length
+    if (size > LIST_BYTES_MAX) throw badRequest(`the denylist has more than ${LIST_BYTES_MAX} bytes: split it`)
+    chunks.push(new Uint8Array(chunk))
+    yield chunk
+  }
+}
