@@ -5,6 +5,7 @@ import {
   type Denylist,
   isClusterError,
   type Pinset,
+  type PinsetSync,
   type StateChange,
 } from '@cluster/interface'
 import { Deadline, unlessAborted } from '@cluster/runtime'
@@ -14,6 +15,8 @@ import { ListLoader, type LoaderDeps } from './list-loader.ts'
 import { type ContentPath, splitPath } from './paths.ts'
 import { listsBlock, listsBlockBelow, type RuleList } from './rule-list.ts'
 import { currentLists } from './stored-lists.ts'
+
+type Sync = Pick<PinsetSync, 'isSynced' | 'whenSynced'>
 
 /** How long a request waits for a list of which no version has been read yet. */
 const WAIT_MS = 10_000
@@ -32,6 +35,7 @@ function pathOf(text: string): ContentPath | undefined {
 export class LiveDenylist implements Denylist {
   readonly #deps: LoaderDeps
   readonly #pinset: Pinset
+  readonly #sync: Sync
   readonly #unsubscribe: () => void
   readonly #paths = new BlockedPaths()
   readonly #blocks = new Map<CidText, ContentPath>()
@@ -42,9 +46,11 @@ export class LiveDenylist implements Denylist {
   #isStale = true
   /** While the records are listed: the result, and the changes that it may lack. */
   #listing: { done: Promise<void>; readonly missed: Map<CidText, GatewayRecord | undefined> } | undefined
+  #isAwaitingSync = false
   readonly #stopping = new AbortController()
 
-  constructor(deps: LoaderDeps, pinset: Pinset) {
+  constructor(deps: LoaderDeps, pinset: Pinset, sync: Sync) {
+    this.#sync = sync
     this.#deps = deps
     this.#pinset = pinset
     this.#unsubscribe = pinset.onChange((changes) => this.#apply(changes))
@@ -109,7 +115,7 @@ export class LiveDenylist implements Denylist {
       haveListsChanged ||= record?.kind === 'list' || this.#versions.has(cid)
       this.#set(cid, record)
     }
-    if (haveListsChanged && !this.#isStale && this.#listing === undefined) this.#loadLists()
+    if (haveListsChanged) this.#loadLists()
   }
 
   #list(): Promise<void> {
@@ -152,13 +158,31 @@ export class LiveDenylist implements Denylist {
   }
 
   #loadLists(): void {
-    const former = this.#loaders
-    this.#loaders = new Map()
-    for (const { key: name, cid } of currentLists(this.#versions.values())) {
-      const loader = former.get(name) ?? new ListLoader(this.#deps, name)
-      this.#loaders.set(name, loader)
+    if (this.#isStale || this.#listing !== undefined || this.#stopping.signal.aborted) return
+    const wanted = new Map(currentLists(this.#versions.values()).map(({ key, cid }) => [key, cid]))
+    const loaders = new Map(this.#loaders)
+    for (const [name, cid] of wanted) {
+      const loader = loaders.get(name) ?? new ListLoader(this.#deps, name)
+      loaders.set(name, loader)
       loader.load(cid)
     }
-    for (const [name, loader] of former) if (!this.#loaders.has(name)) loader.stop()
+    for (const [name, loader] of loaders) {
+      if (wanted.has(name)) continue
+      // Without a leader, the removal of a version can arrive before the version that replaces it.
+      if (loader.rules !== undefined && !this.#sync.isSynced) this.#reloadWhenSynced()
+      else if (loaders.delete(name)) loader.stop()
+    }
+    this.#loaders = new Map([...loaders].sort(([a], [b]) => (a < b ? -1 : 1)))
+  }
+
+  #reloadWhenSynced(): void {
+    if (this.#isAwaitingSync) return
+    this.#isAwaitingSync = true
+    const reload = () => {
+      this.#isAwaitingSync = false
+      this.#loadLists()
+    }
+    // It rejects only when the peer stops.
+    this.#sync.whenSynced({ signal: this.#stopping.signal }).then(reload, () => {})
   }
 }

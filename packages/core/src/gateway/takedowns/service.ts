@@ -59,7 +59,7 @@ export class TakedownService implements TakedownApi {
   async denylist(options: AbortOptions = {}): Promise<Denylist> {
     if (this.#isStopped) throw new ClusterError('STOPPED', {})
     assertRecordsKnown(this.#deps)
-    this.#live ??= new LiveDenylist(this.#deps, this.#deps.consensus.pinset)
+    this.#live ??= new LiveDenylist(this.#deps, this.#deps.consensus.pinset, this.#deps.policy.sync)
     await this.#live.whenComplete(options)
     return this.#live
   }
