@@ -1,0 +1,292 @@
+import { type ClusterApi, PinType, pinOf } from '@cluster/interface'
+import { eventually, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { base58btc } from 'multiformats/bases/base58'
+import { CID } from 'multiformats/cid'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { recordCid } from '../../src/gateway/records.ts'
+import { LiveDenylist } from '../../src/gateway/takedowns/live-denylist.ts'
+import { account, backupOf, cidsOf, flat, once, onePeer, ROOT } from '../accounts/support.ts'
+import { cidOf } from '../support/cids.ts'
+import { MemoryState } from '../support/memory-state.ts'
+import { World, type WorldOptions } from '../support/world.ts'
+
+const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
+const [A, B, C] = [`/ipfs/${a}`, `/ipfs/${b}`, `/ipfs/${c}`]
+const v0 = base58btc.baseEncode(CID.parse(a).multihash.bytes)
+
+const refusal = (code: string) => expect.objectContaining({ code })
+
+async function blocked({ gatewaySource }: Required<Pick<ClusterApi, 'gatewaySource'>>, paths = [A, B, C]) {
+  const denylist = await gatewaySource.denylist()
+  return paths.filter((path) => denylist.blocks(path))
+}
+
+async function worldOf(count: number, options: WorldOptions = {}): Promise<World> {
+  const world = await World.start(count, { replicationFactorMin: 2, replicationFactorMax: 2 }, [], options)
+  onTestFinished(() => world.stop())
+  return world
+}
+
+it('the CID of a record never changes', () =>
+  expect(recordCid('site', 'host example.org')).toMatchInlineSnapshot(
+    `"bafkqamddnr2xg5dfoiqhezldn5zgioragb4ho3sjon2e432sobjwmusoomwugvbtlbzgq4kypbewmwkxhfba"`,
+  ))
+
+describe('a blocked path', () => {
+  it('blocks everything below it, in any version of the CID, until it is unblocked', async () => {
+    const { cluster } = await onePeer()
+    const denylist = await cluster.gatewaySource.denylist()
+    expect(denylist.isEmpty).toBe(true)
+    const takedown = await cluster.takedowns.block(`ipfs://${v0}/x/y/`, { reason: 'notice 7' })
+    expect(takedown).toMatchObject({ path: `/ipfs/${v0}/x/y`, reason: 'notice 7' })
+    expect(await cluster.takedowns.block(`/ipfs/${v0}/x/y/*`)).toEqual(takedown)
+    expect(await cluster.takedowns.list()).toEqual([takedown])
+    const paths = [`${A}/x/y`, `${A}/x/y/z`, A, `${A}/x`, `${A}/x/yz`, `${B}/x/y`, '/ipfs/nonsense']
+    expect(paths.filter((path) => denylist.blocks(path))).toEqual(paths.slice(0, 2))
+    expect(paths.filter((path) => denylist.blocksBelow(path))).toEqual(paths.slice(0, 4))
+    expect(await cluster.takedowns.unblock(`${a}/x/y`)).toEqual(takedown)
+    expect(denylist.isEmpty).toBe(true)
+    await expect(cluster.takedowns.unblock(`${a}/x/y`)).rejects.toEqual(refusal('TAKEDOWN_NOT_FOUND'))
+  })
+
+  it('may be a site, and may be percent-encoded or not', async () => {
+    const { cluster } = await onePeer()
+    for (const path of ['/ipns/Blog.localhost', `${A}/a%20b`, `${A}/a b`, `${A}/100%`])
+      await cluster.takedowns.block(path)
+    await cluster.takedowns.unblock(`${A}/a b`)
+    const paths = ['/ipns/blog.localhost/x', `${A}/a b`, `${A}/a%20b`, `${A}/100%`]
+    expect(await blocked(cluster, [...paths, '/ipns/localhost'])).toEqual(paths)
+  })
+
+  it.each(['', 'nonsense', '/ipns/a b', 'https://example.org/x', `${A}/x*`, `${A}/x/../y`])(
+    'cannot be %j',
+    async (path) => {
+      const { cluster } = await onePeer()
+      await expect(cluster.takedowns.block(path)).rejects.toEqual(refusal('BAD_REQUEST'))
+    },
+  )
+
+  it.each([{}, { isLeaderless: true }])(
+    'reaches all peers, needs neither peers nor IPFS, and raises no alarm: %j',
+    async (options) => {
+      const world = await worldOf(3, options)
+      const { cluster, ipfs } = world.first
+      world.crash(2)
+      ipfs.away = true
+      await cluster.takedowns.block(a)
+      await world.clock.advance(5_000)
+      expect(await blocked(world.peer(1).cluster)).toEqual([A])
+      expect(await world.run(cluster.replicaHealth())).toMatchObject({ underReplicated: 0, unavailable: 0 })
+    },
+  )
+
+  it('can be unblocked at once through a peer that lags', async () => {
+    const world = await worldOf(2)
+    world.lagging.set(world.peer(1).id, [])
+    await world.first.cluster.takedowns.block(a)
+    await world.peer(1).cluster.takedowns.unblock(a)
+    expect(await world.first.cluster.takedowns.list()).toEqual([])
+  })
+})
+
+describe('an imported list', () => {
+  it('replaces its former version, and cannot lift what an administrator has blocked', async () => {
+    const { cluster } = await onePeer()
+    await cluster.takedowns.block(a)
+    await cluster.takedowns.importList('abuse', once(`!${A}\n${B}\n`))
+    expect(await blocked(cluster)).toEqual([A, B])
+    const imported = await cluster.takedowns.importList('abuse', once(C))
+    await eventually(async () => expect(await blocked(cluster)).toEqual([A, C]))
+    await cluster.takedowns.unblock(a)
+    expect(imported).toMatchObject({ list: 'abuse', rules: 1 })
+    expect([await cluster.takedowns.list(), await cidsOf(cluster)]).toEqual([
+      [imported],
+      [imported.list === undefined ? '' : imported.cid],
+    ])
+    expect(await cluster.takedowns.removeList('abuse')).toEqual(imported)
+    expect(await blocked(cluster)).toEqual([])
+    await expect(cluster.takedowns.removeList('abuse')).rejects.toEqual(refusal('TAKEDOWN_NOT_FOUND'))
+  })
+
+  it('may have several blocks, and the same text as another', async () => {
+    const { cluster } = await onePeer()
+    const text = `${A}\n${'# padding\n'.repeat(110_000)}${B}`
+    for (const name of ['one', 'two']) await cluster.takedowns.importList(name, once(text))
+    await cluster.takedowns.removeList('one')
+    expect(await blocked(cluster)).toEqual([A, B])
+  })
+
+  it('stores nothing if it is invalid', async () => {
+    const { cluster, ipfs } = await onePeer()
+    await expect(cluster.takedowns.importList('abuse', once(`${A}\nwrong`))).rejects.toThrow('line 2')
+    await expect(cluster.takedowns.importList('../a', once(A))).rejects.toThrow('name of a denylist')
+    expect([ipfs.blocks.size, await cidsOf(cluster)]).toEqual([0, []])
+  })
+
+  it('is not under-replicated while a peer is down, and wins over one from a peer whose clock is ahead', async () => {
+    const world = await World.start(3, {}, [3_600_000])
+    onTestFinished(() => world.stop())
+    const { cluster } = world.peer(1)
+    await world.run(world.first.cluster.takedowns.importList('abuse', once(A)))
+    await world.run(cluster.takedowns.importList('abuse', once(B)))
+    world.crash(2)
+    await world.clock.advance(5_000)
+    expect(await world.run(blocked(cluster))).toEqual([B])
+    expect(await world.run(cluster.replicaHealth())).toMatchObject({ underReplicated: 0 })
+  })
+})
+
+describe('a gateway', () => {
+  /** Each list is one raw block, which can be read once it is in `texts`. */
+  function setUp() {
+    const [state, clock, texts] = [new MemoryState(), new VirtualClock(), new Map<string, string | Promise<string>>()]
+    const read = vi.fn(async (cid: string) =>
+      Buffer.from(await (texts.get(cid) ?? Promise.reject(new Error('no replica')))),
+    )
+    const synced = Promise.withResolvers<void>()
+    const sync = { isSynced: true, whenSynced: () => synced.promise }
+    const live = new LiveDenylist({ openRecord: async () => read, clock, logger: new MemoryLogger() }, state, sync)
+    onTestFinished(() => live.stop())
+    const record = (cid: string, kind: string, fields: Record<string, string>) =>
+      pinOf(cid, { metadata: { 'pin-record': cid, 'pin-record-kind': kind, 'pin-record-key': 'abuse', ...fields } })
+    const list = (cid: string, time: number) => record(cid, 'list', { 'created-at': `${time}` })
+    const block = (path: string) => record(recordCid('block', path), 'block', { path })
+    const current = () => live.whenComplete({}).then(() => [A, B, C].filter((path) => live.blocks(path)))
+    return { state, clock, texts, read, list, block, current, sync, synced }
+  }
+
+  it('serves nothing until a list can be read or is removed', async () => {
+    const { state, clock, texts, list, current } = setUp()
+    state.pin(list(a, 1))
+    await expect(current()).rejects.toMatchObject({
+      code: 'CONTENT_UNAVAILABLE',
+      message: expect.stringMatching(/"abuse".*no replica/),
+    })
+    state.unpin(a)
+    expect(await current()).toEqual([])
+    state.pin(list(a, 1))
+    await expect(current()).rejects.toThrow('no replica')
+    texts.set(a, A)
+    await clock.advance(1_000)
+    await eventually(async () => expect(await current()).toEqual([A]))
+  })
+
+  it('waits only so long for a list', async () => {
+    const { state, clock, texts, list, current } = setUp()
+    texts.set(a, new Promise(() => {}))
+    state.pin(list(a, 1))
+    const refused = expect(current()).rejects.toThrow('"abuse" is still being read')
+    await settle()
+    await clock.advance(10_000)
+    await refused
+  })
+
+  it('keeps a version in force until it has read the next, and reads each once', async () => {
+    const { state, clock, texts, read, list, current } = setUp()
+    texts.set(a, A)
+    state.pin(list(a, 1))
+    expect(await current()).toEqual([A])
+    state.pin(list(b, 2))
+    state.unpin(a)
+    await clock.advance(1_000)
+    expect(await current()).toEqual([A])
+    texts.set(b, B)
+    await clock.advance(10_000)
+    await eventually(async () => expect(await current()).toEqual([B]))
+    read.mockClear()
+    state.replace([list(a, 1), list(b, 2)])
+    expect([await current(), read.mock.calls]).toEqual([[B], []])
+  })
+
+  it('keeps a removed list in force until the pinset is synced, since its next version may be on its way', async () => {
+    const { state, texts, list, current, sync, synced } = setUp()
+    texts.set(a, A)
+    state.pin(list(a, 1))
+    await current()
+    sync.isSynced = false
+    state.unpin(a)
+    expect(await current()).toEqual([A])
+    sync.isSynced = true
+    synced.resolve()
+    await settle()
+    expect(await current()).toEqual([])
+  })
+
+  it('follows a snapshot, and the changes that arrive while it lists the records', async () => {
+    const { state, block, current } = setUp()
+    state.pin(block(A))
+    expect(await current()).toEqual([A])
+    state.replace([block(B)])
+    const listing = current()
+    state.unpin(block(B).cid)
+    state.pin(block(C))
+    expect(await listing).toEqual([C])
+    state.replace([block(A)])
+    const again = current()
+    state.replace([block(B)])
+    expect(await again).toEqual([B])
+  })
+})
+
+describe('records', () => {
+  async function filled() {
+    const peer = await onePeer()
+    const { cluster } = peer
+    await cluster.takedowns.block(a)
+    await cluster.takedowns.importList('abuse', once(B))
+    await cluster.sites.set({ name: 'blog' })
+    return { ...peer, cids: await cidsOf(cluster) }
+  }
+
+  it('are left alone by ordinary changes of pins', async () => {
+    const empty = await backupOf((await onePeer()).cluster)
+    const { cluster, cids } = await filled()
+    const before = await flat(cluster.pins(PinType.all))
+    for (const cid of cids) {
+      const changes = [
+        cluster.unpin(cid),
+        cluster.pin(pinOf(cid)),
+        cluster.pin(pinOf(c, { pinUpdate: cid })),
+        cluster.replace(cid, pinOf(c)),
+      ]
+      await Promise.all(changes.map((change) => expect(change).rejects.toThrow(/`ipfs-cluster-ctl (sites|denylist)`/)))
+    }
+    const unpins = ReadableStream.from(cids.map((cid) => ({ type: 'unpin', cid }) as const))
+    for (const results of [cluster.bulk(unpins), cluster.restore(once(empty), { removesOthers: true, maxRemovals: 0 })])
+      expect((await flat(results)).map(({ change, what, error }) => `${change} ${what}${error}`).sort()).toEqual([
+        'keep a site',
+        'keep a takedown',
+        'keep a takedown',
+      ])
+    expect((await flat(cluster.pins(PinType.all))).map(({ metadata }) => metadata)).toEqual(
+      before.map(({ metadata }) => metadata),
+    )
+  })
+
+  it('are not made by copying their metadata, or kept by the request of an account', async () => {
+    const { cluster, cids } = await filled()
+    const bob = await account(cluster, 'bob')
+    for (const [i, cid] of cids.entries()) {
+      const { metadata } = await cluster.pinGet(cid)
+      await cluster.pin(pinOf(cidOf(`copy ${i}`), { metadata }))
+      await bob.pin(pinOf(cid, { metadata }))
+    }
+    expect(await blocked(cluster)).toEqual([A, B])
+    await cluster.takedowns.unblock(a)
+    await cluster.takedowns.removeList('abuse')
+    expect([await cluster.takedowns.list(), await blocked(cluster)]).toEqual([[], []])
+  })
+
+  it('come back with a restore or an undo', async () => {
+    const { cluster } = await filled()
+    const [takedowns, backup] = [await cluster.takedowns.list(), await backupOf(cluster)]
+    await cluster.takedowns.block(a, { reason: 'changed' })
+    await cluster.takedowns.removeList('abuse')
+    expect((await flat(cluster.restore(once(backup), ROOT))).map(({ error }) => error)).toEqual(['', ''])
+    expect(await cluster.takedowns.list()).toEqual(takedowns)
+    await cluster.takedowns.unblock(a)
+    const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
+    await flat(cluster.undo(operation))
+    expect(await blocked(cluster)).toEqual([A, B])
+  })
+})
