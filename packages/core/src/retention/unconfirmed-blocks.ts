@@ -1,4 +1,4 @@
-import { linksOf, walkDag } from '@cluster/connector-kit'
+import { walkDag } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type CidText,
@@ -11,6 +11,7 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
+import { decodableLinks } from '../common/links.ts'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -87,13 +88,4 @@ async function storedBlocks(
   }
   await walkDag({ root: parseCid(root), depth: maxDepth, signal, visit, links: decodableLinks })
   return stored
-}
-
-/** Content that cannot be decoded must not make every collection fail. */
-function decodableLinks(cid: CID, data: Uint8Array): readonly CID[] {
-  try {
-    return linksOf(cid, data)
-  } catch {
-    return []
-  }
 }

@@ -1,9 +1,11 @@
-import { hasKnownHash, isDataOf, keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
-import { type AbortOptions, ClusterError, isClusterError, type PeerId } from '@cluster/interface'
+import { keyOf, splitForDecoding } from '@cluster/connector-kit'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { callAll, PEER_TIMEOUT_MS, within, yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { decodableLinks } from '../../common/links.ts'
+import { blockFrom } from '../../rpc/block-from.ts'
 import type { AddDeps } from './deps.ts'
 
 /** Limits the memory of one check to about 80 MB. The blocks that it cannot remember are read back from IPFS. */
@@ -90,15 +92,6 @@ async function forEachLink(cid: CID, data: Uint8Array, visit: (link: CID) => voi
   }
 }
 
-export function decodableLinks(cid: CID, data: Uint8Array): CID[] {
-  try {
-    return linksOf(cid, data)
-  } catch {
-    // Kubo's decoders accept more than ours, so this is no reason to refuse the file.
-    return []
-  }
-}
-
 const carLacksBlock = (cid: CID, holders: string): string =>
   `the CAR file is incomplete: it lacks block ${cid}, and ${holders}. Export the file again. To upload a DAG in parts, add all but the last with no-pin`
 
@@ -110,11 +103,7 @@ export function blockReader(
 ): (cid: CID) => Promise<Uint8Array> {
   /** The peer that had the last block probably has the next one too. */
   let source = self
-  const ask = async (peer: PeerId, cid: CID, to: AbortOptions): Promise<Uint8Array | undefined> => {
-    if (peer === self) return ipfs.blockGet(cid.toString(), { ...to, isOffline: true }).catch(unlessAbsent)
-    const data = await remote.blockGet(peer, cid.toString(), to)
-    return (hasKnownHash(cid) ? isDataOf(cid, data) : data.length > 0) ? data : undefined
-  }
+  const ask = (peer: PeerId, cid: CID, to: AbortOptions) => blockFrom({ self, ipfs, remote }, peer, cid, to)
   return async (cid: CID): Promise<Uint8Array> => {
     if (isIdentity(cid)) return cid.multihash.digest
     const silent = new Set(peerSet.storagePeers())
@@ -139,8 +128,4 @@ export function blockReader(
       },
     )
   }
-}
-
-function unlessAbsent(err: unknown): undefined {
-  if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
 }

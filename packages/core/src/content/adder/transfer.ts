@@ -1,10 +1,11 @@
 import { walkDag } from '@cluster/connector-kit'
 import { type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { decodableLinks } from '../../common/links.ts'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
 import { BatchSender, type LeaseTerms } from './batch-sender.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
-import { blockReader, decodableLinks } from './dag-check.ts'
+import { blockReader } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 
 /** The most that the DAGs of an upload may contain. */
