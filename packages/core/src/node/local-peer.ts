@@ -91,6 +91,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
         throw err
       }
     },
+    blockOwners: (cid, options) => services.blocks.ownersOf(cid, options),
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
       return pin !== undefined && hasContentToHandOver(deps, pin, options)

@@ -66,6 +66,8 @@ export interface PeerAdapters extends RaftAdapters {
   scrub?: ScrubStore
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
+  /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */
+  blockIndexFolder?: string
   /**
    * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart loses that history. The
    * restart then also ends all grace periods, during which removed content stays in IPFS.

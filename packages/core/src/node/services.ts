@@ -1,5 +1,6 @@
 import type { AccountService } from '../accounts/index.ts'
 import type { ContentService } from '../content/index.ts'
+import type { BlockSource } from '../gateway/source.ts'
 import type { HistoryService } from '../history/service.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { InvitationService, PeerService } from '../peers/index.ts'
@@ -17,5 +18,6 @@ export interface Services {
   readonly status: StatusService
   readonly pins: PinService
   readonly content: ContentService
+  readonly blocks: BlockSource
   readonly accounts: AccountService
 }

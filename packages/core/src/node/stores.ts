@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { adoptionStore } from '../adoption/folder-store.ts'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
@@ -12,7 +13,15 @@ import type { PeerAdapters } from './peer-adapters.ts'
 
 type Stores = Pick<
   PeerAdapters,
-  'ledger' | 'history' | 'sizes' | 'adoption' | 'trustedTime' | 'adminStates' | 'peerNames' | 'scrub'
+  | 'ledger'
+  | 'history'
+  | 'sizes'
+  | 'adoption'
+  | 'trustedTime'
+  | 'adminStates'
+  | 'peerNames'
+  | 'scrub'
+  | 'blockIndexFolder'
 >
 
 /** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
@@ -28,5 +37,6 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
     scrub: scrubFile(folder.path),
+    blockIndexFolder: join(folder.path, 'block-index'),
   }
 }

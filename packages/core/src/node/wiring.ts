@@ -10,6 +10,7 @@ import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import { uploadsFinished } from '../content/uploads.ts'
+import { BlockSource } from '../gateway/source.ts'
 import type { History } from '../history/history.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
@@ -485,6 +486,26 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     random,
     logger,
   })
+  const blocks = new BlockSource({
+    self,
+    members,
+    policy,
+    readiness: consensus.readiness,
+    divergence,
+    state: pinset,
+    isRecord: () => false,
+    indexFolder: ports.blockIndexFolder,
+    capacity,
+    scrubber,
+    tracker,
+    ipfs: ports.ipfs,
+    remote,
+    isConnected,
+    clock,
+    steadyClock,
+    logger: ports.logger.child('gateway'),
+  })
+  operations.on('pinned', (cid) => blocks.fetched(cid))
   const accounts = new AccountService({
     self,
     settings,
@@ -515,7 +536,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     random,
     logger,
   })
-  const services = { peers, invitations, monitoring, undo, placement, status, pins, content, accounts }
+  const services = { peers, invitations, monitoring, undo, placement, status, pins, content, blocks, accounts }
 
   // What drives them: background tasks, users and other peers.
   const collect = (options: AbortOptions) => content.collectUnattended(options)
@@ -564,6 +585,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const unsubscribe = pinset.onChange((applied: readonly StateChange[]) => {
     traced?.forgetFormer(applied)
     capacity.apply(applied)
+    blocks.apply(applied)
     return ungatedTracker.apply(applied)
   })
   return {
@@ -579,7 +601,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [reclaimer, capacity, monitor, adminStates],
+    rest: [blocks, reclaimer, capacity, monitor, adminStates],
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

@@ -3,6 +3,7 @@ import type {
   Clock,
   ConfigValue,
   ConsensusSession,
+  GatewayInfo,
   IpfsConnector,
   LocalInvitations,
   Logger,
@@ -27,6 +28,8 @@ export interface HostInfo {
   bandwidth(): ReadonlyMap<string, Bandwidth>
   /** The URLs of this peer's dashboard. Absent if the program has no dashboard. */
   dashboards?(): readonly string[]
+  /** How browsers reach this peer's gateway. Absent if the program has no gateway. */
+  gateway?(): GatewayInfo
   /** This peer's most recent log lines, limited to those that may be shared with other peers. */
   log?(): readonly string[]
   /** The settings of this peer, without secrets. */

@@ -26,6 +26,7 @@ import {
 } from '@cluster/rpc'
 import * as z from 'zod'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
+import { blockOwners } from './block-owners.ts'
 import { historyPage, historyRequest } from './history.ts'
 import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
 import { decodePeerLinks } from './peer-links.ts'
@@ -234,9 +235,17 @@ export const peerMethods = defineMethods({
     ...small,
     as: 'blockGet',
     arg: requiredCid(),
-    reply: bytes(),
+    reply: bytesView(),
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
+  }),
+  /** Names some of the pins that include a block and that a gateway may serve. It does not wait for the index. */
+  'Gateway.BlockOwners': unary({
+    as: 'blockOwners',
+    arg: requiredCid(),
+    reply: blockOwners,
+    access: 'trusted',
+    argBytesMax: 16 << 10,
   }),
   /** Returns a `BLOCK_STATE` for each block. */
   'Upload.MissingBlocks': unary({

@@ -1,0 +1,33 @@
+import type { Clock } from '@cluster/interface'
+import { Lru } from './lru.ts'
+
+const SIZE_MAX = 4_096
+
+/** A bounded set that forgets each key after a fixed time. */
+export class ExpiringSet {
+  readonly #until = new Lru<number>(SIZE_MAX)
+  readonly #clock: Clock
+  readonly #ttlMs: number
+
+  constructor(clock: Clock, ttlMs: number) {
+    this.#clock = clock
+    this.#ttlMs = ttlMs
+  }
+
+  has(key: string): boolean {
+    const until = this.#until.get(key)
+    return until !== undefined && this.#clock.monotonic() < until
+  }
+
+  add(key: string): void {
+    this.#until.set(key, this.#clock.monotonic() + this.#ttlMs)
+  }
+
+  delete(key: string): void {
+    this.#until.delete(key)
+  }
+
+  clear(): void {
+    this.#until.clear()
+  }
+}

@@ -1,0 +1,139 @@
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type BlockReader,
+  type CidText,
+  ClusterError,
+  type GatewaySource,
+  type Pin,
+  type PinsetDivergence,
+  type StateChange,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { unlessAborted } from '@cluster/runtime'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { linkChunks } from '../common/links.ts'
+import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
+import { BlockCache } from './blocks/cache.ts'
+import { type DamageDeps, damageReporter } from './blocks/damage.ts'
+import { Fetcher, type FetcherDeps } from './blocks/fetcher.ts'
+import { Locator, type LocatorDeps } from './blocks/locator.ts'
+import { Lru } from './blocks/lru.ts'
+import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
+import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
+
+const ROOTS_CACHED = 8_192
+/** The links of a root are decoded again after this long, since the locator may have forgotten them. */
+const LINKS_TTL_MS = 60_000
+
+export type BlockSourceDeps = ServedPinsDeps &
+  OwnerLookupDeps &
+  LocatorDeps &
+  FetcherDeps &
+  DamageDeps & { readonly divergence: () => PinsetDivergence | undefined }
+
+export interface OpenOptions extends AbortOptions {
+  readonly isLocal?: boolean
+  /** Also opens the pins in which the cluster keeps its records. Never set it for a client. */
+  readonly includesRecords?: boolean
+}
+
+/** A block that has been opened. */
+interface Root {
+  readonly cid: CID
+  readonly owner: BlockOwner
+  linksKnownUntil: number
+}
+
+/** The blocks of the cluster's pins, wherever they are held. It needs no quorum, and works before the peer is ready. */
+export class BlockSource implements Pick<GatewaySource, 'open'> {
+  readonly #deps: BlockSourceDeps
+  readonly #served: ServedPins
+  readonly #lookup: OwnerLookup
+  readonly #locator: Locator
+  readonly #fetcher: Fetcher
+  readonly #cache = new BlockCache()
+  readonly #roots = new Lru<Root>(ROOTS_CACHED)
+
+  constructor(deps: BlockSourceDeps) {
+    this.#deps = deps
+    this.#served = new ServedPins(deps)
+    this.#lookup = new OwnerLookup(deps, this.#served)
+    this.#locator = new Locator(deps, this.#served, this.#lookup)
+    this.#fetcher = new Fetcher(deps, damageReporter(deps))
+  }
+
+  /**
+   * Below the root of a recursive pin, the reader does not check that a block is linked to. The caller must ask only
+   * for CIDs that it has found in the blocks that it has read.
+   */
+  async open(root: CidText, options: OpenOptions = {}): Promise<BlockReader> {
+    const { isLocal = false, includesRecords = false } = options
+    assertNotDiverged(this.#deps.divergence())
+    let [opened] = await this.#resolve(root, includesRecords, options.signal)
+    return async (cid, { signal } = {}) => {
+      signal?.throwIfAborted()
+      let pin = await this.#served.pinOf(opened.owner, includesRecords)
+      // The pin has been removed, but another may include the root.
+      if (pin === undefined) [opened, pin] = await this.#resolve(root, includesRecords, signal)
+      if (cid === root) return this.#readRoot(root, opened, pin, isLocal, signal)
+      if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, signal)
+      return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, signal)
+    }
+  }
+
+  /** Answers the gateway of another peer. */
+  ownersOf(cid: CidText, options: AbortOptions): Promise<BlockOwners> {
+    return this.#lookup.answer(parseCid(cid), options)
+  }
+
+  apply(changes: readonly StateChange[]): void {
+    this.#locator.forgetUnknown()
+    this.#lookup.apply(changes)
+  }
+
+  /** Call this when IPFS has finished fetching a pin. */
+  fetched(cid: CidText): void {
+    this.#lookup.fetched(cid)
+  }
+
+  stop(): Promise<void> {
+    return this.#lookup.stop()
+  }
+
+  async #resolve(text: CidText, includesRecords: boolean, signal: AbortSignal | undefined): Promise<[Root, Pin]> {
+    const known = this.#roots.get(text)
+    const knownPin = known && (await this.#served.pinOf(known.owner, includesRecords))
+    if (known !== undefined && knownPin !== undefined) return [known, knownPin]
+    const cid = parseCid(text)
+    const owner = (await this.#served.rootOwner(cid, includesRecords)) ?? (await this.#locator.locate(cid, signal))
+    const pin = owner && (await this.#served.pinOf(owner, includesRecords))
+    if (owner === undefined || pin === undefined) throw new ClusterError('CONTENT_NOT_FOUND', { cid: text })
+    const root = { cid, owner, linksKnownUntil: Number.NEGATIVE_INFINITY }
+    this.#roots.set(text, root)
+    return [root, pin]
+  }
+
+  /** Also remembers the links of the block, which a client that verifies blocks will open next. */
+  async #readRoot(text: CidText, root: Root, pin: Pin, isLocal: boolean, signal: AbortSignal | undefined) {
+    const data = await this.#read(text, pin, isLocal, signal)
+    const { codec } = root.owner
+    const now = this.#deps.clock.monotonic()
+    if (codec === raw.code || !isRecursive(pin) || now < root.linksKnownUntil) return data
+    root.linksKnownUntil = now + LINKS_TTL_MS
+    for await (const links of linkChunks(CID.createV1(codec, root.cid.multihash), data))
+      this.#locator.remember(pin.cid, links)
+    return data
+  }
+
+  #read(text: CidText, pin: Pin, isLocal: boolean, signal: AbortSignal | undefined): Uint8Array | Promise<Uint8Array> {
+    // The cache also has the blocks of other peers.
+    const cached = isLocal ? undefined : this.#cache.get(text)
+    if (cached !== undefined) return cached
+    const cid = parseCid(text)
+    if (isIdentity(cid)) return cid.multihash.digest
+    const fetch = () => this.#fetcher.fetch(pin, cid, isLocal)
+    return unlessAborted(isLocal ? fetch() : this.#cache.load(text, fetch), signal)
+  }
+}
