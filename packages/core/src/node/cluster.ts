@@ -18,6 +18,8 @@ import type {
   ContentEntry,
   ContentFile,
   DrainOptions,
+  GatewayInfo,
+  GatewaySource,
   GcProgress,
   GlobalPinInfo,
   Invitation,
@@ -49,11 +51,13 @@ import type {
   RestoredPin,
   RestoreOptions,
   Scope,
+  SiteApi,
   SizedPin,
   Startable,
   StateAge,
   StateChange,
   StatusFilter,
+  TakedownApi,
   UploadPart,
   VerifyOptions,
 } from '@cluster/interface'
@@ -68,12 +72,24 @@ type Api = Required<ClusterApi>
 /** The API of a cluster peer: a facade, which passes each call to the service of its capability. */
 export class Cluster implements ClusterApi, Startable {
   readonly accounts: AccountsApi
+  readonly gatewaySource: GatewaySource
+  readonly sites: SiteApi
+  readonly takedowns: TakedownApi
   readonly #services: Services
   readonly #tasks: Tasks
   #hasStarted = false
 
   constructor(services: Services, tasks: Tasks) {
     this.accounts = services.accounts.api
+    this.gatewaySource = {
+      // The options are copied, so that no caller can open the records.
+      open: (root, { isLocal = false, signal } = {}) =>
+        services.blocks.open(root, { isLocal, ...(signal && { signal }) }),
+      resolveSite: (address) => services.sites.resolve(address),
+      denylist: (options) => services.takedowns.denylist(options),
+    }
+    this.sites = services.sites.api
+    this.takedowns = services.takedowns
     this.#services = services
     this.#tasks = tasks
   }
@@ -353,6 +369,10 @@ export class Cluster implements ClusterApi, Startable {
 
   entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
     return this.#services.content.entriesAt(path, options)
+  }
+
+  gateway(): GatewayInfo {
+    return this.#services.peers.gateway()
   }
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph> {

@@ -1,6 +1,8 @@
 import type { AccountService } from '../accounts/index.ts'
 import type { ContentService } from '../content/index.ts'
+import type { SiteService } from '../gateway/sites/service.ts'
 import type { BlockSource } from '../gateway/source.ts'
+import type { TakedownService } from '../gateway/takedowns/service.ts'
 import type { HistoryService } from '../history/service.ts'
 import type { MonitorService } from '../monitor/index.ts'
 import type { InvitationService, PeerService } from '../peers/index.ts'
@@ -18,6 +20,8 @@ export interface Services {
   readonly status: StatusService
   readonly pins: PinService
   readonly content: ContentService
-  readonly blocks: BlockSource
   readonly accounts: AccountService
+  readonly blocks: BlockSource
+  readonly sites: SiteService
+  readonly takedowns: TakedownService
 }

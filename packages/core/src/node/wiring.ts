@@ -5,12 +5,15 @@ import { Adoption } from '../adoption/adoption.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
+import { isRecord } from '../common/record-pins.ts'
 import { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import { uploadsFinished } from '../content/uploads.ts'
+import { SiteService } from '../gateway/sites/service.ts'
 import { BlockSource } from '../gateway/source.ts'
+import { TakedownService } from '../gateway/takedowns/service.ts'
 import type { History } from '../history/history.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
@@ -493,7 +496,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     readiness: consensus.readiness,
     divergence,
     state: pinset,
-    isRecord: () => false,
+    isRecord,
     indexFolder: ports.blockIndexFolder,
     capacity,
     scrubber,
@@ -506,6 +509,13 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     logger: ports.logger.child('gateway'),
   })
   operations.on('pinned', (cid) => blocks.fetched(cid))
+  const recordDeps = { self, policy, consensus, state, isRestart, history, clock, logger }
+  const sites = new SiteService({ ...recordDeps, peerSet, capacity })
+  const takedowns = new TakedownService({
+    ...recordDeps,
+    content,
+    openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
+  })
   const accounts = new AccountService({
     self,
     settings,
@@ -525,6 +535,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     status,
     pins,
     content,
+    sites,
     monitor,
     capacity,
     tracker,
@@ -536,7 +547,20 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     random,
     logger,
   })
-  const services = { peers, invitations, monitoring, undo, placement, status, pins, content, blocks, accounts }
+  const services = {
+    peers,
+    invitations,
+    monitoring,
+    undo,
+    placement,
+    status,
+    pins,
+    content,
+    accounts,
+    blocks,
+    sites,
+    takedowns,
+  }
 
   // What drives them: background tasks, users and other peers.
   const collect = (options: AbortOptions) => content.collectUnattended(options)
@@ -601,7 +625,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [blocks, reclaimer, capacity, monitor, adminStates],
+    rest: [takedowns, blocks, reclaimer, capacity, monitor, adminStates],
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

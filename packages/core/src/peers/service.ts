@@ -5,6 +5,7 @@ import {
   ClusterError,
   type ConfigValue,
   type ConnectGraph,
+  type GatewayInfo,
   type NamedPeer,
   type PeerAdminState,
   type PeerId,
@@ -87,6 +88,10 @@ export class PeerService {
   async config(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
     const { self, host, remote } = this.#deps
     return peer === self ? (host.config?.() ?? []) : remote.config(peer, options)
+  }
+
+  gateway(): GatewayInfo {
+    return this.#deps.host.gateway?.() ?? { url: undefined, hasSubdomains: false }
   }
 
   bandwidth(): ReadonlyMap<string, Bandwidth> {

@@ -1,0 +1,67 @@
+import { readdirSync } from 'node:fs'
+import { keyOf } from '@cluster/connector-kit'
+import { type GatewaySource, pinOf } from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
+import type { CID } from 'multiformats/cid'
+import { expect, it } from 'vitest'
+import { account, once, onePeer } from '../accounts/support.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { blocks, directory, leaf } from '../support/dags.ts'
+import { LibraryPeer } from '../support/library-peer.ts'
+
+const page = leaf('page')
+const root = directory(['index.html', page])
+const notFound = { code: 'CONTENT_NOT_FOUND' }
+
+const textOf = async (source: GatewaySource, cid: CID | string) =>
+  Buffer.from(await (await source.open(`${cid}`))(`${cid}`)).toString()
+
+function store(node: DagIpfs): void {
+  for (const cid of [root, page]) node.stored.set(keyOf(cid), blocks.get(`${cid}`) as Uint8Array)
+}
+
+it('serves the pin of another peer after both have restarted without a quorum', async () => {
+  const peers = await Promise.all(Array.from({ length: 4 }, () => LibraryPeer.create()))
+  const [gateway, holder] = peers as [LibraryPeer, LibraryPeer]
+  const initPeerset = peers.map(({ address }) => address)
+  store(new DagIpfs(holder.ipfs))
+  await Promise.all(peers.map((peer) => peer.start({ initPeerset })))
+  const pin = pinOf(`${root}`, { replicationFactorMin: 1, replicationFactorMax: 1 })
+  await gateway.running.consensus.logPin({ ...pin, allocations: [holder.id] })
+  await holder.running.consensus.readBarrier()
+  await Promise.all(peers.map((peer) => peer.stop()))
+  const hasIndex = () => readdirSync(holder.folder, { recursive: true }).some((name) => name.includes('block-index'))
+  expect(hasIndex()).toBe(false)
+
+  await holder.start({ initPeerset, waitUntilReady: false })
+  const { cluster } = await gateway.start({ initPeerset, waitUntilReady: false })
+  expect(await textOf(cluster.gatewaySource, page)).toBe('page')
+  expect([cluster.peerStatus().ready, hasIndex()]).toEqual([false, true])
+}, 60_000)
+
+it("serves an account's pin until it is removed, although undo keeps its blocks", async () => {
+  const { cluster, ipfs } = await onePeer()
+  const node = new DagIpfs(ipfs)
+  store(node)
+  const alice = await account(cluster, 'alice')
+  await alice.pin(pinOf(`${root}`))
+  expect(await textOf(cluster.gatewaySource, page)).toBe('page')
+  await alice.unpin(`${root}`)
+  await expect(cluster.gatewaySource.open(`${page}`)).rejects.toMatchObject(notFound)
+})
+
+it('applies an imported denylist, and does not serve it', async () => {
+  const { cluster, ipfs } = await onePeer()
+  new DagIpfs(ipfs)
+  const list = await cluster.takedowns.importList('list', once(`/ipfs/${root}\n`))
+  await eventually(async () => expect((await cluster.gatewaySource.denylist()).blocks(`/ipfs/${root}`)).toBe(true))
+  const options = { isLocal: false, includesRecords: true }
+  await expect(cluster.gatewaySource.open('cid' in list ? list.cid : '', options)).rejects.toMatchObject(notFound)
+})
+
+it('reports the URL of the gateway that the host has, if any', async () => {
+  const info = { url: 'https://example.net', hasSubdomains: true }
+  const host = { addresses: () => [], bandwidth: () => new Map(), gateway: () => info }
+  expect((await onePeer({ host })).cluster.gateway()).toEqual(info)
+  expect((await onePeer()).cluster.gateway()).toEqual({ url: undefined, hasSubdomains: false })
+})
