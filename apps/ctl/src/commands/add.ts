@@ -4,7 +4,7 @@ import { type FullRestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../flags.ts'
+import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
 import type { Output } from '../output.ts'
@@ -14,8 +14,8 @@ import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { sizeHintOf, totalSizeOf } from '../upload-size.ts'
 import { pinnedLimit } from '../wait.ts'
-import { BaseCommand } from './base-command.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
+import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
 
 const FORMATS = ['unixfs', 'car'] as const
 const LAYOUTS = ['balanced', 'trickle'] as const
@@ -27,20 +27,13 @@ const PROFILES = {
 } as const satisfies Record<string, Partial<AddOptions>>
 const DEFAULT_PROFILE = 'unixfs-v0-2015'
 
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-const RESUME_HINT = 'To resume the upload, run the same command again. The peers keep its blocks for 24 hours.\n'
-
-/** After a refusal, another attempt would fail in the same way. A full cluster does not keep the blocks. */
-const isInterruption = (err: unknown): boolean =>
-  err instanceof RestError && (err.status === 0 || err.status >= 500) && err.code !== 'PEER_FULL'
-
 function profileOf(name: string) {
   const [, profile] = Object.entries(PROFILES).find(([known]) => known === name) ?? []
   if (profile !== undefined) return profile
   throw new ClientError('parsing profile', `${JSON.stringify(name)} is neither ${Object.keys(PROFILES).join(' nor ')}`)
 }
 
-export class Add extends BaseCommand {
+export class Add extends UploadCommand {
   static override summary = 'Add a file or directory to ipfs and pin it in the cluster'
   static override description = `
 Add allows to add and replicate content to several ipfs daemons, performing
@@ -78,8 +71,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     local: Flags.boolean({
       description: 'Send blocks only to the contacted peer; the allocated peers fetch them from there',
     }),
-    // Without the short name that it has in `pin add`: here -r means --recursive.
-    replication: Flags.integer({ default: 0, description: pinByCidFlags.replication.description ?? '' }),
+    ...replicationFlag,
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
@@ -99,12 +91,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       char: 'H',
       description: 'Include files that are hidden.  Only takes effect on recursive add',
     }),
-    ignore: Flags.string({
-      multiple: true,
-      default: [],
-      description: 'Skip files in added directories that match this .gitignore rule. Can be repeated',
-    }),
-    'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
+    ...ignoreFlags,
     profile: Flags.string({
       default: DEFAULT_PROFILE,
       description: "Build the same DAG as Kubo with this profile: 'unixfs-v0-2015' or 'unixfs-v1-2025'",
@@ -120,8 +107,6 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     hash: Flags.string({ default: DEFAULT_HASH, description: 'Hash function to use. Implies cid-version=1' }),
     nocopy: Flags.boolean({ description: 'Not supported, and fails with an error: see docs/compatibility.md' }),
   }
-
-  #isInterrupted = false
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Add)
@@ -154,42 +139,16 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
         ? client.addCar(progress.content(contentOf(first), first), hinted, { ...call, fileName: nameOf(first) })
         : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden })), hinted, call)
     try {
-      const last = await this.#resumable(progress, line, printAdded(added, out, line, flags))
+      const last = await this.resumable(progress, line, printAdded(added, out, line, flags))
       if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
         process.stderr.write(`${progress.summary}\n`)
-      if (skipped > 0)
-        process.stderr.write(`skipped ${skipped} hidden ${skipped === 1 ? 'entry' : 'entries'}; use --hidden\n`)
+      if (skipped > 0) process.stderr.write(`${skippedText(skipped)}\n`)
       if (flags.wait && !flags['no-pin'] && last?.cid !== undefined)
         await this.#wait(client, last.cid, options.replicationFactorMin, flags['wait-timeout'])
     } finally {
       ended.abort()
       line.clear()
     }
-  }
-
-  /** Waits for the upload. If a signal or a failure of the peer interrupts it, tells the user how to resume it. */
-  async #resumable<T>(progress: UploadProgress, line: StatusLine, upload: Promise<T>): Promise<T> {
-    const onSignal = (signal: NodeJS.Signals) => {
-      line.clear()
-      if (progress.isResumable) process.stderr.write(RESUME_HINT)
-      // This listener is gone, so the signal now ends the process as usual.
-      process.kill(process.pid, signal)
-    }
-    for (const signal of SIGNALS) process.once(signal, onSignal)
-    try {
-      return await upload
-    } catch (err) {
-      this.#isInterrupted = progress.isResumable && isInterruption(err)
-      throw err
-    } finally {
-      for (const signal of SIGNALS) process.off(signal, onSignal)
-    }
-  }
-
-  /** Prints the hint after the error. */
-  protected override async finally(err: Error | undefined): Promise<void> {
-    if (this.#isInterrupted) process.stderr.write(RESUME_HINT)
-    await super.finally(err)
   }
 
   async #wait(client: FullRestClient, cid: CidText, minimum: number, timeoutMs: number) {

@@ -1,0 +1,60 @@
+import { Flags } from '@cluster/cli'
+import { RestError } from '@cluster/rest-api/client'
+import { pinByCidFlags } from '../flags.ts'
+import type { StatusLine } from '../status-line.ts'
+import type { UploadProgress } from '../upload-progress.ts'
+import { BaseCommand } from './base-command.ts'
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+const RESUME_HINT = 'To resume the upload, run the same command again. The peers keep its blocks for 24 hours.\n'
+
+/** After a refusal, another attempt would fail in the same way. A full cluster does not keep the blocks. */
+const isInterruption = (err: unknown): boolean =>
+  err instanceof RestError && (err.status === 0 || err.status >= 500) && err.code !== 'PEER_FULL'
+
+/** Without the short name that it has in `pin add`: for an upload, -r means --recursive. */
+export const replicationFlag = {
+  replication: Flags.integer({ default: 0, description: pinByCidFlags.replication.description ?? '' }),
+}
+
+export const ignoreFlags = {
+  ignore: Flags.string({
+    multiple: true,
+    default: [],
+    description: 'Skip files in added directories that match this .gitignore rule. Can be repeated',
+  }),
+  'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
+}
+
+export const skippedText = (count: number): string =>
+  `skipped ${count} hidden ${count === 1 ? 'entry' : 'entries'}; use --hidden`
+
+/** A command that uploads content. */
+export abstract class UploadCommand extends BaseCommand {
+  #isInterrupted = false
+
+  /** Waits for the upload. If a signal or a failure of the peer interrupts it, tells the user how to resume it. */
+  protected async resumable<T>(progress: UploadProgress, line: StatusLine, upload: Promise<T>): Promise<T> {
+    const onSignal = (signal: NodeJS.Signals) => {
+      line.clear()
+      if (progress.isResumable) process.stderr.write(RESUME_HINT)
+      // This listener is gone, so the signal now ends the process as usual.
+      process.kill(process.pid, signal)
+    }
+    for (const signal of SIGNALS) process.once(signal, onSignal)
+    try {
+      return await upload
+    } catch (err) {
+      this.#isInterrupted = progress.isResumable && isInterruption(err)
+      throw err
+    } finally {
+      for (const signal of SIGNALS) process.off(signal, onSignal)
+    }
+  }
+
+  /** Prints the hint after the error. */
+  protected override async finally(err: Error | undefined): Promise<void> {
+    if (this.#isInterrupted) process.stderr.write(RESUME_HINT)
+    await super.finally(err)
+  }
+}
