@@ -9,11 +9,10 @@ const duration = Flags.custom<number>({
   },
 })
 
-const waitTimeout = duration({
-  aliases: ['wt'],
-  default: 0,
-  description: 'How long to --wait, such as 10s or 5m. Default: forever',
-})
+export const waitTimeoutFlag = (what: string) =>
+  duration({ aliases: ['wt'], default: 0, description: `${what}, such as 10s or 5m. Default: forever` })
+
+const waitTimeout = waitTimeoutFlag('How long to --wait')
 
 /** The `--consistent` flag, shared by the commands that read the pinset. */
 export const consistentFlag = {

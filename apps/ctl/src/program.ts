@@ -45,6 +45,8 @@ const PROGRAM: Omit<Program, 'commands'> = {
   topics: {
     peers: 'List and manage IPFS Cluster peers',
     pin: 'Pin and unpin and list items in IPFS Cluster',
+    sites: 'Serve named pins as websites, and roll them back',
+    denylist: 'Block content on the gateways of all peers',
     moves: 'Show, pause or limit the copying of pins between peers',
     accounts: 'Manage accounts and their quotas',
     tokens: 'Manage the access tokens of accounts',
@@ -58,6 +60,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
   },
   groups: {
     'Add and read content': ['add', 'ls', 'cat', 'get'],
+    'Publish websites': ['publish', 'sites', 'denylist'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
     'Back up and undo': ['backup', 'restore', 'history', 'undo'],
     'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs'],

@@ -25,4 +25,6 @@ export const requireReplicaCounts = <T>(call: Promise<T>): Promise<T> => require
 
 export const requireAccounts = <T>(call: Promise<T>): Promise<T> => requireRoute('has no accounts or named pins', call)
 
+export const requireGateway = <T>(call: Promise<T>): Promise<T> => requireRoute('has no gateway', call)
+
 export const NO_HISTORY = 'keeps no history'

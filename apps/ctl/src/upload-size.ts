@@ -50,7 +50,7 @@ export async function sizeHintOf(paths: readonly string[], options: SourceOption
 export async function totalSizeOf(
   paths: readonly string[],
   options: SourceOptions,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<number | undefined> {
   let entries = 0
   try {
@@ -61,7 +61,7 @@ export async function totalSizeOf(
     for await (const size of sizesOf(others, options)) {
       bytes += size
       if (++entries % ENTRIES_PER_TURN === 0) await setImmediate()
-      signal.throwIfAborted()
+      signal?.throwIfAborted()
     }
     return bytes
   } catch {

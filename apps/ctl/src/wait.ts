@@ -102,7 +102,7 @@ export const waitForOutcome = (
   })
 
 /** Calls `check` until it has a result. A `timeoutMs` of 0 means no limit. */
-async function poll<T>(
+export async function poll<T>(
   timeoutMs: number,
   watch: Stopwatch,
   check: (signal: AbortSignal | undefined) => Promise<T | undefined>,

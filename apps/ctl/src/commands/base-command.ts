@@ -52,8 +52,10 @@ const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
 const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
   'ACCOUNT_NOT_EMPTY',
   'ACCOUNTS_UNSUPPORTED',
+  'HOST_REFUSED',
   'PIN_REQUESTED',
   'QUOTA_EXCEEDED',
+  'TAKEDOWN_NOT_FOUND',
 ])
 const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/
 const CA_HINT = 'For a private CA, set NODE_EXTRA_CA_CERTS to the absolute path of its certificate.'

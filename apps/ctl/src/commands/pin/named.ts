@@ -13,24 +13,27 @@ import { commandPrefix, otherPinHint } from './advice.ts'
 import { requireReadScope } from './status-after.ts'
 
 const { codec } = ROUTES.request.answer
-const nameOf = (name: string | undefined): string => requiredArgument(name, 'a name')
+export const nameOf = (name: string | undefined): string => requiredArgument(name, 'a name')
 const { name: _, allocations: __, ...versionFlags } = pinOptionFlags
 
 export class PinSet extends BaseCommand {
   static override summary = 'Make a CID the current version of a named pin'
   static override description = `
 This command pins a new version under a name, for example for each deployment of
-a website. An older version is released only once --keep newer ones are pinned.
+a data set. An older version is released only once --keep newer ones are pinned.
 To roll back, set the name to an older CID. Each account has its own names, and
 the administrators share theirs. Named pins need raft.
+
+For a website, use "publish", which uploads a directory, sets the name and
+prints the URL.
 
 An upload has a pin of its own, which --keep does not release. Let that pin
 expire, so that only the name holds the content:
 
-$ CID=$(ipfs-cluster-ctl add -r -Q --expire-in 1h site)
-$ ipfs-cluster-ctl pin set website $CID --keep 3 --wait
-$ ipfs-cluster-ctl cat website/index.html
-$ ipfs-cluster-ctl pin versions website`
+$ CID=$(ipfs-cluster-ctl add -r -Q --expire-in 1h data)
+$ ipfs-cluster-ctl pin set dataset $CID --keep 3 --wait
+$ ipfs-cluster-ctl cat dataset/README.md
+$ ipfs-cluster-ctl pin versions dataset`
   static override argsUsage = '<name> <CID|Path>'
   static override args = { name: Args.string(), path: Args.string() }
   static override strict = true
@@ -63,7 +66,7 @@ $ ipfs-cluster-ctl pin versions website`
 }
 
 /** The versions of a named pin, newest first. Throws ClientError if there are none. */
-async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
+export async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
   const { account, versions } = await requestsNamed(session, name)
   if (versions.length > 0) return versions
   throw new ClientError(

@@ -1,0 +1,294 @@
+import { Args, Flags } from '@cluster/cli'
+import {
+  type AddOptions,
+  type CidText,
+  errorText,
+  type GatewayInfo,
+  type PinOptions,
+  type PinRequest,
+  type Scope,
+  type WantedSite,
+} from '@cluster/interface'
+import { cidUrl, RestError } from '@cluster/rest-api/client'
+import { requiredArgument } from '../arguments.ts'
+import { ClientError } from '../client-error.ts'
+import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
+import { escapeError } from '../format/escape.ts'
+import { countOf } from '../format/human.ts'
+import { ignoresOf } from '../ignore-rules.ts'
+import { allocationsArgument } from '../peer-arguments.ts'
+import { quoted, requestsNamed } from '../pin-names.ts'
+import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
+import {
+  addressFlags,
+  GATEWAY_FIX,
+  NO_GATEWAY,
+  NO_SUBDOMAINS,
+  note,
+  printPublished,
+  SUBDOMAINS_FIX,
+  sharedTimeout,
+  sitesOf,
+  urlsOf,
+  waitUntilServed,
+  wantedSite,
+} from '../publish/sites.ts'
+import { temporaryPin, uploadPinOf } from '../publish/upload-pin.ts'
+import { sourcesOf } from '../sources.ts'
+import { StatusLine } from '../status-line.ts'
+import { requireGateway } from '../unknown-route.ts'
+import { UploadProgress } from '../upload-progress.ts'
+import { totalSizeOf } from '../upload-size.ts'
+import { pinnedLimit, waitForRequest } from '../wait.ts'
+import type { Session } from './base-command.ts'
+import { commandPrefix, otherPinHint } from './pin/advice.ts'
+import { waitWithProgress } from './pin/status-after.ts'
+import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
+
+/** Enough for a rollback, even after a second bad version. */
+const DEFAULT_KEEP = 3
+
+type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
+
+/** What every step of a publication needs. */
+interface Job extends Session {
+  /** Undefined for an administrator. */
+  readonly account: string | undefined
+  readonly gateway: GatewayInfo
+  readonly files: SiteFiles
+  readonly replication: Replication
+  /** The peers for the upload. A version stays on the peers that have its CID. */
+  readonly userAllocations: PinOptions['userAllocations']
+  readonly timeoutMs: number
+}
+
+interface Upload {
+  readonly cid: CidText
+  /** Whether the content had a pin, which the upload has kept as it was. */
+  readonly existed: boolean
+}
+
+/** What is to happen to a named pin. */
+interface Plan {
+  readonly name: string
+  readonly keep: number | undefined
+  /** The address to add. */
+  readonly site: WantedSite | undefined
+  readonly hasSite: boolean
+  readonly previous: PinRequest | undefined
+}
+
+const isUnsupported = (err: unknown): err is RestError =>
+  err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED'
+
+export class Publish extends UploadCommand {
+  static override summary = 'Upload a website or a file, and print its URL on the gateway'
+  static override description = `
+This command uploads what has changed, and makes it the current version of the
+named pin --name. Once that version is replicated and the site has switched to
+it, the URL is printed as the only text on standard output. Older versions
+beyond --keep are released. It is safe to run again, also after an interruption.
+
+The URL is a subdomain of the gateway, or the host name given with --domain.
+A name that is published already keeps its addresses.
+
+Without --name, or if the cluster has no named pins, as in crdt mode, the content
+gets an ordinary pin and the URL of its CID, and nothing is released.
+
+Hidden entries are skipped unless you use --hidden, except for .well-known.
+.git, .env, .env.* and .envrc are never published.
+
+$ ipfs-cluster-ctl publish ./site --name blog
+$ ipfs-cluster-ctl publish ./site --name blog --domain www.example.org
+$ ipfs-cluster-ctl sites rollback blog`
+  static override argsUsage = '<path>'
+  static override args = { path: Args.string() }
+  static override strict = true
+  static override flags = {
+    name: Flags.string({ char: 'n', description: 'The named pin that holds the versions of the site' }),
+    keep: Flags.integer({
+      min: 1,
+      description: `Number of pinned versions to keep. Default: as before, or ${DEFAULT_KEEP}`,
+    }),
+    ...addressFlags,
+    ...replicationFlag,
+    'replication-min': pinOptionFlags['replication-min'],
+    'replication-max': pinOptionFlags['replication-max'],
+    allocations: pinOptionFlags.allocations,
+    hidden: Flags.boolean({ char: 'H', description: 'Include hidden entries, but not .git and .env' }),
+    ...ignoreFlags,
+    'wait-timeout': waitTimeoutFlag('How long to wait after the upload'),
+  }
+  protected override readonly printsValue = true
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Publish)
+    const wanted = siteArgument(flags)
+    const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
+    const files = siteFiles(requiredArgument(args.path, 'a file or directory'), { hidden: flags.hidden, ignores })
+    const session = await this.session(flags)
+    const gateway = await requireGateway(session.client.gateway())
+    if (gateway.url === undefined) throw new ClientError('', `${NO_GATEWAY}. Fix: ${GATEWAY_FIX}`)
+    const job: Job = {
+      ...session,
+      account: await requireScopes(session, wanted ? ['read', 'add', 'pin', 'unpin'] : ['read', 'add']),
+      gateway,
+      files,
+      replication: {
+        replicationFactorMin: flags.replication || flags['replication-min'],
+        replicationFactorMax: flags.replication || flags['replication-max'],
+      },
+      userAllocations: await allocationsArgument(session.client, flags.allocations),
+      timeoutMs: flags['wait-timeout'],
+    }
+    if (files.lacksIndex) note('warning: the directory has no index.html, so browsers get a list of its files')
+    if (wanted === undefined) return this.#asOrdinaryPin(job, '', 'there is no --name')
+    let plan: Plan
+    try {
+      plan = await planOf(job, wanted, flags.keep)
+    } catch (err) {
+      if (!isUnsupported(err)) throw err
+      return this.#asOrdinaryPin(job, wanted.name, err.message)
+    }
+    const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
+    await this.#asVersion(job, plan, ctl)
+  }
+
+  async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
+    const upload = await this.#upload(job, () => ({ name }))
+    await finishOrdinaryPin(job, upload, name, why)
+  }
+
+  async #asVersion(job: Job, plan: Plan, ctl: string): Promise<void> {
+    const { name, keep, site, previous } = plan
+    const upload = await this.#upload(job, (bytes) => temporaryPin(name, bytes, this.now()))
+    let version: PinRequest
+    try {
+      version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })
+    } catch (err) {
+      // Only the first use of named pins finds out whether every member has them.
+      if (isUnsupported(err)) return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
+      // After a refusal, the pin would only take up the quota. After another failure, it saves the next upload.
+      if (!upload.existed && err instanceof RestError && err.status >= 400 && err.status < 500)
+        await removeTemporaryPin(job, upload.cid)
+      throw err
+    }
+    // The version holds the same CID, so the content stays pinned throughout.
+    await removeTemporaryPin(job, upload.cid)
+    const within = sharedTimeout(job.timeoutMs)
+    const pinned = await within('waiting for the replicas', (ms) => waitForRequest(job.client, version, ms))
+    if (site !== undefined) await job.client.setSite(site)
+    const sites = plan.hasSite ? await within('waiting for the site', (ms) => waitUntilServed(job, pinned, ms)) : []
+    note(`${quoted(name)} is ${previous?.cid === pinned.cid ? 'unchanged at' : 'now'} ${pinned.cid}`)
+    const hint = await otherPinHint(job, pinned, ctl)
+    if (hint !== undefined) note(hint)
+    const urls = urlsOf(job.gateway, sites)
+    if (urls.length === 0)
+      note(`This URL is that of one version, because ${NO_SUBDOMAINS}. For a URL that stays, ${SUBDOMAINS_FIX}.`)
+    printPublished(job, urls.length > 0 ? urls : cidUrls(job, pinned.cid), pinned)
+  }
+
+  async #upload(job: Job, pinFor: (bytes: number) => Partial<AddOptions>): Promise<Upload> {
+    const { client, files, replication, userAllocations } = job
+    const line = new StatusLine()
+    const progress = new UploadProgress(line)
+    const bytes = await totalSizeOf([files.path], files.options())
+    progress.total = bytes
+    const skipped = { hidden: 0, private: 0 }
+    const sources = sourcesOf(
+      [files.path],
+      files.options((why) => skipped[why]++),
+    )
+    const options: Partial<AddOptions> = {
+      ...replication,
+      ...pinFor(bytes ?? 0),
+      userAllocations,
+      cidVersion: 1,
+      rawLeaves: true,
+      recursive: true,
+      hidden: true,
+      keepExisting: true,
+      sizeHint: bytes || undefined,
+    }
+    const added = client.add(progress.sources(sources), options, { onProgress: progress.onBlocks })
+    const root = async () => {
+      let last: Upload | undefined
+      for await (const { cid, existed = false } of added) if (cid !== undefined) last = { cid, existed }
+      if (last === undefined) throw new ClientError('uploading', 'the peer has not reported a CID')
+      return last
+    }
+    const upload = await this.resumable(progress, line, root()).finally(() => line.clear())
+    if (progress.summary !== '') note(progress.summary)
+    if (skipped.hidden > 0) note(skippedText(skipped.hidden))
+    if (skipped.private > 0)
+      note(`skipped ${countOf(skipped.private, 'path')} named .git or .env, which may hold secrets`)
+    return upload
+  }
+}
+
+/** Undefined without --name. */
+function siteArgument(
+  flags: Record<'name' | 'subdomain' | 'domain', string | undefined> & { keep: number | undefined },
+): WantedSite | undefined {
+  const { name } = flags
+  if (name === undefined) {
+    const flag = (['keep', 'subdomain', 'domain'] as const).find((each) => flags[each] !== undefined)
+    if (flag !== undefined) throw new ClientError('', `--${flag} needs --name`)
+    return undefined
+  }
+  if (/^\.{0,2}$|\//.test(name))
+    throw new ClientError('', `--name is ${quoted(name)}, but cannot be empty, "." or "..", or contain "/"`)
+  return wantedSite(name, flags)
+}
+
+/** Returns the account of the credentials, or undefined for an administrator. */
+async function requireScopes({ caller }: Session, scopes: readonly Scope[]): Promise<string | undefined> {
+  const who = await caller()
+  const missing = who === undefined || who.isAdministrator ? [] : scopes.filter((each) => !who.scopes.includes(each))
+  if (missing.length === 0) return who?.account?.name
+  throw new ClientError(
+    '',
+    `publish needs a token with the scopes ${scopes.join()}, and this one lacks ${missing.join()}, so nothing was changed`,
+  )
+}
+
+/** Checks all that can be checked before the upload. */
+async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
+  const { name, label, host } = wanted
+  const { hasSubdomains } = job.gateway
+  const { account, versions } = await requestsNamed(job, name)
+  const isPublished = (await sitesOf(job, { account, name })).length > 0
+  if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
+  const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
+  if (site !== undefined) await job.client.setSite(site, { isDryRun: true })
+  const [previous] = versions
+  return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
+}
+
+/** A failure is no reason to give up, since the pin expires. */
+async function removeTemporaryPin(job: Job, cid: CidText): Promise<void> {
+  try {
+    const pin = await uploadPinOf(job, job.account, cid)
+    if (pin?.isTemporary) await pin.remove()
+  } catch (err) {
+    if (!(err instanceof RestError)) throw err
+    note(`warning: the pin of the upload stays until it expires: ${escapeError(errorText(err))}`)
+  }
+}
+
+const cidUrls = ({ gateway }: Job, cid: CidText): readonly string[] => [cidUrl(gateway, cid) ?? []].flat()
+
+async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: string, why: string): Promise<void> {
+  const { client, replication, userAllocations, timeoutMs } = job
+  const kept = existed ? await uploadPinOf(job, job.account, cid) : undefined
+  // In crdt mode, a pin that was just made may not be visible yet.
+  if (existed && (kept === undefined || kept.isTemporary))
+    await client.pin(cid, { ...replication, userAllocations, name })
+  else if (kept?.expires)
+    note('warning: this content was pinned already, and its URL stops working when that pin expires')
+  const limit = await client.allocation(cid).then(pinnedLimit, () => replication.replicationFactorMin)
+  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs })
+  note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
+  note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
+  printPublished(job, cidUrls(job, cid), { cid })
+}

@@ -1,0 +1,185 @@
+import { Args, Flags } from '@cluster/cli'
+import { type GatewayInfo, nanosOf, type PinRequest, type Site } from '@cluster/interface'
+import { siteUrl } from '@cluster/rest-api/client'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
+import { ClientError } from '../client-error.ts'
+import { waitTimeoutFlag } from '../flags.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { shellWord } from '../format/shell.ts'
+import { addressText, siteText } from '../format/sites.ts'
+import { quoted } from '../pin-names.ts'
+import {
+  addressFlags,
+  note,
+  printPublished,
+  sharedTimeout,
+  sitesOf,
+  urlsOf,
+  waitUntilServed,
+  wantedSite,
+} from '../publish/sites.ts'
+import { requireGateway } from '../unknown-route.ts'
+import { waitForRequest } from '../wait.ts'
+import { BaseCommand } from './base-command.ts'
+import { nameOf, requireVersions } from './pin/named.ts'
+
+const { codec } = ROUTES.setSite.answer
+
+export class SitesLs extends BaseCommand {
+  static override summary = 'List the sites, with the version that each serves'
+  static override description = `
+The columns are the subdomain or host name, the account, the named pin, the CID,
+and the URL on the gateway of the contacted peer. An account sees only its own
+sites.`
+  static override strict = true
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(SitesLs)
+    const { client, out } = await this.session(flags)
+    const [gateway, sites] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
+    for (const site of sites) await out.item(site, codec, (shown) => siteText(shown, gateway))
+  }
+}
+
+export class SitesAdd extends BaseCommand {
+  static override summary = 'Serve a named pin under a subdomain or a host name'
+  static override description = `
+The site serves the newest version of the named pin that is replicated, and
+follows "pin set". A named pin can have several addresses. An account's
+subdomains end in its name, and it can use only the host names that an
+administrator has given it with "sites grant".
+
+$ ipfs-cluster-ctl sites add blog
+$ ipfs-cluster-ctl sites add blog --domain www.example.org`
+  static override argsUsage = '<name>'
+  static override args = { name: Args.string() }
+  static override strict = true
+  static override flags = addressFlags
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SitesAdd)
+    const wanted = wantedSite(nameOf(args.name), flags)
+    const session = await this.session(flags)
+    const gateway = await requireGateway(session.client.gateway())
+    await requireVersions(session, wanted.name)
+    const site = await session.client.setSite(wanted)
+    const hasUrl = urlsOf(gateway, [site]).length > 0
+    session.out.value(site, codec, (shown) => siteText(shown, hasUrl ? gateway : undefined))
+  }
+}
+
+/** Throws ClientError. `versions` are ordered newest first. */
+function rollbackTarget(name: string, versions: readonly PinRequest[], to: string | undefined): PinRequest {
+  // A version that is still being pinned counts as the current one, since it is about to be served.
+  const current = versions.findIndex(({ status }) => status !== 'failed')
+  const target =
+    to === undefined
+      ? versions.slice(current + 1).find(({ status }) => status === 'pinned')
+      : versions.find(({ cid }) => cid === to)
+  if (target !== undefined) return target
+  const list = `"pin versions ${shellWord(name)}"`
+  throw new ClientError(
+    '',
+    to === undefined
+      ? `${quoted(name)} has no earlier version that is pinned: see ${list}. Fix: publish the earlier files again, with a --keep of 2 or more`
+      : `${to} is not a version of ${quoted(name)}. Fix: choose one from ${list}, or pin it with "pin set"`,
+  )
+}
+
+export class SitesRollback extends BaseCommand {
+  static override summary = 'Switch a site back to its previous version'
+  static override description = `
+This command makes the previous replicated version of a named pin the current
+one, waits until its sites serve it, and prints the URL. The version that it
+leaves becomes the previous one, so a second rollback returns to it. To go back
+further, pass --to with a CID from "pin versions".
+
+$ ipfs-cluster-ctl sites rollback blog`
+  static override argsUsage = '<name>'
+  static override args = { name: Args.string() }
+  static override strict = true
+  static override flags = {
+    to: Flags.string({ helpValue: 'CID', description: 'The version to switch to. Default: the previous one' }),
+    'wait-timeout': waitTimeoutFlag('How long to wait for the site'),
+  }
+  protected override readonly printsValue = true
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SitesRollback)
+    const name = nameOf(args.name)
+    const to = flags.to === undefined ? undefined : cidArgument(flags.to)
+    const session = await this.session(flags)
+    const { client } = session
+    const gateway = await requireGateway(client.gateway())
+    const target = rollbackTarget(name, await requireVersions(session, name), to)
+    const hasSite = (await sitesOf(session, target)).length > 0
+    // With other options, the version could lose replicas or its expiry.
+    const { cid, mode, metadata, origins, replicationFactorMin, replicationFactorMax, expiresAt } = target
+    const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
+    const options = { mode, metadata, origins, replicationFactorMin, replicationFactorMax, expireAt }
+    const version = await client.setNamedPin(name, cid, options)
+    const within = sharedTimeout(flags['wait-timeout'])
+    await within('waiting for the replicas', (ms) => waitForRequest(client, version, ms))
+    const sites = hasSite ? await within('waiting for the site', (ms) => waitUntilServed(session, version, ms)) : []
+    note(`${quoted(name)} is now ${cid}`)
+    if (!hasSite) note(`warning: ${quoted(name)} has no site. Fix: run "sites add ${shellWord(name)}"`)
+    printPublished(session, urlsOf(gateway, sites), version)
+  }
+}
+
+/** Finds a site by its host name, its subdomain or its URL. Throws ClientError. */
+function siteAt(text: string, sites: readonly Site[], gateway: GatewayInfo): Site {
+  const wanted = (/^https?:\/\//i.test(text) && URL.parse(text)?.hostname) || text.toLowerCase().replace(/\.$/, '')
+  const site =
+    sites.find(({ host }) => host === wanted) ??
+    sites.find((each) => each.subdomain === wanted || URL.parse(siteUrl(gateway, each) ?? '')?.hostname === wanted)
+  if (site !== undefined) return site
+  const addresses = sites.filter(({ name }) => name === text).map(addressText)
+  const fix =
+    addresses.length === 0
+      ? 'list the sites with "sites ls"'
+      : `pass an address of that named pin: ${escapeForTerminal(addresses.join(', '))}`
+  throw new ClientError('', `no site is published at ${quoted(text)}. Fix: ${fix}`)
+}
+
+export class SitesRm extends BaseCommand {
+  static override summary = 'Stop serving sites, and keep their named pins'
+  static override description = `
+An address is a subdomain or a host name from the first column of "sites ls", or
+the URL of a site. An administrator also takes back a granted host this way. The
+content stays pinned, and the gateway still serves it by its CID.`
+  static override argsUsage = '<address>...'
+
+  async run(): Promise<void> {
+    const { argv, flags } = await this.parse(SitesRm)
+    const texts = eachArgument(argv, (text) => requiredArgument(text, 'the address of a site: "sites ls" lists them'))
+    const { client, out } = await this.session(flags)
+    const [gateway, all] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
+    // All arguments are checked before the first site is removed.
+    for (const text of texts) siteAt(text, all, gateway)
+    await this.forEach(texts, async (text) =>
+      out.value(await client.removeSite(siteAt(text, all, gateway)), codec, siteText),
+    )
+  }
+}
+
+export class SitesGrant extends BaseCommand {
+  static override summary = 'Let an account publish under a host name'
+  static override description = `
+The cluster does not check who owns a host name, so make sure that the account
+does. To take the host back, use "sites rm".
+
+$ ipfs-cluster-ctl sites grant www.example.org alice`
+  static override argsUsage = '<host> <account>'
+  static override args = { host: Args.string(), account: Args.string() }
+  static override strict = true
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SitesGrant)
+    const host = requiredArgument(args.host, 'a host name')
+    const account = requiredArgument(args.account ?? flags.account, 'the name of an account')
+    const { client, out } = await this.session({ ...flags, account: undefined })
+    out.value(await requireGateway(client.grantHost(host, account)), codec, siteText)
+  }
+}

@@ -1,0 +1,104 @@
+/** What `publish` and the `sites` commands share. */
+
+import { Flags } from '@cluster/cli'
+import type { GatewayInfo, PinRequest, Site, WantedSite } from '@cluster/interface'
+import { siteUrl } from '@cluster/rest-api/client'
+import { ClientError } from '../client-error.ts'
+import type { Session } from '../commands/base-command.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { addressText } from '../format/sites.ts'
+import { quoted, requestsNamed } from '../pin-names.ts'
+import { StatusLine } from '../status-line.ts'
+import { requireGateway } from '../unknown-route.ts'
+import { poll, realStopwatch } from '../wait.ts'
+
+/** `--host` is taken: it selects the API, and a site's host in its place would be sent the credentials. */
+export const addressFlags = {
+  subdomain: Flags.string({
+    helpValue: 'LABEL',
+    exclusive: ['domain'],
+    description: 'Publish under this subdomain of the gateway. Default: the name',
+  }),
+  domain: Flags.string({
+    helpValue: 'HOST',
+    description: 'Publish under this host name, such as www.example.org, whose DNS record points to the gateway',
+  }),
+}
+
+export const NO_GATEWAY = 'the contacted peer has no gateway'
+export const GATEWAY_FIX = 'add the section api.gateway to its service.json, or select another peer with --host'
+export const NO_SUBDOMAINS = 'the gateway of the contacted peer serves no subdomains'
+export const SUBDOMAINS_FIX = 'choose a host name with --domain, or give the gateway a URL with a domain name'
+
+export const note = (text: string): void => void process.stderr.write(`${text}\n`)
+
+export function wantedSite(
+  name: string,
+  flags: Partial<Record<'subdomain' | 'domain', string | undefined>>,
+): WantedSite {
+  // With an unset shell variable, the site would otherwise appear at the default address.
+  for (const flag of ['subdomain', 'domain'] as const)
+    if (flags[flag] === '') throw new ClientError('', `--${flag} is empty`)
+  return { name, label: flags.subdomain, host: flags.domain }
+}
+
+type NamedPin = Pick<PinRequest, 'account' | 'name'>
+
+/** The sites that serve a named pin, those with a host of their own first. */
+export async function sitesOf({ client }: Session, { account, name }: NamedPin, signal?: AbortSignal) {
+  const all = await requireGateway(client.sites({ signal }))
+  const own = all.filter((site) => site.account === account && site.name === name)
+  return [...own.filter(({ host }) => host !== undefined), ...own.filter(({ host }) => host === undefined)]
+}
+
+/** Calls `wait` with what is left of `timeoutMs`, of which 0 means no limit. */
+export function sharedTimeout(timeoutMs: number) {
+  const end = realStopwatch.elapsed() + timeoutMs
+  return async <T>(doing: string, wait: (leftMs: number) => Promise<T>): Promise<T> => {
+    const line = new StatusLine()
+    line.show(doing)
+    try {
+      return await wait(timeoutMs && Math.max(end - realStopwatch.elapsed(), 1))
+    } finally {
+      line.clear()
+    }
+  }
+}
+
+/** Waits until the sites of a pinned version serve it, and returns them. Throws ClientError if they never will. */
+export const waitUntilServed = (session: Session, version: PinRequest, timeoutMs: number): Promise<readonly Site[]> =>
+  poll(timeoutMs, realStopwatch, async (signal) => {
+    const { name, cid } = version
+    const sites = await sitesOf(session, version, signal)
+    if (sites.length > 0 && sites.every((site) => site.cid === cid)) return sites
+    const failed = (why: string) => new ClientError('waiting for the site', `${quoted(name)} ${why} in the meantime`)
+    if (sites.length === 0) throw failed('has lost its site')
+    const newest = (await requestsNamed(session, name)).versions.find(({ status }) => status === 'pinned')
+    if (newest?.cid !== cid) throw failed(newest === undefined ? 'has been removed' : `has been set to ${newest.cid}`)
+    return undefined
+  })
+
+/** The URLs of sites. Says on standard error which sites have none. */
+export const urlsOf = (gateway: GatewayInfo, sites: readonly Site[]): readonly string[] =>
+  sites.flatMap((site) => {
+    const url = siteUrl(gateway, site)
+    if (url === undefined)
+      note(
+        `warning: ${escapeForTerminal(addressText(site))} has no URL here: ${gateway.url ? NO_SUBDOMAINS : NO_GATEWAY}`,
+      )
+    return url ?? []
+  })
+
+/** Prints the first URL, which is all that a script gets from standard output. */
+export function printPublished(
+  { out }: Session,
+  urls: readonly string[],
+  { cid, name }: Pick<PinRequest, 'cid'> & { readonly name?: string },
+): void {
+  const [url, ...others] = urls
+  if (out.isJson) out.json(JSON.stringify({ url: url ?? null, urls, cid, name: name ?? null }))
+  else {
+    for (const other of others) note(`also at ${escapeForTerminal(other)}`)
+    if (url !== undefined) out.line(escapeForTerminal(url))
+  }
+}

@@ -1,0 +1,253 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  ADMIN_ACCOUNT,
+  type AddOptions,
+  type AddSource,
+  ClusterError,
+  type GatewayInfo,
+  millisOf,
+  type PinRequest,
+  pinOf,
+  type RequestApi,
+  type RequestQuery,
+  type Site,
+  type SiteApi,
+} from '@cluster/interface'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+const [A, B, C] = ['354', '35a', '35e'].map(
+  (end) => `bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf${end}`,
+) as [string, string, string]
+const URL_OF_BLOG = 'http://blog.localhost:8080/\n'
+
+const versionOf = (cid: string, more: Partial<PinRequest> = {}): PinRequest => ({
+  ...{ id: cid, account: ADMIN_ACCOUNT, cid, name: 'blog', metadata: {}, origins: [], mode: 'recursive' },
+  ...{ replicationFactorMin: -1, replicationFactorMax: -1, createdAt: 1, status: 'pinned', keep: 5, ...more },
+})
+
+/** A cluster with one named pin, whose uploads all have the CID `A`. */
+async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasSubdomains: true }) {
+  const { api, host } = await startCluster()
+  const state = {
+    versions: [] as PinRequest[],
+    sites: [] as Site[],
+    uploads: [] as AddOptions[],
+    /** The `keep` of each new version, and whether its content was pinned at that moment. */
+    sets: [] as { keep: number | undefined; wasPinned: boolean }[],
+    newVersion: {} as Partial<PinRequest>,
+    setError: undefined as Error | undefined,
+    siteError: undefined as Error | undefined,
+    served: () => state.versions.find(({ status }) => status === 'pinned')?.cid,
+  }
+  const requests: Pick<RequestApi, 'get' | 'set'> = {
+    get: async (id) => state.versions.find((each) => each.id === id) ?? versionOf(id),
+    async set({ cid, metadata = {}, replicationFactorMin = 0 }, { keep } = {}) {
+      if (state.setError) throw state.setError
+      state.sets.push({ keep, wasPinned: api.pinset.has(cid) })
+      const version = versionOf(cid, { metadata, replicationFactorMin, ...state.newVersion })
+      state.versions = [version, ...state.versions.filter((each) => each.cid !== cid)]
+      return version
+    },
+  }
+  const sites: Omit<SiteApi, 'grant'> = {
+    list: async () => state.sites.map((site) => ({ ...site, cid: state.served() })),
+    async set({ name, label = name, host }, { isDryRun } = {}) {
+      if (state.siteError) throw state.siteError
+      const site = { ...(host === undefined ? { subdomain: label } : { host }), account: ADMIN_ACCOUNT, name }
+      if (!isDryRun) state.sites.push(site)
+      return site
+    },
+    async remove(address) {
+      state.sites = state.sites.filter(
+        ({ host, subdomain }) => host !== address.host || subdomain !== address.subdomain,
+      )
+      return { ...address, account: ADMIN_ACCOUNT, name: 'blog' }
+    },
+  }
+  Object.assign(api, {
+    sites,
+    gateway: () => gateway,
+    viewOf: () => ({ requests }),
+    accounts: {
+      isCaughtUp: true,
+      onChange: () => () => undefined,
+      list: async () => [],
+      requests: async ({ name }: RequestQuery) => ({ requests: state.versions.filter((each) => each.name === name) }),
+    },
+    async *add(sources: AsyncIterable<AddSource>, options: AddOptions) {
+      for await (const source of sources) if (source.type === 'file') await Array.fromAsync(source.content)
+      state.uploads.push(options)
+      const existed = options.keepExisting === true && api.pinset.has(A)
+      if (!existed) await api.pin(pinOf(A, options))
+      yield { name: '', cid: A, bytes: undefined, size: undefined, existed }
+    },
+  })
+  const folder = mkdtempSync(join(tmpdir(), 'ctl-publish-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'index.html'), 'hello')
+  const ctl = (line: string) => runProgram(['--host', host, ...line.split(' ')])
+  return { api, state, folder, ctl, publish: (flags = '--name blog') => ctl(`publish ${folder} ${flags}`.trim()) }
+}
+
+describe('publish', () => {
+  it('holds the upload with a pin that expires until it is a version, and prints only the URL', async () => {
+    const { api, state, publish } = await start()
+    expect(await publish()).toEqual({ code: 0, stdout: URL_OF_BLOG, stderr: `"blog" is now ${A}\n` })
+    expect(state.sets).toEqual([{ keep: 3, wasPinned: true }])
+    expect(api.pinset.size).toBe(0)
+    const [{ cidVersion, expireAt = 0n } = {}] = state.uploads
+    expect([cidVersion, Math.round((millisOf(expireAt) - Date.now()) / 3_600_000)]).toEqual([1, 1])
+  })
+
+  it('keeps the number of versions and the address of a name, unless it is told otherwise', async () => {
+    const { state, publish } = await start()
+    await publish('--name blog --keep 7 --subdomain news')
+    expect(await publish()).toMatchObject({
+      stdout: 'http://news.localhost:8080/\n',
+      stderr: expect.stringContaining('unchanged'),
+    })
+    expect(state.sets.map(({ keep }) => keep)).toEqual([7, undefined])
+    expect(JSON.parse((await publish('--name blog --domain example.org --json')).stdout)).toEqual({
+      ...{ url: 'http://example.org:8080/', urls: ['http://example.org:8080/', 'http://news.localhost:8080/'] },
+      ...{ cid: A, name: 'blog' },
+    })
+  })
+
+  it.each(['--name blog', ''])('with "%s" leaves an earlier pin of the content as it is', async (flags) => {
+    const { api, publish } = await start()
+    const before = await api.pin(pinOf(A, { name: 'mine' }))
+    expect((await publish(flags)).code).toBe(0)
+    expect(api.pinset.get(A)).toEqual(before)
+  })
+
+  it('cleans up after a run that was interrupted', async () => {
+    const { api, state, publish } = await start()
+    state.setError = new Error('the peer is gone')
+    expect(await publish()).toMatchObject({ code: 2, stdout: '' })
+    expect(api.pinset.get(A)?.expireAt).toBeDefined()
+    state.setError = undefined
+    expect((await publish()).code).toBe(0)
+    expect(api.pinset.size).toBe(0)
+  })
+
+  it('leaves nothing behind if the version is refused', async () => {
+    const { api, state, publish } = await start()
+    state.setError = new ClusterError('QUOTA_EXCEEDED', { quota: 'pins', limit: 1, needed: 2 })
+    expect(await publish()).toMatchObject({ code: 2, stdout: '' })
+    expect([api.pinset.size, state.sites]).toEqual([0, []])
+  })
+
+  it.each([
+    ['fails', 1, { status: 'failed', error: 'no space' }, '--name blog'],
+    ['is not replicated in time', 62, { status: 'pinning' }, '--name blog --wait-timeout 1ms'],
+  ] as const)('prints no URL if the version %s', async (_, code, version, flags) => {
+    const { state, publish } = await start()
+    state.newVersion = version
+    expect(await publish(flags)).toMatchObject({ code, stdout: '' })
+    expect(state.sites).toEqual([])
+  })
+
+  it('prints no URL while the site serves another version, and gives up if a newer one is pinned', async () => {
+    const { state, publish } = await start()
+    state.served = () => B
+    expect(await publish('--name blog --wait-timeout 1ms')).toMatchObject({ code: 62, stdout: '' })
+    state.served = () => {
+      if (state.sets.length === 2) state.versions.unshift(versionOf(C))
+      return B
+    }
+    expect(await publish()).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(`set to ${C}`) })
+  })
+
+  it.each([
+    [{ url: undefined, hasSubdomains: false }, '--name blog', 'add the section api.gateway'],
+    [{ url: 'http://10.0.0.1', hasSubdomains: false }, '--name blog --subdomain a', 'serves no subdomains'],
+    [undefined, '--name blog --domain taken.example', 'ask an administrator'],
+    [undefined, '--keep 2', '--keep needs --name'],
+    [undefined, '--name=', 'cannot be empty'],
+    [undefined, '--name blog --domain=', '--domain is empty'],
+  ])('refuses before the upload: %o %s', async (gateway, flags, why) => {
+    const { state, publish } = await start(gateway)
+    state.siteError = new ClusterError('HOST_REFUSED', { host: 'taken.example', why: 'it is taken' })
+    expect(await publish(flags)).toMatchObject({ stdout: '', stderr: expect.stringContaining(why) })
+    expect(state.uploads).toEqual([])
+  })
+
+  it('prints the URL of the version if the gateway has no subdomains, and says so', async () => {
+    const { state, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false })
+    const stderr = expect.stringContaining('serves no subdomains')
+    expect(await publish()).toEqual({ code: 0, stdout: `http://10.0.0.1/ipfs/${A}/\n`, stderr })
+    expect([state.versions.length, state.sites]).toEqual([1, []])
+  })
+
+  it.each(['siteError', 'setError'] as const)('makes a lasting pin if named pins are refused with %s', async (step) => {
+    const { api, state, publish } = await start()
+    state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member is a Go peer' })
+    const stderr = expect.stringMatching(/a Go peer.*older versions are not freed/s)
+    expect(await publish()).toEqual({ code: 0, stdout: `http://${A}.ipfs.localhost:8080/\n`, stderr })
+    expect(api.pinset.get(A)).toMatchObject({ name: 'blog', expireAt: undefined })
+    expect(api.pinset.get(A)?.metadata).toEqual({})
+  })
+
+  it('warns if there is no index.html', async () => {
+    const { folder, publish } = await start()
+    rmSync(join(folder, 'index.html'))
+    expect(await publish()).toMatchObject({ code: 0, stderr: expect.stringContaining('no index.html') })
+  })
+})
+
+describe('sites', () => {
+  const withVersions = async (...versions: PinRequest[]) => {
+    const started = await start()
+    Object.assign(started.state, { versions, sites: [{ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' }] })
+    return started
+  }
+
+  it.each([
+    ['pinned', 'pinned', B],
+    ['pinned', 'failed', C],
+    ['pinning', 'pinned', B],
+    ['failed', 'pinned', C],
+  ] as const)('a rollback from a %s version after a %s one goes to the previous replicated one', async (a, b, cid) => {
+    const { state, ctl } = await withVersions(versionOf(A, { status: a }), versionOf(B, { status: b }), versionOf(C))
+    expect(await ctl('sites rollback blog')).toMatchObject({ code: 0, stdout: URL_OF_BLOG })
+    expect(state.versions[0]?.cid).toBe(cid)
+  })
+
+  it('a rollback keeps the options of its version, and the number of versions', async () => {
+    const options = { metadata: { commit: 'c0ffee' }, replicationFactorMin: 2 }
+    const { state, ctl } = await withVersions(
+      versionOf(A),
+      versionOf(B),
+      versionOf(C, { ...options, replicationFactorMax: 2 }),
+    )
+    await ctl(`sites rollback blog --to ${C}`)
+    expect([state.versions[0], state.sets]).toMatchObject([{ cid: C, ...options }, [{ keep: undefined }]])
+  })
+
+  it.each([
+    ['blog', 'no earlier version'],
+    [`blog --to ${B}`, 'is not a version'],
+    ['other', 'no named pin "other"'],
+  ])('a rollback of %s changes nothing', async (words, why) => {
+    const { state, ctl } = await withVersions(versionOf(A))
+    expect(await ctl(`sites rollback ${words}`)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(why) })
+    expect(state.sets).toEqual([])
+  })
+
+  it('a site is added for an existing named pin, listed, and removed by its address or its URL', async () => {
+    const { state, ctl } = await withVersions(versionOf(A))
+    expect((await ctl('sites add blgo')).code).toBe(1)
+    await ctl('sites add blog --domain example.org')
+    expect((await ctl('sites ls')).stdout).toBe(
+      `blog | admin | blog | ${A} | ${URL_OF_BLOG}example.org | admin | blog | ${A} | http://example.org:8080/\n`,
+    )
+    expect((await ctl('sites rm example.org nothing')).code).toBe(1)
+    expect(state.sites).toHaveLength(2)
+    expect((await ctl('sites rm Example.org. http://blog.localhost:8080/a')).code).toBe(0)
+    expect(state.sites).toEqual([])
+  })
+})
