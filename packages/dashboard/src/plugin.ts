@@ -1,9 +1,13 @@
+import type { GatewayInfo } from '@cluster/interface'
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify'
 import { type PageFile, readPage } from './files.ts'
+import { frameSources } from './frame-sources.ts'
 
 export interface DashboardOptions {
   /** The directory with the built page. Defaults to the one shipped in this package. */
   readonly folder?: string
+  /** The gateway of the peer. The page may show content from it in a frame, and from nowhere else. */
+  readonly gateway?: (() => GatewayInfo) | undefined
 }
 
 /** The page may only load its own files and call its own server. Other sites cannot embed it. */
@@ -22,8 +26,12 @@ const POLICY = [
 const REACH = 'reach.js'
 const REACH_POLICY = "default-src 'none'; connect-src http: https:"
 
+function pagePolicy(gateway: GatewayInfo | undefined): string {
+  const sources = gateway === undefined ? [] : frameSources(gateway)
+  return sources.length === 0 ? POLICY : `${POLICY}; frame-src ${sources.join(' ')}`
+}
+
 const HEADERS = {
-  'content-security-policy': POLICY,
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
 }
@@ -37,14 +45,13 @@ const cachingOf = ({ isImmutable }: PageFile): string =>
  * Serves the dashboard at `/ui/`. The static files contain no secrets and need no authentication; the page asks for
  * credentials when the API requires them. All URLs are relative, so it works behind a reverse proxy with a path prefix.
  */
-export const dashboard: FastifyPluginAsync<DashboardOptions> = async (app, { folder }) => {
+export const dashboard: FastifyPluginAsync<DashboardOptions> = async (app, { folder, gateway }) => {
   let files: Promise<ReadonlyMap<string, PageFile>> | undefined
 
   const send = async (name: string, request: FastifyRequest, reply: FastifyReply): Promise<unknown> => {
     files ??= readPage(folder)
     const file = (await files).get(name)
-    reply.headers(HEADERS)
-    if (name === REACH) reply.header('content-security-policy', REACH_POLICY)
+    reply.headers({ ...HEADERS, 'content-security-policy': name === REACH ? REACH_POLICY : pagePolicy(gateway?.()) })
     if (file === undefined) return reply.code(404).type('text/plain; charset=utf-8').send('not found\n')
     reply.headers({ 'cache-control': cachingOf(file), etag: file.etag, vary: 'Accept-Encoding' })
     if (request.headers['if-none-match'] === file.etag) return reply.code(304).send()

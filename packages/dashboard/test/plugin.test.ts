@@ -2,20 +2,21 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import type { GatewayInfo } from '@cluster/interface'
 import { fastify } from 'fastify'
 import { expect, onTestFinished, test } from 'vitest'
 import { dashboard } from '../src/index.ts'
 
 const SCRIPT = 'console.log("ü")'
 
-const serve = async (prefix = '') => {
+const serve = async (prefix = '', gateway?: () => GatewayInfo) => {
   const folder = await mkdtemp(join(tmpdir(), 'page-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   await writeFile(join(folder, 'index.html'), '<script src="main-ABCD2345.js"></script>')
   await writeFile(join(folder, 'main-ABCD2345.js'), SCRIPT)
   await writeFile(join(folder, 'notes.txt'), 'no part of the page')
   const app = fastify()
-  app.register(dashboard, { folder, prefix })
+  app.register(dashboard, { folder, prefix, gateway })
   return app
 }
 
@@ -26,6 +27,20 @@ test('the content security policy restricts the page to its own server', async (
   expect(headers['content-security-policy']).toContain("default-src 'none'")
   expect(headers['content-security-policy']).not.toContain('unsafe')
   expect(headers['cache-control']).toBe('no-cache')
+})
+
+test.each([
+  [undefined, false, undefined],
+  ['http://10.0.0.1:8080', false, 'http://10.0.0.1:8080'],
+  ['https://example.net/', true, 'https://example.net https://*.ipfs.example.net'],
+  ['http://localhost:8080', true, 'http://localhost:8080 http://*.ipfs.localhost:8080'],
+  ['http://[::1]:8080', false, undefined],
+  ['http://a;sandbox', false, undefined],
+])('the only frames that the policy allows are those of the gateway at %s', async (url, hasSubdomains, sources) => {
+  const { headers } = await (await serve('', () => ({ url, hasSubdomains }))).inject('/ui/')
+  const plain = (await (await serve()).inject('/ui/')).headers['content-security-policy']
+  expect(plain).not.toContain('frame-src')
+  expect(headers['content-security-policy']).toBe(sources === undefined ? plain : `${plain}; frame-src ${sources}`)
 })
 
 test('only the failover worker may contact other servers, and it may do nothing else', async () => {

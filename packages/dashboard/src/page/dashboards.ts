@@ -1,7 +1,7 @@
 import type { PeerId, PeerOverview } from '@cluster/interface'
 import { peerName } from '../format.ts'
 
-const isLocal = (url: URL): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)
+export const isLocal = (url: URL): boolean => /^((.+\.)?localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)
 
 /**
  * Returns the dashboard URLs of the other peers. Loopback URLs are included only if this page was itself loaded from a

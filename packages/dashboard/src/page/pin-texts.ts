@@ -34,6 +34,25 @@ export const pinTexts = {
     failed: 'Cannot tell whether this is a version of a named pin.',
     only: 'Only a named pin keeps this CID pinned. Follow its name to see or remove its versions.',
   },
+  gateway: {
+    title: 'Gateway',
+    open: 'Open in a new tab',
+    preview: 'Show in this page',
+    frame: 'The content, as the gateway serves it',
+    cid: 'By CID',
+    site: (name: string) => `Site ${name}`,
+    copy: (url: string) => `Copy ${url}`,
+    failed: 'Cannot tell whether this peer has a gateway.',
+    sitesFailed: 'Cannot tell which sites serve this content.',
+    unusable: {
+      off: () =>
+        'This peer has no gateway. To open content in a browser, add the section api.gateway to its service.json, and restart it.',
+      local: (url: string) =>
+        `The gateway has the URL ${url}, which works only on the machine of this peer. Set its public URL in the section api.gateway of service.json.`,
+      'same-origin': (url: string) =>
+        `The gateway has the same origin as this dashboard, ${url}, so content could act in your name. Give the gateway another domain.`,
+    },
+  },
   verify: {
     run: 'Verify',
     title: 'Verification',

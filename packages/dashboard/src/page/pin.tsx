@@ -17,6 +17,7 @@ import { Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { FormDialog } from './form-dialog.tsx'
+import { Gateway } from './gateway.tsx'
 import { PinHistory } from './history.tsx'
 import { NamedPins, useNamedPins } from './named-pins.tsx'
 import { Pending } from './pending.tsx'
@@ -180,6 +181,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
+      {summary.isAvailable && pin && <Gateway cid={cid} />}
       {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} />}
       <div class="columns">
         {views && (
