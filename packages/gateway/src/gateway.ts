@@ -38,6 +38,8 @@ export interface GatewayDeps {
 export interface GatewayOptions {
   /** Base directory for relative paths in the configuration. */
   readonly folder?: string
+  /** The name of the configuration's section in error messages. Default: `gateway`. */
+  readonly section?: string
 }
 
 const CLIENT_LEFT = 499
@@ -101,7 +103,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
 export function createGateway(
   deps: GatewayDeps,
   config: GatewayConfig = gatewaySection.parse({}),
-  { folder = '.' }: GatewayOptions = {},
+  { folder = '.', section = 'gateway' }: GatewayOptions = {},
 ): HttpService {
   const { logger = silentLogger, clock = systemClock, tracing } = deps
   const plugin: FastifyPluginAsync = async (app) => {
@@ -117,7 +119,7 @@ export function createGateway(
     })
     app.setNotFoundHandler(() => {})
   }
-  const settings = httpSettingsOf(config, { section: 'gateway', what: 'gateway', folder })
+  const settings = httpSettingsOf(config, { section, what: 'gateway', folder })
   return createHttpService({ logger, clock, tracing }, { ...settings, isSelfLimited: true }, () =>
     // What a path means depends on the host, so fastify's router must neither decode nor reject it.
     createFastifyHandler(plugin, {}, { settings: { rewriteUrl: () => '/' } }),

@@ -11,8 +11,8 @@ interface TlsFiles {
   key: string
 }
 
-const tlsFilesOf = ({ api: { restapi, pinsvcapi } }: ServiceConfig): readonly TlsFiles[] =>
-  Object.entries({ restapi, pinsvcapi }).flatMap(([name, api]) =>
+const tlsFilesOf = ({ api: { restapi, pinsvcapi, gateway } }: ServiceConfig): readonly TlsFiles[] =>
+  Object.entries({ restapi, pinsvcapi, gateway }).flatMap(([name, api]) =>
     api === undefined || api.ssl_cert_file === ''
       ? []
       : [{ section: `api.${name}`, cert: api.ssl_cert_file, key: api.ssl_key_file }],

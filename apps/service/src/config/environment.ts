@@ -88,9 +88,16 @@ export const plainValue = (given: string): string => {
   return /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text
 }
 
+/** `init` writes no gateway section, so any of its variables adds one. A container could not enable it otherwise. */
+function addGateway({ api }: JsonObject, env: Environment): void {
+  const isSet = [...VARIABLES].some(([name, { path }]) => path[1] === 'gateway' && plainValue(env[name] ?? '') !== '')
+  if (isSet && isObject(api)) api.gateway ??= {}
+}
+
 /**
  * Overrides values in the parsed service.json (`file`) with environment variables. A variable has no effect if its
- * section is missing from the file. The returned `ignored` maps each such variable to the name of the missing section.
+ * section is missing from the file, except that it adds `api.gateway`. The returned `ignored` maps each such variable
+ * to the name of the missing section.
  */
 export function applyEnvironment(
   file: JsonObject,
@@ -99,6 +106,7 @@ export function applyEnvironment(
   const setBy = new Map<string, string>()
   const problems: string[] = []
   const ignored = new Map<string, string>()
+  addGateway(file, env)
   for (const [name, { path, kind, secret, unsetByEmpty }] of VARIABLES) {
     const given = env[name]
     const text = given === undefined ? undefined : plainValue(given)

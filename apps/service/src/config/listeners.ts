@@ -16,6 +16,7 @@ export function listenersOf(config: ServiceConfig): readonly Listener[] {
     'api.pinsvcapi.http_listen_multiaddress': api.pinsvcapi?.http_listen_multiaddress,
     'api.pinsvcapi.libp2p_listen_multiaddress': api.pinsvcapi?.libp2p_listen_multiaddress,
     'api.ipfsproxy.listen_multiaddress': api.ipfsproxy?.listen_multiaddress,
+    'api.gateway.http_listen_multiaddress': api.gateway?.http_listen_multiaddress,
     'ipfs_connector.embedded.listen_multiaddress': ipfs_connector.embedded?.listen_multiaddress,
     'observations.metrics.prometheus_endpoint': enable_stats ? [prometheus_endpoint] : [],
   }

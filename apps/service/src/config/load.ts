@@ -217,7 +217,7 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
     ssl_key_file: at(api.ssl_key_file),
     http_log_file: at(api.http_log_file),
   })
-  const { restapi, pinsvcapi, ipfsproxy } = config.api
+  const { restapi, pinsvcapi, ipfsproxy, gateway } = config.api
   const { embedded, ipfshttp } = config.ipfs_connector
   const { name, section } = modeOf(config)
   return {
@@ -225,6 +225,7 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
     cluster: { ...config.cluster, backup_folder: at(config.cluster.backup_folder) },
     consensus: withDataFolder(config, at(section.data_folder || name)),
     api: {
+      ...(gateway && { gateway: http(gateway) }),
       ...(ipfsproxy && { ipfsproxy: { ...ipfsproxy, log_file: at(ipfsproxy.log_file) } }),
       ...(pinsvcapi && { pinsvcapi: http(pinsvcapi) }),
       ...(restapi && { restapi: http(restapi) }),

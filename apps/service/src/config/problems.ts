@@ -81,6 +81,8 @@ export function problemTexts(
     if (issue.code === 'unrecognized_keys') {
       const known = Object.keys((schema && shapeOf(schema)) ?? {})
       return issue.keys.map((key) => {
+        const group = known.find((name) => schemaAt([...issue.path, name, key]).schema !== undefined)
+        if (issue.path.length === 0 && group !== undefined) return `${key}: unknown key (move it into "${group}")`
         const suggestion = closestMatch(key, known)
         const hint = suggestion === undefined ? `known keys: ${known.join(', ')}` : `did you mean "${suggestion}"?`
         return `${[...issue.path, key].join('.')}: unknown key (${hint})`

@@ -15,7 +15,7 @@ import { hostInit } from '@cluster/host/section'
 import * as z from 'zod'
 import { metricsInit, metricsSection } from '../metrics/section.ts'
 import { tracingInit, tracingSection } from '../tracing/section.ts'
-import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
+import { gateway, httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
 import { cluster } from './sections/cluster.ts'
 import { crdt } from './sections/crdt.ts'
 import { embedded, embeddedInit, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
@@ -30,6 +30,7 @@ export const serviceSchema = z.strictObject({
   cluster,
   consensus: z.strictObject({ crdt: crdt.optional(), raft: raftSection.optional() }),
   api: z.strictObject({
+    gateway: gateway.optional(),
     ipfsproxy: ipfsproxy.optional(),
     pinsvcapi: pinsvcapi.optional(),
     restapi: restapi.optional(),

@@ -7,7 +7,7 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { Ipfs } from '../peer/ipfs.ts'
 
 export interface CertificateFacts {
-  readonly api: 'restapi' | 'pinsvcapi'
+  readonly api: 'restapi' | 'pinsvcapi' | 'gateway'
   readonly file: string
   readonly expiresMs: number
 }

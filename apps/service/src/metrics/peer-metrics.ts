@@ -1,4 +1,5 @@
 import type { ComposedPeer, Peer } from '@cluster/core'
+import type { ResponseRecord } from '@cluster/gateway'
 import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES, type PeerId } from '@cluster/interface'
 import type { RequestRecord } from '@cluster/rest-api'
@@ -9,6 +10,7 @@ import { registerAlertGauges } from './alert-gauges.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerFactGauges } from './fact-gauges.ts'
 import type { DaemonFacts } from './facts.ts'
+import { registerGatewayMetrics } from './gateway-metrics.ts'
 import { gaugesIn, type ScrapeDeps } from './gauges.ts'
 import { registerMemberGauges } from './member-gauges.ts'
 import { registerPinGauges } from './pin-gauges.ts'
@@ -107,6 +109,11 @@ export class PeerMetrics {
         return Number(own?.weight ?? 0)
       },
     )
+  }
+
+  /** Registers the metrics of the gateway, and returns the function that counts a response. */
+  followGateway(): (response: ResponseRecord) => void {
+    return registerGatewayMetrics(this.#registry)
   }
 
   followWebhooks(counts: () => readonly WebhookCounts[]): void {

@@ -10,6 +10,7 @@ import {
   ClusterError,
   type ConfigChange,
   errorText,
+  type GatewayInfo,
   type Logger,
   type MultiaddrText,
   type Tracing,
@@ -25,6 +26,7 @@ import type { CertificateFacts } from '../metrics/facts.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { ownIps } from '../reachable.ts'
 import { dashboardUrls } from './dashboard-urls.ts'
+import { type RunningGateway, startGateway } from './gateway.ts'
 
 export interface ApiDeps {
   config: ServiceConfig
@@ -46,6 +48,7 @@ export class Apis {
   readonly #certificates = new Map<CertificateFacts['api'], CertificateFacts>()
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
+  #gateway: RunningGateway | undefined
   /** The current users of the REST API, whom the proxy accepts too. */
   #users: HttpSection['basic_auth_credentials']
 
@@ -58,6 +61,8 @@ export class Apis {
   get dashboards(): readonly string[] {
     return this.#dashboards
   }
+
+  readonly gateway = (): GatewayInfo => this.#gateway?.info ?? { url: undefined, hasSubdomains: false }
 
   /** The TLS certificates in use. */
   get certificates(): readonly CertificateFacts[] {
@@ -85,7 +90,7 @@ export class Apis {
   async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
-    const { restapi, ipfsproxy, pinsvcapi } = config.api
+    const { restapi, ipfsproxy, pinsvcapi, gateway } = config.api
     const options = { folder: configFolder }
     const depsFor = (facility: string) => ({
       api,
@@ -94,6 +99,12 @@ export class Apis {
       tracing,
       onAnswer: metrics && ((request: RequestRecord) => metrics.observeRequest(facility, request)),
     })
+    // The gateway comes first, since the APIs must know which origins are its pages.
+    if (gateway !== undefined) {
+      this.#gateway = await startGateway(api, gateway, this.#deps)
+      onStop(this.#gateway.service.stop)
+      await this.#noteCertificate('gateway', gateway)
+    }
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
       const proxy = createIpfsProxy({ ...depsFor('ipfsproxy'), users: () => this.#users }, ipfsproxy, {
@@ -142,6 +153,14 @@ export class Apis {
     const rest = this.#servers.get('restapi')
     if (api.restapi && rest) this.#users = api.restapi.basic_auth_credentials
     if (changes.length > 0 && api.restapi && rest) await this.#updateDashboards(api.restapi, rest)
+    const { gateway } = api
+    if (
+      gateway &&
+      (await this.#gateway?.service.renewTls({ cert: gateway.ssl_cert_file, key: gateway.ssl_key_file }))
+    ) {
+      changes.push({ key: 'api.gateway.ssl_cert_file', what: 'has a new certificate' })
+      await this.#noteCertificate('gateway', gateway)
+    }
     return changes
   }
 
@@ -150,7 +169,10 @@ export class Apis {
     return this.#stops.run()
   }
 
-  async #noteCertificate(api: CertificateFacts['api'], { ssl_cert_file: file }: HttpSection): Promise<void> {
+  async #noteCertificate(
+    api: CertificateFacts['api'],
+    { ssl_cert_file: file }: Pick<HttpSection, 'ssl_cert_file'>,
+  ): Promise<void> {
     if (file === '') return
     const expiresMs = new X509Certificate(await readFile(file)).validToDate.getTime()
     this.#certificates.set(api, { api, file, expiresMs })

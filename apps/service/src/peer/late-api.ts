@@ -11,7 +11,7 @@ export interface LateApi {
  * can wait days for other peers and health checks need a response in the meantime. Before `open`, every call throws
  * STARTING, except for the methods in `own`.
  */
-export function lateApi(own: Pick<ClusterApi, 'reloadConfig' | 'accounts'> = {}): LateApi {
+export function lateApi(own: Pick<ClusterApi, 'reloadConfig' | 'accounts' | 'gateway'> = {}): LateApi {
   const api: ClusterApi = Object.assign(Object.create(STARTING), own)
   return {
     api,

@@ -108,7 +108,11 @@ async function startDaemonPeer(
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))
-  const late = lateApi({ accounts: early.accounts, ...(live && { reloadConfig: () => live.reload() }) })
+  const late = lateApi({
+    accounts: early.accounts,
+    gateway: apis.gateway,
+    ...(live && { reloadConfig: () => live.reload() }),
+  })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
     self: identity.id,
@@ -204,6 +208,7 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   addresses: () => network.addresses(),
   bandwidth: () => network.bandwidth.byProtocol(),
   dashboards: () => apis.dashboards,
+  gateway: apis.gateway,
   config: () => (live === undefined ? [] : [...shownValues(live.settings)]),
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })

@@ -6,6 +6,7 @@ export const LIVE_KEYS: ReadonlySet<string> = new Set([
   ...['backup_interval', 'backup_folder', 'backups_keep', 'backup_pin'].map(inCluster),
   ...['webhooks', 'webhook_alert_delay'].map(inCluster),
   'informer.tags.tags',
+  ...['ssl_cert_file', 'ssl_key_file'].map((key) => `api.gateway.${key}`),
   ...['restapi', 'pinsvcapi'].flatMap((api) =>
     [
       ...['basic_auth_credentials', 'headers', 'ssl_cert_file', 'ssl_key_file'],

@@ -1,4 +1,5 @@
 import { peerIdKey } from '@cluster/core'
+import { gatewaySection } from '@cluster/gateway/section'
 import { about, describedAs, httpAddresses, multiaddress, multiaddresses } from '@cluster/interface/settings'
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
 import * as z from 'zod'
@@ -16,6 +17,13 @@ const listenAt = (fallback: string) =>
 const hidden = { hidden: true }
 const http = httpApiSection.shape
 
+function together(ctx: z.core.$RefinementCtx, keys: Readonly<Record<string, string | readonly string[]>>): void {
+  const missing = Object.keys(keys).filter((key) => keys[key]?.length === 0)
+  if (missing.length === 0 || missing.length === Object.keys(keys).length) return
+  const message = `is missing: ${Object.keys(keys).join(', ')} must be set together`
+  for (const key of missing) ctx.addIssue({ code: 'custom', path: [key], message, input: '' })
+}
+
 const httpApi = (address: string, description: string) =>
   about(
     httpApiSection
@@ -30,15 +38,9 @@ const httpApi = (address: string, description: string) =>
         private_key: http.private_key.meta(hidden),
       })
       .superRefine((config, ctx) => {
-        const together = (keys: Readonly<Record<string, string | readonly string[]>>) => {
-          const missing = Object.keys(keys).filter((key) => keys[key]?.length === 0)
-          if (missing.length === 0 || missing.length === Object.keys(keys).length) return
-          const message = `is missing: ${Object.keys(keys).join(', ')} must be set together`
-          for (const key of missing) ctx.addIssue({ code: 'custom', path: [key], message, input: '' })
-        }
         const { ssl_cert_file, ssl_key_file, libp2p_listen_multiaddress, id, private_key } = config
-        together({ ssl_cert_file, ssl_key_file })
-        together({ libp2p_listen_multiaddress, id, private_key })
+        together(ctx, { ssl_cert_file, ssl_key_file })
+        together(ctx, { libp2p_listen_multiaddress, id, private_key })
       }),
     description,
   )
@@ -75,4 +77,17 @@ export const ipfsproxy = about(
     extract_headers_ttl: proxy.extract_headers_ttl.meta(hidden),
   }),
   'A proxy for the RPC API of the IPFS daemon that redirects pin operations to the cluster. Omit this section to disable it.',
+)
+
+export const gateway = about(
+  gatewaySection
+    .extend({
+      http_listen_multiaddress: describedAs(
+        gatewaySection.shape.http_listen_multiaddress,
+        httpAddresses.meta({ unsetByEmpty: true }).prefault('/ip4/127.0.0.1/tcp/8090'),
+      ),
+      domains: gatewaySection.shape.domains.meta({ unsetByEmpty: true }),
+    })
+    .superRefine(({ ssl_cert_file, ssl_key_file }, ctx) => together(ctx, { ssl_cert_file, ssl_key_file })),
+  "An HTTP gateway that serves the cluster's content to anyone who can reach it. It is off without this section, which any of its variables also adds.",
 )
