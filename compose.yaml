@@ -31,7 +31,9 @@ services:
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
       # A published port cannot reach the loopback address of the container.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
-    ports: ["127.0.0.1:9094:9094"]
+      CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/8090
+    # To serve other machines, publish the gateway as "8090:8090". The API has no users: keep it on loopback.
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:8090:8090"]
     volumes: ["cluster0:/data/ipfs-cluster"]
   cluster1:
     <<: *cluster

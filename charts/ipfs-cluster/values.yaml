@@ -24,6 +24,19 @@ kubo:
   # Kubo's Datastore.StorageMax, from which the cluster computes the free space. Keep it below `storage`.
   storageMax: 90GB
 
+gateway:
+  # Serves the cluster's content to browsers on port 8090, without authentication.
+  enabled: false
+  # How browsers reach the gateway, such as https://example.net. `publish` and the dashboard build their links from it.
+  publicUrl: ""
+  # The domains whose subdomains are served. Each needs wildcard DNS records.
+  domains: []
+  service:
+    type: ClusterIP
+    annotations: {}
+    # No pod is ready without a quorum. True keeps the gateway reachable then, but also sends requests to restarting pods.
+    publishNotReadyAddresses: false
+
 metrics:
   # Serves Prometheus metrics on port 8888, without authentication.
   enabled: false

@@ -101,7 +101,7 @@ it('runs a three-peer cluster, even after an interrupted start, and resumes it',
 it('reports a port that is in use, with a fix, before setting anything up', async () => {
   const [peer] = planPeers(1, data, portOffset)
   if (!peer) throw new Error('one peer')
-  for (const port of [peer.rest, peer.proxy, peer.cluster, peer.pinsvc, peer.swarm]) {
+  for (const port of [peer.rest, peer.proxy, peer.cluster, peer.pinsvc, peer.swarm, peer.gateway]) {
     const holder = createServer()
     await once(holder.listen(port, '127.0.0.1'), 'listening')
     const program = start()

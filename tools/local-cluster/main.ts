@@ -139,11 +139,13 @@ async function main(): Promise<void> {
   const host = portOffset === 0 ? '' : ` --host /ip4/127.0.0.1/tcp/${9094 + portOffset}`
   console.log(`
 Dashboard: http://127.0.0.1:${9094 + portOffset}/ui/
+Gateway:   http://localhost:${8090 + portOffset}/ipfs/CID
 
 Try these in another terminal:
   export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"
   ipfs-cluster-ctl${host} peers ls --table
   ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}
+  ipfs-cluster-ctl${host} publish --name docs ${shellWord(join(ROOT, 'docs'))}
   ipfs-cluster-ctl${host} status --table
   ipfs-cluster-ctl${host} health
 

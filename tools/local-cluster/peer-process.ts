@@ -59,7 +59,8 @@ export class PeerProcess {
     this.logFile = join(plan.folder, 'daemon.log')
     this.#log = createWriteStream(this.logFile, { flags: 'a' })
     this.#child = spawn(SERVICE, ['daemon', ...(bootstrap ? ['--bootstrap', bootstrap] : [])], {
-      env: environment(plan),
+      // Set at each start, so that a cluster from an earlier release gets a gateway too.
+      env: environment(plan, { CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.gateway}` }),
       stdio: ['ignore', 'pipe', 'pipe'],
       // Use a separate process group, so Ctrl-C only reaches this program, which then stops the peers gracefully.
       detached: true,

@@ -6,6 +6,8 @@ import { promisify } from 'node:util'
 import { eventually, needs } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { readConfig } from '../src/config/load.ts'
+import { initFile } from '../src/config/schema.ts'
 import { temporaryFolder } from './folder.ts'
 import { buildProgram } from './program.ts'
 import { randomCid } from './running.ts'
@@ -62,6 +64,23 @@ describe('the Helm chart', needs('helm', hasHelm), () => {
         spec: { ports: expect.arrayContaining([expect.objectContaining({ name: endpoints[0].port })]) },
       },
     )
+  })
+
+  it('opens the gateway only on request, through a Service without the API', () => {
+    expect(JSON.stringify(render())).not.toMatch(/8090|GATEWAY/)
+    const values = ['gateway.enabled=true', 'gateway.publicUrl=https://example.net', 'gateway.domains={example.net}']
+    const [{ env, ports }] = statefulSetOf(...values).template.spec.containers
+    const variables = Object.fromEntries(env.map(({ name, value }: Container['env'][number]) => [name, value]))
+    const { config } = readConfig(initFile(), 'service.json', '/', variables)
+    expect(config.api.gateway).toMatchObject({
+      http_listen_multiaddress: ['/ip4/0.0.0.0/tcp/8090'],
+      public_url: 'https://example.net',
+      domains: ['example.net'],
+    })
+    expect(ports).toContainEqual({ name: 'gateway', containerPort: 8090 })
+    expect(render(...values).find(({ metadata }) => metadata.name === 'cluster-gateway').spec.ports).toEqual([
+      { name: 'gateway', port: 8090, targetPort: 'gateway' },
+    ])
   })
 
   it('cannot be scaled below the initial peers, except to stop all', () => {

@@ -17,3 +17,8 @@ allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end }}
+
+{{/* `helm upgrade --reuse-values` from a chart without the gateway has no values for it. */}}
+{{- define "cluster.gateway" -}}
+{{- if (.Values.gateway).enabled }}true{{ end }}
+{{- end }}

@@ -25,3 +25,20 @@ spec:
   selector: {{- include "cluster.selector" . | nindent 4 }}
   ports:
     - { name: api, port: 9094, targetPort: api }
+{{- if include "cluster.gateway" . }}
+{{- $service := .Values.gateway.service | default dict }}
+---
+# A Service of its own, so that exposing the gateway never exposes the API.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{- include "cluster.labels" . | nindent 4 }}
+  annotations: {{ $service.annotations | default dict | toJson }}
+spec:
+  type: {{ $service.type | default "ClusterIP" | quote }}
+  publishNotReadyAddresses: {{ $service.publishNotReadyAddresses | default false }}
+  selector: {{- include "cluster.selector" . | nindent 4 }}
+  ports:
+    - { name: gateway, port: 8090, targetPort: gateway }
+{{- end }}

@@ -121,12 +121,24 @@ spec:
             - { name: CLUSTER_METRICS_ENABLESTATS, value: "true" }
             - { name: CLUSTER_METRICS_PROMETHEUSENDPOINT, value: /ip4/0.0.0.0/tcp/8888 }
             {{- end }}
+            {{- if include "cluster.gateway" . }}
+            - { name: CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS, value: /ip4/0.0.0.0/tcp/8090 }
+            {{- with .Values.gateway.publicUrl }}
+            - { name: CLUSTER_GATEWAY_PUBLICURL, value: {{ quote . }} }
+            {{- end }}
+            {{- with .Values.gateway.domains }}
+            - { name: CLUSTER_GATEWAY_DOMAINS, value: {{ join "," . | quote }} }
+            {{- end }}
+            {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
           ports:
             - { name: api, containerPort: 9094 }
             - { name: cluster, containerPort: 9096 }
+            {{- if include "cluster.gateway" . }}
+            - { name: gateway, containerPort: 8090 }
+            {{- end }}
             {{- if include "cluster.metrics" . }}
             - { name: metrics, containerPort: 8888 }
             {{- end }}
