@@ -6,8 +6,14 @@ import { join } from 'node:path'
  * their results relative to baselines measured in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
-  compare: ['tests/e2e/bench/content.ts', 'tests/e2e/bench/compare.ts', 'tests/e2e/bench/starvation.ts'],
+  compare: [
+    'tests/e2e/bench/content.ts',
+    'tests/e2e/bench/gateway.ts',
+    'tests/e2e/bench/compare.ts',
+    'tests/e2e/bench/starvation.ts',
+  ],
   content: ['tests/e2e/bench/content.ts'],
+  gateway: ['tests/e2e/bench/gateway.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],
   latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],

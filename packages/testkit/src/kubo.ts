@@ -111,6 +111,11 @@ export class Kubo {
     return `http://${host}:${port}/api/v0`
   }
 
+  /** The URL of the running daemon's gateway. */
+  async gatewayUrl(): Promise<string> {
+    return (await readFile(join(this.folder, 'gateway'), 'utf8')).trim()
+  }
+
   /** Runs an `ipfs` command on this repository and returns its output. */
   async ipfs(...args: string[]): Promise<string> {
     const [program, ...first] = this.#command

@@ -14,6 +14,8 @@ export interface LoadOptions {
   readonly method?: 'GET' | 'POST'
   readonly connections: number
   readonly authorization?: string
+  /** The `Host` header. */
+  readonly host?: string
   /** The load stops after this time, after `count` requests, or when `signal` aborts. */
   readonly seconds?: number
   readonly count?: number
@@ -45,7 +47,7 @@ export async function load(options: LoadOptions): Promise<Load> {
     const send = () => {
       sent = performance.now()
       socket.write(
-        `${options.method ?? 'GET'} ${options.path(next++)} HTTP/1.1\r\nHost: bench\r\n${credentials}Content-Length: 0\r\n\r\n`,
+        `${options.method ?? 'GET'} ${options.path(next++)} HTTP/1.1\r\nHost: ${options.host ?? 'bench'}\r\n${credentials}Content-Length: 0\r\n\r\n`,
       )
     }
     socket.setEncoding('latin1').on('data', (text: string) => {

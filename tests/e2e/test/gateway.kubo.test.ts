@@ -1,0 +1,63 @@
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
+import { describe, expect, it } from 'vitest'
+import { TestCluster } from '../src/cluster.ts'
+import { enableGateway } from '../src/gateway.ts'
+
+describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
+  it('Kubo retrieves and verifies a folder over HTTP from an embedded peer', async () => {
+    await using cluster = await TestCluster.create()
+    const at = (name: string) => join(cluster.folder, name)
+    const peer = await cluster.addPeer()
+    const port = await enableGateway(peer)
+    await cluster.startFixed()
+    mkdirSync(at('in/below'), { recursive: true })
+    writeFileSync(at('in/below/large'), randomBytes(3_000_000))
+    writeFileSync(at('in/small'), 'small')
+    const cid = (await peer.ctlOk('add', '-r', '-Q', '--wait', at('in'))).trim()
+
+    await using kubo = await Kubo.start({ config: { HTTPRetrieval: { Enabled: true } } })
+    await kubo.ipfs('swarm', 'connect', `/ip4/127.0.0.1/tcp/${port}/http/p2p/${peer.id}`)
+    await kubo.ipfs('get', '--timeout=60s', '-o', at('out'), cid)
+    execFileSync('diff', ['-r', at('in'), at('out')])
+  })
+
+  it('a crdt peer serves a pin from the Kubo of another peer, keeps none of it, and serves nothing else', async () => {
+    await using cluster = await TestCluster.create()
+    await using own = await Kubo.start()
+    await using other = await Kubo.start()
+    const front = await cluster.addPeer({ consensus: 'crdt', ipfs: { kubo: own.api } })
+    const holder = await cluster.addPeer({ consensus: 'crdt', ipfs: { kubo: other.api } })
+    const port = await enableGateway(front)
+    await front.writePeerstore([holder])
+    for (const peer of cluster.peers) peer.start()
+    await Promise.all(cluster.peers.map((peer) => peer.ready()))
+    const at = (name: string) => join(cluster.folder, name)
+    const get = (path: string) => fetch(`http://127.0.0.1:${port}/ipfs/${path}`)
+    const status = async (path: string) => {
+      const response = await get(path)
+      await response.arrayBuffer()
+      return response.status
+    }
+    const large = randomBytes(2_000_000)
+    mkdirSync(at('in'))
+    writeFileSync(at('in/large'), large)
+    writeFileSync(at('private'), 'not for the cluster')
+    const stored = await own.ipfs('refs', 'local')
+    const flags = ['--wait', '--rmin', '1', '--rmax', '1', '--allocations', holder.id]
+    const [file = '', root = ''] = (await holder.ctlOk('add', '-r', '-q', ...flags, at('in'))).trim().split('\n')
+
+    await expect.poll(() => status(file), { timeout: 30_000 }).toBe(200)
+    expect(Buffer.from(await (await get(`${root}/large`)).arrayBuffer()).equals(large)).toBe(true)
+    expect(await own.ipfs('refs', 'local')).toBe(stored)
+    expect(await status(await own.ipfs('add', '-Q', at('private')))).toBe(404)
+
+    await front.ctlOk('denylist', 'add', `${root}/large`)
+    expect([await status(`${root}/large`), await status(`${root}/`)]).toEqual([410, 200])
+    await front.ctlOk('pin', 'rm', root)
+    expect([await status(`${root}/`), await status(file)]).toEqual([404, 404])
+  })
+})
