@@ -611,6 +611,9 @@ importers:
       '@ipld/dag-pb':
         specifier: ^4.2.0
         version: 4.2.0
+      '@multiformats/murmur3':
+        specifier: ^2.2.8
+        version: 2.2.8
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
@@ -661,9 +664,6 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
-      '@cluster/importer':
-        specifier: workspace:*
-        version: link:../importer
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit

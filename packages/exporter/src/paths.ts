@@ -1,4 +1,3 @@
-// Everything that is left to `ipfs-unixfs-exporter`.
 import { type AbortOptions, ClusterError } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
@@ -6,13 +5,8 @@ import { exporter, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { DagBlock, GetBlock } from './depth-first.ts'
+import { directoryBlockOf, lookUp } from './lookup.ts'
 import { nodeOf } from './unixfs.ts'
-
-/**
- * Each level of a HAMT consumes at least one bit of a 64-bit hash. The UnixFS exporter would search deeper, recursively
- * and in quadratic time.
- */
-const SHARD_LEVELS_MAX = 64
 
 /** Decodes a CID again, because the UnixFS exporter may use a different copy of the CID class. Keeps no block alive. */
 const copyOf = (cid: { readonly bytes: Uint8Array }): CID => CID.decode(new Uint8Array(cid.bytes))
@@ -35,6 +29,30 @@ export interface ResolvedPath {
   readonly isInside: boolean
 }
 
+/**
+ * Follows the next link on a path, and returns how many names that took. `inside` means that the names end in the block
+ * itself.
+ */
+async function follow(
+  get: GetBlock,
+  cid: CID,
+  names: readonly string[],
+  options: AbortOptions,
+): Promise<{ cid: CID; names: number } | 'inside' | 'missing'> {
+  const directory = cid.code === dagPb.code ? directoryBlockOf(await get(cid)) : undefined
+  if (directory !== undefined) {
+    const entry = await lookUp(get, directory, names[0] ?? '')
+    return entry === undefined ? 'missing' : { cid: entry, names: 1 }
+  }
+  // The UnixFS exporter takes a backslash before a slash for an escape, so it gets no names after such a name.
+  const part = names.slice(0, names.findIndex((name) => name.endsWith('\\')) + 1 || undefined)
+  for await (const step of walkPath(`${cid}/${part.join('/')}`, blockstoreOf(get), options))
+    if (step.remainder.length < part.length)
+      return { cid: copyOf(step.cid), names: part.length - step.remainder.length }
+  // The UnixFS exporter silently ignores a name after a file.
+  return cid.code === dagPb.code || cid.code === raw.code ? 'missing' : 'inside'
+}
+
 /** Follows `/ipfs/CID/a/b` through UnixFS directories, DAG-CBOR and DAG-JSON. Throws PATH_NOT_FOUND or BAD_REQUEST. */
 export async function resolvePath(get: GetBlock, path: string, options: AbortOptions = {}): Promise<ResolvedPath> {
   const [root = '', ...names] = path
@@ -42,39 +60,29 @@ export async function resolvePath(get: GetBlock, path: string, options: AbortOpt
     .slice(2)
     .filter((part) => part !== '')
   const blocks: DagBlock[] = []
-  let readsInStep = 0
-  const store = blockstoreOf(async (cid) => {
-    if (++readsInStep > SHARD_LEVELS_MAX)
-      throw new Error(`a directory has more than ${SHARD_LEVELS_MAX} levels of shards`)
+  const read: GetBlock = async (cid) => {
     const bytes = await get(cid)
     blocks.push({ cid, bytes })
     return bytes
-  })
+  }
   let cid = parseCid(root)
   let depth = 0
   const steps = [{ cid, depth }]
-  try {
-    // The UnixFS exporter takes a backslash before a slash for an escape, so the walk starts anew after such a name.
-    for (const part of names.length > 0 ? names.join('/').split(/(?<=\\)\//) : []) {
-      const end = depth + part.split('/').length
-      for await (const step of walkPath(`${cid}/${part}`, store, options)) {
-        cid = copyOf(step.cid)
-        readsInStep = 0
-        if (end - step.remainder.length === depth) continue
-        depth = end - step.remainder.length
-        steps.push({ cid, depth })
-      }
-      if (depth < end) break
-    }
-  } catch (cause) {
-    const last = blocks.at(-1)
-    const isBelowFile = last !== undefined && nodeOf(last).type === 'file'
-    const isMissing = isBelowFile || (cause instanceof Error && ['NotFoundError', 'BadPathError'].includes(cause.name))
-    throw isMissing ? new ClusterError('PATH_NOT_FOUND', { path }, { cause }) : cause
+  while (depth < names.length) {
+    const next = await follow(read, cid, names.slice(depth), options).catch((cause: unknown) => {
+      const last = blocks.at(-1)
+      const isBelowFile = last !== undefined && nodeOf(last).type === 'file'
+      const isMissing =
+        isBelowFile || (cause instanceof Error && ['NotFoundError', 'BadPathError'].includes(cause.name))
+      throw isMissing ? new ClusterError('PATH_NOT_FOUND', { path }, { cause }) : cause
+    })
+    if (next === 'missing') throw new ClusterError('PATH_NOT_FOUND', { path })
+    if (next === 'inside') break
+    cid = next.cid
+    depth += next.names
+    steps.push({ cid, depth })
   }
   const isInside = depth < names.length
-  // Reject a path that continues after a file. The UnixFS exporter would silently ignore the extra segments.
-  if (isInside && (cid.code === dagPb.code || cid.code === raw.code)) throw new ClusterError('PATH_NOT_FOUND', { path })
   return { cid, name: names.at(-1) ?? root, steps, blocks: blocks.filter((block) => !block.cid.equals(cid)), isInside }
 }
 

@@ -43,7 +43,7 @@ export const dagSizeOf = ({ links, bytes }: UnixFsNode): bigint =>
   links.reduce((sum, { Tsize = 0 }) => sum + BigInt(Tsize), BigInt(bytes.length))
 
 /** Returns undefined for other data, which DAG-PB allows. */
-function unixFsOf(data: Uint8Array): UnixFS | undefined {
+export function unixFsOf(data: Uint8Array): UnixFS | undefined {
   try {
     return UnixFS.unmarshal(data)
   } catch {
@@ -94,7 +94,7 @@ function partsOf({ cid: parent, data, links, unixFs }: UnixFsNode, start: number
 }
 
 /** Returns the values of a length-delimited field of a valid DAG-PB message. */
-function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
+export function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
   const found: Uint8Array[] = []
   for (let at = 0; at < message.length; ) {
     const [tag, tagBytes] = varint.decode(message, at)
@@ -105,7 +105,12 @@ function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
   }
   return found
 }
-const [LINKS_FIELD, NAME_FIELD] = [2, 2]
+export const [DATA_FIELD, LINKS_FIELD] = [1, 2]
+export const [HASH_FIELD, NAME_FIELD] = [1, 2]
+
+/** In a HAMT, a name starts with the number of its bucket. A link without anything after that is another shard. */
+export const prefixLengthOf = ({ type, fanout = 256n }: UnixFS): number =>
+  type === 'hamt-sharded-directory' ? (fanout - 1n).toString(16).length : 0
 
 export interface DirectoryLink {
   readonly cid: CID
@@ -119,12 +124,10 @@ export interface DirectoryLink {
 /** Returns the links in one block of a directory. */
 export function directoryLinks({ cid, bytes, links, unixFs }: UnixFsNode): DirectoryLink[] {
   const names = fieldsOf(bytes, LINKS_FIELD).map((link) => fieldsOf(link, NAME_FIELD)[0])
-  const isSharded = unixFs?.type === 'hamt-sharded-directory'
-  // In a HAMT, a name starts with the number of its bucket. A link without anything after that is another shard.
-  const prefix = isSharded ? ((unixFs.fanout ?? 256n) - 1n).toString(16).length : 0
+  const prefix = unixFs ? prefixLengthOf(unixFs) : 0
   return links.map(({ Hash, Tsize: size = 0 }, i) => {
     const name = Buffer.from(names[i] ?? EMPTY).subarray(prefix)
-    return { cid: Hash, name, size, shardOf: isSharded && name.length === 0 ? cid : undefined }
+    return { cid: Hash, name, size, shardOf: prefix > 0 && name.length === 0 ? cid : undefined }
   })
 }
 
