@@ -51,6 +51,8 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
   const [reading, redirects] = [{ source, cache: new DagCache() }, createRedirectsCache()]
 
   return async (url: string, res: ServerResponse): Promise<void> => {
+    // Only `close` frees a slot.
+    if (res.destroyed) return
     const { headers, method = '' } = res.req
     const control = new AbortController()
     const { signal } = control

@@ -27,8 +27,6 @@ export interface Target {
 }
 
 const LABEL_MAX = 63
-/** Decoding base58 takes quadratic time. */
-const CID_TEXT_MAX = 1024
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 const tooLong = (cid: string) =>
@@ -37,7 +35,6 @@ const noIpns = () =>
   refusal(501, 'this gateway does not resolve IPNS names or DNSLink: use /ipfs/CID, or the host of a site')
 
 function rootOf(text: string): CID {
-  if (text.length > CID_TEXT_MAX) throw badRequest(`invalid path: the CID is longer than ${CID_TEXT_MAX} characters`)
   try {
     return parseCid(text)
   } catch (err) {

@@ -64,7 +64,10 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
     const common = { 'X-Content-Type-Options': 'nosniff', Vary: varyOf(request) }
     const headers: Record<string, string> = { ...CORS_HEADERS, ...common, ...answer.headers, ...described }
     const policy = answer.headers['Content-Security-Policy']
-    if (!isIsolated) headers['Content-Security-Policy'] = policy === undefined ? SANDBOX : `${SANDBOX}; ${policy}`
+    // Browsers may refuse to show a sandboxed PDF, and its scripts have no access to the origin anyway.
+    const isPdf = typeof body !== 'string' && body.type === 'application/pdf'
+    if (!isIsolated && !isPdf)
+      headers['Content-Security-Policy'] = policy === undefined ? SANDBOX : `${SANDBOX}; ${policy}`
     if (status === 416) headers['Cache-Control'] = 'no-store'
     onWrite(0)
     return res.writeHead(status, headers)

@@ -1,0 +1,123 @@
+import { validateHeaderValue } from 'node:http'
+import { isClusterError } from '@cluster/interface'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { sniffType } from '../src/media-type.ts'
+import { applyRules, parseRedirects, withQuery } from '../src/redirects.ts'
+import { parseRequest } from '../src/request.ts'
+import { gatewayInfoOf, gatewaySection } from '../src/section.ts'
+import { encodePath, namesOf } from '../src/url-path.ts'
+
+const textOf = (...pieces: string[]) => fc.string({ unit: fc.constantFrom(...pieces), maxLength: 12 })
+const name = fc
+  .oneof(fc.string({ unit: 'binary', minLength: 1 }), textOf('\\', '%', '?', '#', ':', '@', '.', 'a.example', '\n'))
+  .filter((text) => !text.includes('/') && !['', '.', '..'].includes(text))
+
+describe('a request', () => {
+  it('has the names that were encoded in its path', () => {
+    fc.assert(fc.property(fc.array(name), (names) => void expect(namesOf(encodePath(names))).toEqual(names)))
+  })
+
+  it('is refused, or has a plain host and plain names', () => {
+    const target = textOf('/', '.', '%2e', '%2F', '%', '%ff', 'a', '?', '#', 'http://', '\\')
+    const host = textOf('a', 'B', '.', ':', '80', '/', '@', '[', ']', '-', ',')
+    fc.assert(
+      fc.property(target, fc.oneof(host, fc.domain()), fc.string(), (target, host, accept) => {
+        try {
+          const request = parseRequest(target, { host, accept }, false)
+          expect(request.host).toMatch(/^([a-z\d_.-]*|\[.*\])$/)
+          for (const one of request.names) expect(one).not.toMatch(/^\.{0,2}$|\//)
+        } catch (err) {
+          if (!isClusterError(err, 'BAD_REQUEST')) throw err
+        }
+      }),
+      { numRuns: 1000 },
+    )
+  })
+
+  it('may have a whole URL as its target', () => {
+    expect(parseRequest('http://A.example:81/b?c', { host: 'other' }, false)).toMatchObject({
+      host: 'a.example',
+      port: ':81',
+      names: ['b'],
+      search: '?c',
+    })
+  })
+})
+
+describe('_redirects', () => {
+  const apply = (text: string, names: readonly string[]) => {
+    const parsed = parseRedirects(text)
+    return parsed.problem === undefined ? applyRules(parsed.rules, names)?.to : parsed.problem
+  }
+
+  it.each([
+    ['\ufeff# note\r\n\r\n\t/a\t/b  302 \r\n', '/a', '/b'],
+    ['/a/ /b', '/a', '/b'],
+    ['/a /b', '/a/c', undefined],
+    ['/:y/:m /:m/:y-:m/:other', '/1/2', '/2/1-2/:other'],
+    ['/:post-id /p/:post-id.html', '/1', '/p/1.html'],
+    ['/a/* /b/:splat', '/a', '/b/'],
+    ['/v* https://a.example:81/:splat', '/v1/x', 'https://a.example:81/1/x'],
+    ['/:q /find?q=:q', '/a&b', '/find?q=a%26b'],
+    ['/é /ü%20', '/%C3%A9', '/%C3%BC%20'],
+    ['/:a/:a /b', '/', 'line 1: "from" has the same placeholder twice'],
+    ['\n/*/a /b', '/', 'line 2: "from" may have an asterisk only at its end'],
+    ['/a https://a.example 200', '/', expect.stringContaining('"to" must start with a slash')],
+    ['/a javascript:x', '/', expect.stringContaining('"to" must start with a slash')],
+  ])('%j sends %s to %s', (text, path, expected) => {
+    expect(apply(text, namesOf(path))).toEqual(expected)
+  })
+
+  it('gives a valid header for any file and path', () => {
+    const field = textOf('/', ':a', ':splat', '*', 'é', '%', '\ud800', '\0', '?', '#', '\r')
+    fc.assert(
+      fc.property(fc.constantFrom('/*', '/:a/*'), field, fc.array(name, { minLength: 1 }), (from, to, names) => {
+        const parsed = parseRedirects(`${from} /${to}`)
+        if (parsed.problem === undefined)
+          validateHeaderValue('location', withQuery(applyRules(parsed.rules, names)?.to ?? '\n', '?a'))
+        parseRedirects(`${to} ${from}`)
+      }),
+    )
+  })
+
+  it('never lets a visitor choose the host', () => {
+    fc.assert(
+      fc.property(fc.array(name, { minLength: 1 }), fc.constantFrom('/:splat', '/:splat/:a', '/:a'), (names, to) => {
+        expect(new URL(apply(`/:a/* ${to}`, names) ?? '', 'http://site.example').host).toBe('site.example')
+      }),
+    )
+  })
+
+  it('bounds the destination', () => {
+    expect(() => apply(`/* /${':splat'.repeat(32)}`, ['a'.repeat(300)])).toThrow('more than 8192 characters')
+  })
+})
+
+it('gives any bytes a media type', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.uint8Array(),
+      async (head) => void expect(await sniffType(head, head.length)).toMatch(/^\w+\/\w/),
+    ),
+  )
+})
+
+describe('the section', () => {
+  it.each([
+    [{}, ['/unix/a', '/ip4/0.0.0.0/tcp/81'], 'http://localhost:81', true],
+    [{ ssl_cert_file: 'a' }, ['/ip6/fd00::1/tcp/81'], 'https://[fd00::1]:81', false],
+    [{ public_url: 'https://Example.net/' }, [], 'https://example.net', false],
+    [{ public_url: 'https://example.net', domains: ['Example.NET'] }, [], 'https://example.net', true],
+    [{}, ['/unix/a'], undefined, false],
+  ])('%j with the listeners %j has the URL %s', (config, addresses, url, hasSubdomains) => {
+    expect(gatewayInfoOf(gatewaySection.parse(config), addresses)).toEqual({ url, hasSubdomains })
+  })
+
+  it.each([
+    ...['example.net', 'https://example.net/a', 'ftp://example.net'].map((public_url) => ({ public_url })),
+    ...['*.example.net', 'example.net:80', 'example.net/a', '127.0.0.1', ''].map((domain) => ({ domains: [domain] })),
+  ])('refuses %j', (config) => {
+    expect(gatewaySection.safeParse(config).success).toBe(false)
+  })
+})
