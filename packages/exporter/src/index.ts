@@ -3,10 +3,10 @@
  *
  * @example
  * ```ts
- * import { fileContent, type GetBlock, nodeOf, resolvePath } from '@cluster/exporter'
+ * import { fileContent, nodeOf, resolvePath } from '@cluster/exporter'
  *
  * // A real getter reads a blockstore. This CID contains its own block.
- * const get: GetBlock = async (cid) => cid.multihash.digest
+ * const get = async (cid) => cid.multihash.digest
  *
  * const { cid } = await resolvePath(get, '/ipfs/bafkqablimvwgy3y')
  * const file = nodeOf({ cid, bytes: await get(cid) })
