@@ -5,7 +5,6 @@ import { Adoption } from '../adoption/adoption.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
-import { isRecord } from '../common/record-pins.ts'
 import { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
@@ -496,7 +495,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     readiness: consensus.readiness,
     divergence,
     state: pinset,
-    isRecord,
     indexFolder: ports.blockIndexFolder,
     capacity,
     scrubber,

@@ -38,7 +38,7 @@ function setUp(...roots: CID[]) {
     await index?.stop()
     rmSync(parent, { recursive: true })
   })
-  const served = new ServedPins({ state, steadyClock: clock, isRecord: () => false })
+  const served = new ServedPins({ state, steadyClock: clock })
   return {
     folder,
     state,
@@ -53,7 +53,7 @@ function setUp(...roots: CID[]) {
     /** The pins of a block, once the index is current. */
     async pinsOf(block: CID) {
       await eventually(async () => {
-        await clock.advance(5_000)
+        await clock.advance(60_000)
         expect(index?.isCurrent).toBe(true)
       })
       return (await index?.ownersOf(block))?.map(({ pin }) => pin)

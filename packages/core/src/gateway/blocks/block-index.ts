@@ -25,6 +25,7 @@ const QUEUE_MAX = 10_000
 const BATCH_BLOCKS = 500
 const SWEEP_INTERVAL_MS = 3_600_000
 const AFTER_FAILURE_MS = 5_000
+const WHILE_FULL_MS = 60_000
 /** Incomplete pins are walked again at most this often, and for at most this share of the time. */
 const RETRY_INTERVAL_MS = 2_000
 const RETRY_SHARE = 0.1
@@ -149,7 +150,7 @@ export class BlockIndex {
       if (!this.#isFailing && !signal.aborted && !isClusterError(err, 'IPFS_UNREACHABLE'))
         this.#deps.logger.warn('cannot index the blocks of pins: gateways may fail for CIDs inside a pin', { err })
       this.#isFailing = true
-      return AFTER_FAILURE_MS
+      return isClusterError(err, 'PEER_FULL') ? WHILE_FULL_MS : AFTER_FAILURE_MS
     }
     this.#isFailing = false
     return this.isCurrent ? undefined : 0

@@ -1,5 +1,6 @@
 import { type CidText, type Clock, ownPinOf, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
+import { isRecord } from '../../common/record-pins.ts'
 import { isPast } from '../../common/time.ts'
 import type { BlockOwner } from '../../rpc/block-owners.ts'
 
@@ -19,8 +20,6 @@ export interface ServedPinsDeps {
   /** Not behind the read gate, which would need a quorum after a restart. */
   readonly state: Pick<StateReader, 'get'>
   readonly steadyClock: Pick<Clock, 'now'>
-  /** Whether a pin is a record that the cluster keeps for itself. */
-  readonly isRecord: (pin: Pin) => boolean
 }
 
 /** Decides which pins a gateway serves. It caches nothing, so a removal takes effect when it is applied. */
@@ -36,7 +35,7 @@ export class ServedPins {
     { pin: cid, isRoot }: Pick<BlockOwner, 'pin' | 'isRoot'>,
     includesRecords = false,
   ): Promise<Pin | undefined> {
-    const { state, steadyClock, isRecord } = this.#deps
+    const { state, steadyClock } = this.#deps
     const pin = await state.get(cid)
     // Shards are served only through their meta pin, which an interrupted upload lacks.
     if (pin === undefined || (pin.type !== PinType.data && pin.type !== PinType.meta)) return undefined
