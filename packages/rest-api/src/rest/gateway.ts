@@ -32,6 +32,10 @@ export function gatewayHandlers(api: ClusterApi, clock: Clock) {
     sites: ({ signal }) => sites().list({ signal }),
     setSite: ({ query, write }) => {
       const { name, isDryRun, ...address } = optionsOf(ROUTES.setSite, query)
+      // An unset shell variable must not publish the site under another address.
+      for (const parameter of ['host', 'label'])
+        if (query.get(parameter) === '')
+          throw badRequest(`parameter ${parameter} is empty: give it a value, or omit it`)
       return sites().set({ name: required(name, 'name'), ...address }, { isDryRun, ...write })
     },
     removeSite: (request) => sites().remove(addressOf(request), request.write),
