@@ -14,6 +14,7 @@ import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 import type { Route } from '../src/contract/route.ts'
 import { encodeParts } from '../src/contract/upload-frames.ts'
 import { ACCOUNT, withAccounts } from './busy-accounts.ts'
+import { busyGateway } from './busy-gateway.ts'
 import type { RawRequest } from './raw-request.ts'
 import { fakeApi } from './server-for-test.ts'
 
@@ -62,6 +63,7 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, string | Uint8Array>> 
   multipart: UPLOAD,
   changes: CHANGES,
   lines: BACKUP,
+  text: `/ipfs/${CID}\n`,
   NewAccount: '{"name":"acme"}',
   QuotaChange: '{"quota":{"pins":1}}',
   TokenOptions: '{"account":"acme","scopes":["read"]}',
@@ -78,6 +80,9 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
     .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
+    .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
+    .replace('/sites/grants', '$&?host=example.org&account=acme')
+    .replace(/^\/denylist$/, method === 'GET' ? '$&' : `$&?path=${CID}`)
     .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
@@ -160,6 +165,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     ]
   }
   return Object.assign(withAccounts(api), {
+    ...busyGateway(),
     fileAt: async () => ({
       ...ENTRY,
       read: async function* () {

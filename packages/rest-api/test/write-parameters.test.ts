@@ -44,7 +44,9 @@ async function serve({ method, path, body: kind }: Route) {
       get: (_, name) => (name in fixed ? fixed[name] : (...args: unknown[]) => record(String(name), args)),
     })
   const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
-  const api = recording<ClusterApi>(fakeApi(), { accounts, version: () => '1' })
+  const ports = { sites: recording({}, {}), takedowns: recording({}, {}) }
+  const required = method === 'POST' && path === ROUTES.setSite.path ? 'name=a&' : ''
+  const api = recording<ClusterApi>(fakeApi(), { accounts, ...ports, version: () => '1' })
   const { port } = await startServer(api)
   const target = path
     .replace(':peer', PEER)
@@ -55,7 +57,7 @@ async function serve({ method, path, body: kind }: Route) {
   return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
     calls = []
     const headers = kind === 'multipart' ? MULTIPART : kind === 'frames' ? FRAMES : body === undefined ? [] : FORM
-    const response = await rawRequest(port, { method, path: `${target}?${query}`, body, headers })
+    const response = await rawRequest(port, { method, path: `${target}?${required}${query}`, body, headers })
     return calls.join() || `${response.status} ${response.body}`
   }
 }

@@ -29,6 +29,8 @@ interface Target {
   readonly request: string
   readonly operation: string
   readonly name: string
+  /** It has a site, and its subdomain `www` has been granted. */
+  readonly host: string
 }
 
 interface Attempt {
@@ -77,7 +79,7 @@ function frames(): Blob {
   return new Blob([Buffer.concat([...parts])], { type: UPLOAD_TYPE })
 }
 
-function restAttempt({ method, path, body, query }: Route, { cid, request, operation, name }: Target): Attempt {
+function restAttempt({ method, path, body, query }: Route, { cid, request, operation, name, host }: Target): Attempt {
   const [, resource = ''] = path.split('/')
   const ids = { requests: request, tokens: victimTokenId, invitations: '0123456789abcdef' }
   const values = {
@@ -94,12 +96,18 @@ function restAttempt({ method, path, body, query }: Route, { cid, request, opera
     frames: frames(),
     multipart: upload(),
     lines: '',
+    text: `/ipfs/${cid}\n`,
     changes: `{"type":"unpin","cid":"${cid}"}\n{"type":"end","changes":1}\n`,
     NewAccount: '{"name":"new"}',
     QuotaChange: '{"quota":{"pins":0}}',
     TokenOptions: '{"account":"victim","scopes":["read"]}',
   }
-  const parameters: Readonly<Record<string, unknown>> = { path: `/ipfs/${cid}`, since: firstIndex, force: true }
+  const parameters: Readonly<Record<string, unknown>> = {
+    path: `/ipfs/${cid}`,
+    since: firstIndex,
+    force: true,
+    ...(resource === 'sites' && { name, host: method === 'POST' ? `www.${host}` : host, account: 'victim' }),
+  }
   const search = query.flatMap(({ name }) => (name in parameters ? [`${name}=${parameters[name]}`] : []))
   const filled = path.replace(/:\w+|\*/g, (key) => (key === ':id' ? known(ids, resource) : known(values, key)))
   return { method, path: `${filled}?${search.join('&')}`, ...(body && { body: known(bodies, body) }) }
@@ -195,7 +203,7 @@ const backup = async (): Promise<string[]> =>
 
 let made = 0
 
-/** Gives the victim an upload, a named pin, and an unpin that can be undone. */
+/** Gives the victim an upload, a named pin, a site, and an unpin that can be undone. */
 async function newTarget(): Promise<Target> {
   const client = adminOf(peer, 'victim')
   const name = `${SECRET}-${made++}`
@@ -212,7 +220,10 @@ async function newTarget(): Promise<Target> {
     await client.requests({ cids: [cid] }),
   ]
   await client.setNamedPin(`site-${made}`, cidOf(`site ${name}`), { metadata: { [SECRET]: SECRET } })
-  return { cid, operation, request: requests[0]?.id ?? '', name: `site-${made}` }
+  const host = `site-${made}.example`
+  for (const granted of [host, `www.${host}`]) await adminOf(peer).grantHost(granted, 'victim')
+  await client.setSite({ name: SECRET, host })
+  return { cid, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
 }
 
 const without = (...scopes: readonly string[]): readonly Scope[] =>
@@ -245,6 +256,7 @@ beforeAll(async () => {
   await Array.fromAsync(admin.allocations(2, { onAge: ({ appliedIndex }) => (firstIndex = appliedIndex) }))
   victim = await newTarget()
   await admin.pin(victim.cid, { name: SECRET })
+  await admin.blockPath(cidOf('blocked'), { reason: SECRET })
   await admin.pin(cidOf('only the administrator'), { name: SECRET })
   for (const account of ['victim', 'intruder'])
     await adminOf(peer, account).pin(cidOf(`${LAST} ${account}`), { name: LAST })
@@ -297,6 +309,7 @@ describe("another account cannot tell the victim's data from data that does not 
       request: unused(victim.request),
       operation: unused(victim.operation),
       name: 'absent',
+      host: 'absent.example',
     }
     const [seen, expected] = [await send(route, victim, 'intruder'), await send(route, absent, 'intruder')]
     expect([seen.status, seen.code], seen.body).toEqual([expected.status, expected.code])
@@ -313,14 +326,17 @@ describe("another account cannot tell the victim's data from data that does not 
 describe('the same request works', () => {
   it.each(CASES.filter(({ access }) => access !== 'admin'))('for the owner: $title', async (route) => {
     const target = route.isRead ? victim : await newTarget()
-    const before = await adminOf(peer, 'victim').requests({ limit: 1_000 })
+    const owner = adminOf(peer, 'victim')
+    const owned = async () => [
+      (await owner.requests({ limit: 1_000 })).requests.map(({ id }) => id),
+      (await owner.sites()).map(({ host, name }) => [host, name]),
+    ]
+    const before = await owned()
     const { status, body } = await send(route, target, 'victim')
     expect(status, body).toBeLessThan(300)
     expect(body).not.toMatch(/"stream_error":{"code"|"error":"[^"]/)
     if (route.access === 'read') expect(body).toMatch(new RegExp(`${SECRET}|${victim.cid}|${victim.operation}`))
-    if (!route.access.includes('unpin')) return
-    const ids = (page: typeof before) => page.requests.map(({ id }) => id)
-    expect(ids(await adminOf(peer, 'victim').requests({ limit: 1_000 }))).not.toEqual(ids(before))
+    if (route.access.includes('unpin')) expect(await owned()).not.toEqual(before)
   })
 
   // An administrator's writes would dismantle the peer. For them, the 403 above shows that the route was reached.
