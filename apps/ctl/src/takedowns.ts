@@ -23,7 +23,8 @@ export function takedownPath(text: string): string {
   } catch {
     throw new ClientError('', `${quoted(text)} has an invalid percent-encoding. Fix: pass the path instead of the URL`)
   }
-  return filePathArgument(decoded)
+  // The peer takes a final * for a wildcard.
+  return filePathArgument(/%2a\/*$/i.test(url.pathname) ? decoded.replace(/\*\/*$/, '%2A') : decoded)
 }
 
 /** Reads a file, a URL or the standard input, and decompresses it if it is in the gzip format. Throws ClientError. */

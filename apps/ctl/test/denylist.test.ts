@@ -47,6 +47,7 @@ it.each([
   [`https://example.net/ipfs/${CID}/a%20b%2520.pdf?download=true#page`, `/ipfs/${CID}/a b%20.pdf`],
   [`http://${CID}.ipfs.localhost:8080/`, `/ipfs/${CID}`],
   ['https://Blog.example.net:8443/caf%C3%A9', '/ipns/blog.example.net/café'],
+  ['https://example.org/a/%2A', '/ipns/example.org/a/%2A'],
   ['https://my--site-org.ipns.example.net/a', '/ipns/my-site.org/a'],
 ])('%s is the path %s', (given, path) => {
   expect(takedownPath(given)).toBe(path)
