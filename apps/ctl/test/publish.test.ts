@@ -17,7 +17,7 @@ import {
 } from '@cluster/interface'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
-import { startCluster } from './server.ts'
+import { OTHER, startCluster } from './server.ts'
 
 const [A, B, C] = ['354', '35a', '35e'].map(
   (end) => `bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf${end}`,
@@ -122,6 +122,20 @@ describe('publish', () => {
     const before = await api.pin(pinOf(A, { name: 'mine' }))
     expect((await publish(flags)).code).toBe(0)
     expect(api.pinset.get(A)).toEqual(before)
+  })
+
+  it('sends a new version to the peers of the previous one, which have most of its blocks', async () => {
+    const { api, state, publish } = await start()
+    state.versions = [versionOf(B)]
+    api.pinset.set(B, { ...pinOf(B, { replicationFactorMin: 1, replicationFactorMax: 1 }), allocations: [OTHER] })
+    await publish('--name blog --replication 1')
+    expect(state.uploads).toMatchObject([{ userAllocations: [OTHER] }])
+  })
+
+  it('names the flags for a name that cannot be a subdomain', async () => {
+    const { state, publish } = await start()
+    state.siteError = new ClusterError('BAD_REQUEST', { why: 'the name cannot be a subdomain' })
+    expect((await publish('--name my_site')).stderr).toContain('(see --subdomain and --domain)')
   })
 
   it('cleans up after a run that was interrupted', async () => {

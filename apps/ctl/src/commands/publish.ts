@@ -27,13 +27,14 @@ import {
   note,
   printPublished,
   SUBDOMAINS_FIX,
+  setSite,
   sharedTimeout,
   sitesOf,
   urlsOf,
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
-import { temporaryPin, uploadPinOf } from '../publish/upload-pin.ts'
+import { temporaryPin, unlessGone, uploadPinOf } from '../publish/upload-pin.ts'
 import { sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
@@ -161,7 +162,8 @@ $ ipfs-cluster-ctl sites rollback blog`
 
   async #asVersion(job: Job, plan: Plan, ctl: string): Promise<void> {
     const { name, keep, site, previous } = plan
-    const upload = await this.#upload(job, (bytes) => temporaryPin(name, bytes, this.now()))
+    const userAllocations = await preferredPeers(job, previous)
+    const upload = await this.#upload({ ...job, userAllocations }, (bytes) => temporaryPin(name, bytes, this.now()))
     let version: PinRequest
     try {
       version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })
@@ -260,9 +262,15 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = (await sitesOf(job, { account, name })).length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  if (site !== undefined) await job.client.setSite(site, { isDryRun: true })
+  if (site !== undefined) await setSite(job, site, { isDryRun: true })
   const [previous] = versions
   return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
+}
+
+/** The peers of the previous version have most blocks of the new one. An account cannot choose peers. */
+async function preferredPeers({ client, account, userAllocations }: Job, previous: PinRequest | undefined) {
+  if (userAllocations.length > 0 || account !== undefined || previous === undefined) return userAllocations
+  return (await client.allocation(previous.cid).catch(unlessGone))?.allocations ?? []
 }
 
 /** A failure is no reason to give up, since the pin expires. */

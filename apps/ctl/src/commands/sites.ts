@@ -13,6 +13,7 @@ import {
   addressFlags,
   note,
   printPublished,
+  setSite,
   sharedTimeout,
   sitesOf,
   urlsOf,
@@ -63,7 +64,7 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     await requireVersions(session, wanted.name)
-    const site = await session.client.setSite(wanted)
+    const site = await setSite(session, wanted)
     const hasUrl = urlsOf(gateway, [site]).length > 0
     session.out.value(site, codec, (shown) => siteText(shown, hasUrl ? gateway : undefined))
   }
@@ -159,7 +160,7 @@ content stays pinned, and the gateway still serves it by its CID.`
     // All arguments are checked before the first site is removed.
     for (const text of texts) siteAt(text, all, gateway)
     await this.forEach(texts, async (text) =>
-      out.value(await client.removeSite(siteAt(text, all, gateway)), codec, siteText),
+      out.value(await client.removeSite(siteAt(text, all, gateway)), codec, (site) => `Removed ${addressText(site)}`),
     )
   }
 }

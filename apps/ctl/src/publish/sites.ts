@@ -2,7 +2,7 @@
 
 import { Flags } from '@cluster/cli'
 import type { GatewayInfo, PinRequest, Site, WantedSite } from '@cluster/interface'
-import { siteUrl } from '@cluster/rest-api/client'
+import { RestError, siteUrl } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
@@ -40,6 +40,16 @@ export function wantedSite(
   for (const flag of ['subdomain', 'domain'] as const)
     if (flags[flag] === '') throw new ClientError('', `--${flag} is empty`)
   return { name, label: flags.subdomain, host: flags.domain }
+}
+
+/** If the name is no valid subdomain, the error names the flags that choose another address. */
+export async function setSite({ client }: Session, site: WantedSite, options: { isDryRun?: boolean } = {}) {
+  try {
+    return await client.setSite(site, options)
+  } catch (err) {
+    if (!(err instanceof RestError && err.code === 'BAD_REQUEST') || (site.label ?? site.host) !== undefined) throw err
+    throw new RestError(err.status, `${err.message} (see --subdomain and --domain)`, err.code, { cause: err })
+  }
 }
 
 type NamedPin = Pick<PinRequest, 'account' | 'name'>
