@@ -37,7 +37,6 @@ import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
-import { readFlatfs } from './flatfs.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
@@ -428,15 +427,6 @@ export class KuboConnector implements IpfsConnector {
     if (typeof data === 'string' || (isOffline && !isIntact(parseCid(cid), data)))
       throw new ClusterError('CONTENT_NOT_HERE', { cid })
     return data
-  }
-
-  /**
-   * Reads the block's file, if `freeBytes` has found Kubo's repository on this machine. Kubo's RPC API flushes every
-   * 4 KiB of a block, and is several times slower.
-   */
-  async blockFromDisk(cid: CidText): Promise<Uint8Array | undefined> {
-    const where = this.#location?.where
-    return typeof where === 'object' ? readFlatfs(where.folder, parseCid(cid)) : undefined
   }
 
   readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {

@@ -1,9 +1,9 @@
 import type { BlockDisk, ReadFailure } from '@cluster/connector-kit'
 import { type CidText, ClusterError } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { base32upper } from 'multiformats/bases/base32'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
-import { flatfsPath } from './flatfs.ts'
 import { Overwriter } from './overwrite.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -51,7 +51,8 @@ export async function readBlock(
  * be used, because it refuses to remove a pinned block.
  */
 function howToRemove(cid: CID): string {
-  return `delete blocks/${flatfsPath(cid)} in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
+  const name = base32upper.baseEncode(cid.multihash.bytes)
+  return `delete blocks/${name.slice(-3, -1)}/${name}.data in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
 }
 
 /**

@@ -36,19 +36,6 @@ it('a real Kubo protects concurrent small uploads, also beside one that it rejec
   expect(await Array.fromAsync(kubo.pinLs())).toEqual(before)
 })
 
-it('reads only intact blocks from the files of a real Kubo', skipFor(missing), async () => {
-  await using daemon = await Kubo.start()
-  const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
-  onTestFinished(() => kubo.stop())
-  const { cid, data } = rawBlock('stored')
-  await kubo.blockPut(stream([{ cid, data }]))
-  await kubo.freeBytes()
-  expect(await kubo.blockFromDisk(cid)).toEqual(Buffer.from(data))
-  expect(await kubo.blockFromDisk(rawBlock('missing').cid)).toBeUndefined()
-  await daemon.damage(cid)
-  expect(await kubo.blockFromDisk(cid)).toBeUndefined()
-})
-
 describe('Kubo connector with a real Kubo', skipFor(missing), () => {
   connectorSuite(
     async ({ pinTimeoutMs }) => {

@@ -328,17 +328,6 @@ describe.each([
       expect(searched).toEqual([`${a}`, `${b}`])
     })
 
-    it('prefers the files of IPFS, and asks IPFS for the rest', async () => {
-      const { pin, get, world, calls } = await setUp(isLeaderless)
-      await pin([0, 1])
-      const blockGet = vi.spyOn(world.first.ipfs, 'blockGet')
-      Object.assign(world.first.ipfs, {
-        blockFromDisk: async (cid: string) => (cid === `${a}` ? bytesOf(a) : undefined),
-      })
-      expect([await get(root, a), await get(root, b)]).toEqual([bytesOf(a), bytesOf(b)])
-      expect([blockGet.mock.calls.map(([cid]) => cid), calls]).toEqual([[`${b}`], []])
-    })
-
     it('with isLocal returns no block of another peer, even a cached one', async () => {
       const { pin, get, store } = await setUp(isLeaderless)
       await pin([1])

@@ -1,13 +1,5 @@
 import { hasKnownHash, isIntact } from '@cluster/connector-kit'
-import {
-  type AbortOptions,
-  type Clock,
-  ClusterError,
-  type IpfsConnector,
-  isAllocatedTo,
-  type PeerId,
-  type Pin,
-} from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, isAllocatedTo, type PeerId, type Pin } from '@cluster/interface'
 import { nearestFirst, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Capacity } from '../../capacity/capacity.ts'
@@ -38,7 +30,6 @@ const IPFS_CONCURRENCY = 32
 const REMEMBERED_MAX = 4_096
 
 export interface FetcherDeps extends BlockFromDeps {
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'blockFromDisk'>
   readonly members: () => readonly PeerId[]
   readonly isConnected: (peer: PeerId) => boolean
   readonly policy: Pick<ConsensusPolicy, 'distrusts'>
@@ -111,19 +102,13 @@ export class Fetcher {
     const { self, clock } = this.#deps
     const link = this.#linkTo(peer)
     const expected = Math.max(CALL_BYTES_MIN, this.#last.get(pin.cid)?.bytes ?? 0)
-    const read = (to: AbortOptions) => link.slots.run(expected, () => this.#read(peer, cid, to), to.signal)
+    const read = (to: AbortOptions) => link.slots.run(expected, () => blockFrom(this.#deps, peer, cid, to), to.signal)
     const data = await within(clock, isAllocatedTo(pin, peer) ? HOLDER_TIMEOUT_MS : OTHER_TIMEOUT_MS, { signal }, read)
     link.repliedAt = clock.monotonic()
     // One small block between the chunks of a file lowers the estimate only by half.
     if (data !== undefined) this.#last.set(pin.cid, { peer, bytes: Math.max(data.length, Math.floor(expected / 2)) })
     else if (peer === self) this.#onLocalMiss(pin, cid)
     return data
-  }
-
-  async #read(peer: PeerId, cid: CID, options: AbortOptions): Promise<Uint8Array | undefined> {
-    const { self, ipfs } = this.#deps
-    const data = peer === self ? await ipfs.blockFromDisk?.(cid.toString()) : undefined
-    return data ?? blockFrom(this.#deps, peer, cid, options)
   }
 
   readonly #isOverdue = (peer: PeerId, elapsedMs: number): boolean => {
