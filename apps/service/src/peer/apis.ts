@@ -117,7 +117,8 @@ export class Apis {
     }
     if (restapi !== undefined) {
       const { dashboard: hasPages, show_log: _, ...section } = restapi
-      const pages = hasPages ? dashboard : undefined
+      const ui: typeof dashboard = (app) => dashboard(app, { gateway: this.gateway })
+      const pages = hasPages ? ui : undefined
       const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages })
       await startService(rest, onStop)
       this.#attach = rest.attach

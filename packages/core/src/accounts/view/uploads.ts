@@ -1,3 +1,4 @@
+import { isHolding } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
 import {
   type AddedOutput,
@@ -14,6 +15,7 @@ import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
 import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, withoutPeers } from '../plan.ts'
+import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
 
 /** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
@@ -106,6 +108,10 @@ export async function* upload(
     onBlock(block) {
       last = block
       assertRoom(count(block.length))
+    },
+    existing(cid) {
+      const request = requests.inMode(cid, 'recursive')
+      return request !== undefined && isHolding(request) ? pinOfRequest(request) : undefined
     },
     async pin(pin, { size, isDeclared }) {
       // A DAG that the client has built can link to blocks that it has not sent, so its size is only a lower bound.

@@ -45,6 +45,8 @@ export interface UploadOwner extends SizeLimit {
   readonly name: string
   /** Called before each block is stored. Throws to stop the upload. */
   onBlock(block: Uint8Array, cid: CID): void
+  /** The recursive pin that `pin` would overwrite. */
+  existing?(cid: string): Pin | undefined
   /** Takes the place of the administrator's pin. The root of a CAR file has no size. */
   pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<void>
 }
@@ -175,7 +177,9 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
     })
     await transfer.flush()
     for (const { cid, ...sized } of addOptions.noPin ? [] : roots) {
-      const existing = addOptions.keepExisting && owner === undefined ? await ownPin(deps.state, cid) : undefined
+      const existing = addOptions.keepExisting
+        ? await (owner ? owner.existing?.(cid) : ownPin(deps.state, cid))
+        : undefined
       // An expired pin is only waiting to be removed.
       if (existing !== undefined && (existing.expireAt ?? Infinity) > nanosOf(deps.clock.now())) {
         // A direct pin would leave the uploaded blocks to the garbage collector.
