@@ -153,6 +153,9 @@ importers:
       '@cluster/dashboard':
         specifier: workspace:*
         version: link:../../packages/dashboard
+      '@cluster/gateway':
+        specifier: workspace:*
+        version: link:../../packages/gateway
       '@cluster/host':
         specifier: workspace:*
         version: link:../../packages/host
@@ -506,12 +509,18 @@ importers:
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
+      lru-cache:
+        specifier: ^11.6.8
+        version: 11.6.8
       memory-level:
         specifier: ^3.1.0
         version: 3.1.0
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
       zod:
         specifier: ^4.6.7
         version: 4.6.7

@@ -71,7 +71,7 @@ describe('the Helm chart', needs('helm', hasHelm), () => {
     const values = ['gateway.enabled=true', 'gateway.publicUrl=https://example.net', 'gateway.domains={example.net}']
     const [{ env, ports }] = statefulSetOf(...values).template.spec.containers
     const variables = Object.fromEntries(env.map(({ name, value }: Container['env'][number]) => [name, value]))
-    const { config } = readConfig(initFile(), 'service.json', '/', variables)
+    const { config } = readConfig(JSON.parse(JSON.stringify(initFile())), 'service.json', '/', variables)
     expect(config.api.gateway).toMatchObject({
       http_listen_multiaddress: ['/ip4/0.0.0.0/tcp/8090'],
       public_url: 'https://example.net',

@@ -19,7 +19,7 @@ import { BlockCache } from './blocks/cache.ts'
 import { type DamageDeps, damageReporter } from './blocks/damage.ts'
 import { Fetcher, type FetcherDeps } from './blocks/fetcher.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
-import { Lru } from './blocks/lru.ts'
+import { lru } from './blocks/lru.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
 import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
 
@@ -54,7 +54,7 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   readonly #locator: Locator
   readonly #fetcher: Fetcher
   readonly #cache = new BlockCache()
-  readonly #roots = new Lru<Root>(ROOTS_CACHED)
+  readonly #roots = lru<Root>(ROOTS_CACHED)
 
   constructor(deps: BlockSourceDeps) {
     this.#deps = deps

@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { Lru } from './lru.ts'
+import { lru } from './lru.ts'
 
 /** The chunks of a large file are larger than this, so they cannot evict directories and small files. */
 const SMALL_BYTES_MAX = 128 << 10
@@ -12,8 +12,8 @@ const weightOf = ({ buffer }: Uint8Array): number => buffer.byteLength + ENTRY_B
 
 /** Verified blocks in memory. Concurrent reads of one block share one load. */
 export class BlockCache {
-  readonly #small = new Lru(SMALL_CACHE_BYTES, weightOf)
-  readonly #large = new Lru(LARGE_CACHE_BYTES, weightOf)
+  readonly #small = lru(SMALL_CACHE_BYTES, weightOf)
+  readonly #large = lru(LARGE_CACHE_BYTES, weightOf)
   readonly #loading = new Map<CidText, Promise<Uint8Array>>()
 
   get(cid: CidText): Uint8Array | undefined {

@@ -1,11 +1,11 @@
 import type { Clock } from '@cluster/interface'
-import { Lru } from './lru.ts'
+import { lru } from './lru.ts'
 
 const SIZE_MAX = 4_096
 
 /** A bounded set that forgets each key after a fixed time. */
 export class ExpiringSet {
-  readonly #until = new Lru<number>(SIZE_MAX)
+  readonly #until = lru<number>(SIZE_MAX)
   readonly #clock: Clock
   readonly #ttlMs: number
 

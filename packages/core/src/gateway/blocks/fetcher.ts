@@ -9,7 +9,7 @@ import { lacksMethod } from '../../rpc/lacks-method.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
 import { ExpiringSet } from './expiring-set.ts'
 import { firstResult, HEDGE_MS } from './hedge.ts'
-import { Lru } from './lru.ts'
+import { lru } from './lru.ts'
 import { Semaphore } from './semaphore.ts'
 
 const HOLDER_TIMEOUT_MS = 15_000
@@ -46,9 +46,9 @@ interface Link {
 export class Fetcher {
   readonly #deps: FetcherDeps
   readonly #onLocalMiss: (pin: Pin, cid: CID) => void
-  readonly #links = new Lru<Link>(REMEMBERED_MAX)
+  readonly #links = lru<Link>(REMEMBERED_MAX)
   /** For each pin, the peer that had its last block, and the likely size of the next. */
-  readonly #last = new Lru<{ readonly peer: PeerId; readonly bytes: number }>(REMEMBERED_MAX)
+  readonly #last = lru<{ readonly peer: PeerId; readonly bytes: number }>(REMEMBERED_MAX)
   readonly #slow: ExpiringSet
   /** Go peers, and in crdt mode the peers that do not trust this one. */
   readonly #refusing: ExpiringSet

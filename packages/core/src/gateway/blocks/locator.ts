@@ -7,7 +7,7 @@ import type { BlockOwner, BlockOwners } from '../../rpc/block-owners.ts'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
 import { ExpiringSet } from './expiring-set.ts'
-import { Lru } from './lru.ts'
+import { lru } from './lru.ts'
 import type { OwnerLookup } from './owner-lookup.ts'
 import { Semaphore } from './semaphore.ts'
 import type { ServedPins } from './served-pins.ts'
@@ -51,7 +51,7 @@ export class Locator {
   readonly #deps: LocatorDeps
   readonly #served: ServedPins
   readonly #local: OwnerLookup
-  readonly #owners = new Lru<BlockOwner>(OWNERS_CACHED)
+  readonly #owners = lru<BlockOwner>(OWNERS_CACHED)
   readonly #lookups = new Map<string, Promise<BlockOwner | undefined>>()
   readonly #slots = new Semaphore('gateway lookup', CONCURRENCY)
   readonly #unknown: ExpiringSet
