@@ -63,9 +63,9 @@ export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boole
  */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
   const { pin, replicas } = observed
+  const wanted = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin
   // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
-  if (isRecord(pin)) return { confirmed: confirmedOf(observed), required: 1 }
-  const minimum = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin
+  const minimum = isRecord(pin) ? 1 : wanted
   const excused = inMaintenance.filter((peer) => isAllocatedTo(pin, peer) && replicas.get(peer) === 'unknown')
   return { confirmed: confirmedOf(observed), required: Math.max(1, minimum - excused.length) }
 }
