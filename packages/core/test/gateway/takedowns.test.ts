@@ -89,6 +89,17 @@ describe('a blocked path', () => {
   })
 })
 
+it.each([
+  [false, 'STARTING'],
+  [true, 'served'],
+])('a peer that has not caught up answers only if it has stored a pinset: %s', async (isRestart, outcome) => {
+  const { cluster, deps } = (await worldOf(1, { isRestart })).first
+  Object.assign(deps.consensus.readiness, { isCaughtUp: false })
+  const reads = [cluster.gatewaySource.denylist(), cluster.gatewaySource.resolveSite({ subdomain: 'blog' })]
+  const outcomes = (await Promise.allSettled(reads)).map((read) => ('reason' in read ? read.reason.code : 'served'))
+  expect(outcomes).toEqual([outcome, outcome])
+})
+
 describe('an imported list', () => {
   it('replaces its former version, and cannot lift what an administrator has blocked', async () => {
     const { cluster } = await onePeer()
@@ -116,8 +127,12 @@ describe('an imported list', () => {
     expect(await blocked(cluster)).toEqual([A, B])
   })
 
-  it('stores nothing if it is invalid', async () => {
+  it('stores nothing if it is invalid or endless', async () => {
     const { cluster, ipfs } = await onePeer()
+    async function* endless() {
+      for (const comments = Buffer.alloc(1 << 20, `${'#'.repeat(1_023)}\n`); ; ) yield comments
+    }
+    await expect(cluster.takedowns.importList('abuse', endless())).rejects.toThrow('more than 134217728 bytes')
     await expect(cluster.takedowns.importList('abuse', once(`${A}\nwrong`))).rejects.toThrow('line 2')
     await expect(cluster.takedowns.importList('../a', once(A))).rejects.toThrow('name of a denylist')
     expect([ipfs.blocks.size, await cidsOf(cluster)]).toEqual([0, []])

@@ -100,7 +100,8 @@ export class LiveDenylist implements Denylist {
   }
 
   #unread(): ListLoader | undefined {
-    return this.#loaders.values().find(({ rules }) => rules === undefined)
+    for (const loader of this.#loaders.values()) if (loader.rules === undefined) return loader
+    return undefined
   }
 
   #apply(changes: readonly StateChange[]): void {
