@@ -19,6 +19,11 @@ const LOCAL: readonly Route[] = [ROUTES.login, ROUTES.logout, ROUTES.token, ROUT
 const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.setNamedPin, { query: `cid=${CID}` }],
   [ROUTES.limitMoves, { query: 'bytes-per-second=1' }],
+  [ROUTES.setSite, { query: 'name=blog' }],
+  [ROUTES.removeSite, { query: 'subdomain=blog' }],
+  [ROUTES.grantHost, { query: 'host=example.org&account=acme' }],
+  [ROUTES.blockPath, { query: `path=${CID}` }],
+  [ROUTES.unblockPath, { query: `path=${CID}` }],
   [ROUTES.add, { body: FILE }],
   [ROUTES.missingBlocks, { body: '{"blocks":[]}' }],
   [ROUTES.peerAdd, { body: JSON.stringify({ peer_id: PEER }) }],
@@ -42,7 +47,8 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
   const state = { isEnabled: false, requiresCredentials: false, isCaughtUp: false, onChange }
   const reads = { version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
   const viewOf = () => ({ requests: hanging({}, {}) })
-  const port = await start(hanging(fakeApi(), { ...reads, viewOf, accounts: hanging({}, state) }))
+  const ports = { sites: hanging({}, {}), takedowns: hanging({}, {}) }
+  const port = await start(hanging(fakeApi(), { ...reads, ...ports, viewOf, accounts: hanging({}, state) }))
   const [method = '', path = ''] = line.split(' ')
   const headers: [string, string][] = body === FILE ? [['Content-Type', 'multipart/form-data; boundary=b']] : []
   if (path.startsWith(ROUTES.addBlocks.path)) headers.push(['Content-Type', UPLOAD_TYPE])

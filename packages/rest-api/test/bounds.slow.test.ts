@@ -27,8 +27,9 @@ const sendWithoutEnd = async (socket: Socket): Promise<void> => {
 }
 
 describe('an endless request body does not block the response', () => {
-  // Skip `add` and `restore`: their bodies are streamed rather than buffered, so they have no size limit.
-  for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => name !== 'add' && name !== 'restore')) {
+  // These bodies are streamed to the cluster rather than buffered, so the API has no size limit for them.
+  const streamed = ['add', 'restore', 'importDenylist']
+  for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => !streamed.includes(name))) {
     test(name, async () => {
       const api = Object.assign(await busyCluster(), {
         async *bulk(lines: AsyncIterable<BulkLine>) {
