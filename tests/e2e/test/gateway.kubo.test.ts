@@ -1,11 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { enableGateway } from '../src/gateway.ts'
+import { freePorts } from '../src/ports.ts'
 
 describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
   it('Kubo retrieves and verifies a folder over HTTP from an embedded peer', async () => {
@@ -19,8 +22,15 @@ describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
     writeFileSync(at('in/small'), 'small')
     const cid = (await peer.ctlOk('add', '-r', '-Q', '--wait', at('in'))).trim()
 
-    await using kubo = await Kubo.start({ config: { HTTPRetrieval: { Enabled: true } } })
-    await kubo.ipfs('swarm', 'connect', `/ip4/127.0.0.1/tcp/${port}/http/p2p/${peer.id}`)
+    // Kubo learns of HTTP providers only from a router.
+    const provider = { Schema: 'peer', ID: peer.id, Addrs: [`/ip4/127.0.0.1/tcp/${port}/http`] }
+    await using router = createServer((_, res) => {
+      res.setHeader('Content-Type', 'application/json').end(JSON.stringify({ Providers: [provider] }))
+    })
+    const [routerPort] = await freePorts(1)
+    await once(router.listen(routerPort, '127.0.0.1'), 'listening')
+    const Routing = { Type: 'delegated', DelegatedRouters: [`http://127.0.0.1:${routerPort}`] }
+    await using kubo = await Kubo.start({ config: { Routing, Provide: { Enabled: false } } })
     await kubo.ipfs('get', '--timeout=60s', '-o', at('out'), cid)
     execFileSync('diff', ['-r', at('in'), at('out')])
   })

@@ -53,7 +53,7 @@ describe('a published site in Chromium', NEEDS_CHROMIUM, () => {
   const heading = async () => {
     await tab.goto('about:blank')
     await tab.goto(url)
-    return tab.textContent('h1')
+    return tab.evaluate('(document.querySelector("h1") ?? document.body).textContent')
   }
 
   beforeAll(async () => {
@@ -131,7 +131,7 @@ describe('a published site in Chromium', NEEDS_CHROMIUM, () => {
     await expect(tab.evaluate('document.cookie = "a=b"')).rejects.toThrow('SecurityError')
   })
 
-  it('goes on when either holder is killed, and without a quorum', async () => {
+  it('goes on when either holder is killed', async () => {
     const [first, second] = holders
     if (first === undefined || second === undefined) throw new Error('the site needs two holders')
     await tab.goto(url)
@@ -141,16 +141,16 @@ describe('a published site in Chromium', NEEDS_CHROMIUM, () => {
     await first.ready()
     await second.kill()
     await expectFrame(75)
+  })
 
-    // A restart empties the caches, and leaves a peer that has no leader to catch up with.
-    await first.kill()
-    await front.stop()
-    front.start()
-    const get = (path: string) => fetch(`http://127.0.0.1:${port}/ipfs/${path}`)
-    await eventually(
-      async () => (await get('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku')).status === 404,
-    )
-    first.start()
-    await eventually(async () => (await heading()) === 'first', { timeoutMs: 30_000 })
+  it('is served by a peer that has restarted without a quorum', async () => {
+    const [last] = holders
+    if (last === undefined) throw new Error('the site needs a holder')
+    const own = await enableGateway(last)
+    await Promise.all(cluster.peers.map((peer) => peer.kill()))
+    last.start()
+    url = `http://blog.localhost:${own}/`
+    await expect.poll(heading, { timeout: 30_000 }).toBe('first')
+    expect((await fetch(`${last.restUrl}/health/ready`)).status).toBe(503)
   })
 })
