@@ -100,7 +100,7 @@ interface Body {
   /** Undefined for a response without a body. */
   readonly chunks: AsyncIterable<Uint8Array> | undefined
   readonly hasLength: boolean
-  /** The response starts once more than this has been read. Default: 0. */
+  /** The response starts once a chunk, and at least this much, has been read. Default: 0. */
   readonly bufferBytes?: number
   readonly onWrite?: (bytes: number) => void
 }
@@ -117,7 +117,7 @@ export async function sendBody(deps: DownloadDeps, body: Body, start: () => Serv
   const { name, hasLength, bufferBytes = 0, onWrite } = body
   const chunks = (body.chunks && !hasLength ? withoutBoundaries(body.chunks) : body.chunks)?.[Symbol.asyncIterator]()
   const buffered: Uint8Array[] = []
-  for (let bytes = 0; bytes <= bufferBytes && buffered.length < BUFFERED_CHUNKS_MAX; ) {
+  for (let bytes = 0; buffered.length === 0 || (bytes < bufferBytes && buffered.length < BUFFERED_CHUNKS_MAX); ) {
     const next = await chunks?.next()
     if (next === undefined || next.done) break
     buffered.push(next.value)
