@@ -17,14 +17,14 @@ import { runCommand } from '../src/command.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 const README = await readFile(join(ROOT, 'README.md'), 'utf8')
 const BLOCKS = [...README.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block = '']) => block)
-const [QUICK_START = '', ADD_A_FILE = '', FIRST_PEER = '', NEW_MACHINE = ''] = BLOCKS
+const [QUICK_START = '', ADD_A_FILE = '', PUBLISH = '', FIRST_PEER = '', NEW_MACHINE = ''] = BLOCKS
 const [[INSTALL = '', START = ''] = [], TEST = []] = QUICK_START.split('\n').map((line) =>
   line.replace(/ *#.*/, '').split(' && '),
 )
 const INSTALL_MS = 600_000
 
 it('the README has no other commands than those that are run here and by CI', async () => {
-  expect(BLOCKS).toHaveLength(4)
+  expect(BLOCKS).toHaveLength(5)
   expect(TEST[0]).toBe(INSTALL)
   expect((await readFile(join(ROOT, '.ci/run'), 'utf8')).split('\n')).toContain(TEST[1])
 })
@@ -94,7 +94,7 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
     }
   }
 
-  it('`pnpm start` runs three peers, which store a file and return it', { timeout: 300_000 }, async () => {
+  it('`pnpm start` runs three peers, which store a file and serve a site', { timeout: 300_000 }, async () => {
     await using lab = await Lab.create()
     const { run, start } = await machine(lab, '10.0.0.1')
     await using cluster = await start(START, 'Ctrl-C to stop')
@@ -102,6 +102,9 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
     const output = await run(ADD_A_FILE)
     expect(output.match(/: PINNED/g)).toHaveLength(3)
     expect(output).toMatch(/\nhello, cluster\n$/)
+
+    const [path] = ADD_A_FILE.split('\n')
+    expect(await run(`${path}\n${PUBLISH}`)).toBe('http://blog.localhost:8090/\n<h1>Hello</h1>\n')
 
     const [, suggested = ''] = /another terminal:\n((?: {2}.*\n)+)/.exec(cluster.output) ?? []
     expect(await run(`cd /\n${suggested}`)).toContain('Cluster is healthy')
