@@ -8,7 +8,8 @@ import type { PutBlock } from './nodes.ts'
 
 const DAG_PB = 0x70
 const RAW = 0x55
-const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71])
+/** Also dag-cbor, dag-json, cbor and json. */
+const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71, 0x0129, 0x51, 0x0200])
 
 /** Maximum size of a CAR section, as in Go. A larger section is treated as corrupt rather than read into memory. */
 const SECTION_MAX = 32 * 1024 * 1024
@@ -123,7 +124,9 @@ async function skipPadding(reader: Reader, end: number): Promise<void> {
 /** Throws BAD_REQUEST unless `block` matches `cid`, and has a supported codec and hash function. */
 export function verifyBlock(cid: CID, block: Uint8Array): void {
   if (!CODECS.has(cid.code))
-    refuse(`block ${cid} has codec 0x${cid.code.toString(16)}: only dag-pb, raw and dag-cbor are supported`)
+    refuse(
+      `block ${cid} has codec 0x${cid.code.toString(16)}: only raw, dag-pb, dag-cbor, dag-json, cbor and json are supported`,
+    )
   // An identity CID inlines its content, so there is no hash to check.
   if (cid.multihash.code === 0) return
   const code = cid.multihash.code

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
+import { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { importCar } from '../src/car.ts'
+import { importCar, verifyBlock } from '../src/car.ts'
 import { pieces } from './uploads.ts'
 
 const hex = (text: string) => Buffer.from(text, 'hex')
@@ -37,4 +38,10 @@ describe.each([
 it('refuses a CAR file of version 2 that is cut short between two blocks', async () => {
   const car = v2(Buffer.concat([v1, block]))
   await expect(read(car.subarray(0, car.lastIndexOf(block)))).rejects.toThrow('the CAR file is cut short')
+})
+
+it('accepts the JSON and CBOR codecs, and names one that it does not support', () => {
+  const verify = (codec: number) => () => verifyBlock(CID.createV1(codec, CID.decode(cid).multihash), data)
+  for (const codec of [0x71, 0x0129, 0x51, 0x0200]) expect(verify(codec)).not.toThrow()
+  expect(verify(0x90)).toThrow('has codec 0x90')
 })
