@@ -4,6 +4,8 @@ import { isIdentity } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { identity } from 'multiformats/hashes/identity'
 import type { Target } from './routing.ts'
 import { joinPath } from './url-path.ts'
 
@@ -63,14 +65,16 @@ export class DagReader {
   static async open(
     { source, cache }: { readonly source: GatewaySource; readonly cache: DagCache },
     target: Target,
-    options: { readonly isLocal: boolean; readonly signal: AbortSignal },
+    { isCar, ...options }: { readonly isCar: boolean; readonly isLocal: boolean; readonly signal: AbortSignal },
   ): Promise<DagReader> {
     const { signal } = options
     const reader = new DagReader(target, await source.denylist({ signal }), cache, signal)
     // A takedown also answers for content that is no longer pinned.
     reader.#refuse(() => reader.#pathsOf(target.names))
     const root = target.root.toString()
-    if (root !== PROBE) reader.#read = await source.open(root, options)
+    // An inline CID must be pinned like any other, or a link could put any page on this domain. Its CAR has no block.
+    const isEmptyCar = isCar && target.root.code === raw.code && target.root.multihash.code === identity.code
+    if (root !== PROBE && !isEmptyCar) reader.#read = await source.open(root, options)
     return reader
   }
 

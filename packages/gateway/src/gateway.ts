@@ -90,7 +90,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       if ('status' in target) return await respond(target)
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
-      const dag = await DagReader.open(reading, target, { isLocal, signal })
+      const dag = await DagReader.open(reading, target, { isCar: request.formats[0] === 'car', isLocal, signal })
       await respond(await contentAnswer({ request, target, dag, clock }, redirects), target.origin !== 'path')
     } catch (err) {
       if (signal.aborted) return

@@ -110,11 +110,13 @@ it('negotiates formats, and converts no codecs', async () => {
   expect(await Promise.all(refused.map((path) => typeOf(path)))).toEqual([406, 406, 406, 501, 404, 400])
 })
 
-it('decodes inline CIDs below a root, but as a root only the probe', async () => {
+it('decodes inline CIDs below a root, but as a root only the probe and an empty CAR', async () => {
   const { source, get } = await startGateway()
   const inline = CID.createV1(0x55, identity.digest(Buffer.from('<html>')))
   expect(await get(`/ipfs/${source.directory({ a: inline })}/a`)).toMatchObject({ status: 200, text: '<html>' })
   expect(await get(`/ipfs/${inline}`)).toMatchObject({ status: 404 })
+  expect(await get(`/ipfs/${inline}?format=raw`)).toMatchObject({ status: 404 })
+  expect(await get(`/ipfs/${inline}?format=car`)).toMatchObject({ status: 200 })
   expect(await get('/ipfs/bafkqaaa?format=raw')).toMatchObject({ status: 200, text: '' })
 })
 
