@@ -507,10 +507,27 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     logger: ports.logger.child('gateway'),
   })
   operations.on('pinned', (cid) => blocks.fetched(cid))
-  const recordDeps = { self, policy, consensus, state, isRestart, history, clock, logger }
-  const sites = new SiteService({ ...recordDeps, peerSet, capacity })
+  const sites = new SiteService({
+    self,
+    policy,
+    consensus,
+    state,
+    isRestart,
+    history,
+    clock,
+    logger,
+    peerSet,
+    capacity,
+  })
   const takedowns = new TakedownService({
-    ...recordDeps,
+    self,
+    policy,
+    consensus,
+    state,
+    isRestart,
+    history,
+    clock,
+    logger,
     content,
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })

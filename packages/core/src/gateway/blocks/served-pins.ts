@@ -1,5 +1,6 @@
-import { type CidText, type Clock, ownPinOf, type Pin, PinType, type StateReader } from '@cluster/interface'
+import { type CidText, type Clock, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
+import { isOnlyRequested } from '../../common/own-pins.ts'
 import { isRecord } from '../../common/record-pins.ts'
 import { isPast } from '../../common/time.ts'
 import type { BlockOwner } from '../../rpc/block-owners.ts'
@@ -56,7 +57,7 @@ export class ServedPins {
 }
 
 /** A backup names the pins of every account. An account cannot hide a pin by giving it such a name. */
-const isBackup = (pin: Pin): boolean => BACKUP_NAME.test(pin.name) && ownPinOf(pin) !== undefined
+const isBackup = (pin: Pin): boolean => BACKUP_NAME.test(pin.name) && !isOnlyRequested(pin)
 
 function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
   const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })
