@@ -53,6 +53,8 @@ export class DagReader {
   readonly #signal: AbortSignal
   #read: BlockReader | undefined
   #reads = 0
+  /** The paths of the entity that was found last. A takedown of one of them also ends a running download. */
+  #sentPaths: () => readonly string[] = () => []
 
   private constructor(target: Target, denylist: Denylist, cache: DagCache, signal: AbortSignal) {
     this.#target = target
@@ -82,7 +84,8 @@ export class DagReader {
   async find(names: readonly string[]): Promise<Entity | undefined> {
     const found = await this.#resolve(names)
     if (found === 'missing') return undefined
-    this.#refuse(() => this.#pathsOf(names, found))
+    this.#sentPaths = () => this.#pathsOf(names, found)
+    this.#refuse(this.#sentPaths)
     return { ...found, names, bytes: await this.#getAny(found.cid) }
   }
 
@@ -97,7 +100,7 @@ export class DagReader {
 
   /** Reads a block that will be sent. */
   readonly get: GetBlock = async (cid) => {
-    this.#refuse(() => [`/ipfs/${cid}`])
+    this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
     return this.#getAny(cid)
   }
 

@@ -1,3 +1,4 @@
+import { finished } from 'node:stream/promises'
 import { ClusterError } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { startGateway } from './support.ts'
@@ -62,6 +63,14 @@ it('breaks a long archive before a blocked block', async () => {
   const root = source.directory({ a: source.leaf(Buffer.alloc(1 << 20)), b: secret })
   await expect(get(`/ipfs/${root}?format=car`)).rejects.toMatchObject({ code: 'ECONNRESET' })
   expect(source.reads).not.toContain(String(secret))
+})
+
+it('ends a running download when its path is blocked', async () => {
+  const { source, begin } = await startGateway()
+  const root = source.directory({ large: source.file(Array(200).fill(source.leaf(Buffer.alloc(1 << 20)))) })
+  const download = await begin(`/ipfs/${root}/large`)
+  source.rules.add(`/ipfs/${root}/large`)
+  await expect(finished(download.resume())).rejects.toThrow('aborted')
 })
 
 it('serves nothing while the denylist cannot be read', async () => {
