@@ -13,7 +13,11 @@ export interface DagBlock {
   readonly bytes: Uint8Array
 }
 /** Returns a block. It is also asked for identity CIDs, whose block is their digest. */
-export type GetBlock = (cid: CID) => Promise<Uint8Array>
+export interface GetBlock {
+  (cid: CID): Promise<Uint8Array>
+  /** Lowers the number of blocks that a walk reads at a time, to save memory. It is asked at each block. */
+  readonly concurrency?: (() => number) | undefined
+}
 
 interface Pending<T> {
   readonly link: T
@@ -73,7 +77,8 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
   }
 
   async #readAhead(): Promise<void> {
-    for (const pending of this.#stack.slice(1 - READ_AHEAD).reverse())
+    const ahead = Math.min(READ_AHEAD, this.#get.concurrency?.() ?? READ_AHEAD) - 1
+    for (const pending of ahead < 1 ? [] : this.#stack.slice(-ahead).reverse())
       if (!this.#isSkipped(pending.link.cid)) void this.#read(pending)
     for (const [pending, read] of this.#reads) {
       if (this.#reads.size <= WAITING_MAX) break

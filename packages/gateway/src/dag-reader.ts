@@ -45,8 +45,16 @@ export class DagCache {
   readonly directories = new WeakSet<CID>()
 }
 
+/** What all requests share. */
+interface Reading extends Pick<GetBlock, 'concurrency'> {
+  readonly source: GatewaySource
+  readonly cache: DagCache
+}
+
 /** Reads the DAG of one request. Nothing that the denylist blocks comes out of it. */
 export class DagReader {
+  /** Reads a block that will be sent. */
+  readonly get: GetBlock
   readonly #target: Target
   readonly #denylist: Denylist
   readonly #cache: DagCache
@@ -56,21 +64,27 @@ export class DagReader {
   /** The paths of the entity that was found last. A takedown of one of them also ends a running download. */
   #sentPaths: () => readonly string[] = () => []
 
-  private constructor(target: Target, denylist: Denylist, cache: DagCache, signal: AbortSignal) {
+  private constructor(target: Target, denylist: Denylist, { cache, concurrency }: Reading, signal: AbortSignal) {
     this.#target = target
     this.#denylist = denylist
     this.#cache = cache
     this.#signal = signal
+    const get = async (cid: CID) => {
+      this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
+      return this.#getAny(cid)
+    }
+    this.get = Object.assign(get, { concurrency })
   }
 
   /** Throws CONTENT_BLOCKED, and the errors of the source. */
   static async open(
-    { source, cache }: { readonly source: GatewaySource; readonly cache: DagCache },
+    reading: Reading,
     target: Target,
     { isCar, ...options }: { readonly isCar: boolean; readonly isLocal: boolean; readonly signal: AbortSignal },
   ): Promise<DagReader> {
+    const { source } = reading
     const { signal } = options
-    const reader = new DagReader(target, await source.denylist({ signal }), cache, signal)
+    const reader = new DagReader(target, await source.denylist({ signal }), reading, signal)
     // A takedown also answers for content that is no longer pinned.
     reader.#refuse(() => reader.#pathsOf(target.names))
     const root = target.root.toString()
@@ -98,19 +112,14 @@ export class DagReader {
     return undefined
   }
 
-  /** Reads a block that will be sent. */
-  readonly get: GetBlock = async (cid) => {
-    this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
-    return this.#getAny(cid)
-  }
-
   /** Returns the getter for an archive of everything below an entity. Throws CONTENT_BLOCKED if any of that is blocked. */
   getterBelow(entity: Entity): GetBlock {
     this.#refuse(() => this.#pathsOf(entity.names, entity), 'blocksBelow')
-    return async (cid) => {
+    const get = async (cid: CID) => {
       this.#refuse(() => [`/ipfs/${cid}`], 'blocksBelow')
       return this.get(cid)
     }
+    return Object.assign(get, { concurrency: this.get.concurrency })
   }
 
   /** A blocked CID does not block the paths through it, so this does not ask the denylist. */

@@ -50,7 +50,10 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
   const { source, clock, logger, onResponse } = deps
   const route = createRouter(source, config)
   const slots = new Slots(clock, config.max_concurrent_requests)
-  const [reading, redirects] = [{ source, cache: new DagCache() }, createRedirectsCache()]
+  const [reading, redirects] = [
+    { source, cache: new DagCache(), concurrency: slots.concurrency },
+    createRedirectsCache(),
+  ]
 
   return async (url: string, res: ServerResponse): Promise<void> => {
     // Only `close` frees a slot.

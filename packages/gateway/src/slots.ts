@@ -1,8 +1,13 @@
 import type { Clock } from '@cluster/interface'
 
 const WAIT_MS = 2_000
-/** When all slots are taken, a client that has not taken its latest chunk in this time loses its slot. */
-const STALLED_MS = 10_000
+/**
+ * When all slots are taken, a client that has not taken its latest chunk in this time loses its slot. The kernel's buffers
+ * hide the progress of a slow client for many seconds.
+ */
+const STALLED_MS = 60_000
+/** The blocks that all responses together read at a time, unless there are more responses than that. */
+const BLOCKS_MAX = 128
 
 /** The part of a response that the slots need. */
 interface Holder {
@@ -43,6 +48,9 @@ export class Slots {
       this.#evictStalled()
     })
   }
+
+  /** The blocks that one response may read at a time. */
+  readonly concurrency = (): number => Math.floor(BLOCKS_MAX / this.#holders.size) || 1
 
   noteWrite(holder: Holder): void {
     if (this.#holders.delete(holder)) this.#holders.set(holder, this.#clock.monotonic())

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { fileContent, nodeOf } from '@cluster/exporter'
 import { VirtualClock } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
 import { expect, it, vi } from 'vitest'
@@ -24,11 +25,28 @@ it('takes a slot only from a client that has stopped reading, and only when it i
   const slots = new Slots(clock, 3)
   const [fetching, reading, stalled] = [holder(), holder(1), holder(1)]
   for (const one of [fetching, reading, stalled]) await slots.take(one)
-  await clock.advance(60_000)
+  await clock.advance(61_000)
   slots.noteWrite(reading)
   expect(stalled.destroy).not.toHaveBeenCalled()
   expect(await slots.take(holder())).toBe(true)
   expect([fetching, reading, stalled].map(({ destroy }) => destroy.mock.calls.length)).toEqual([0, 0, 1])
+})
+
+it('reads ahead less when there are many responses', async () => {
+  const { source } = await startGateway()
+  const cid = source.file(Array.from({ length: 20 }, (_, n) => source.leaf(`${n}`)))
+  const bytesOf = (one: CID) => source.blocks.get(String(one)) ?? new Uint8Array()
+  const readsWith = async (responses: number) => {
+    const slots = new Slots(new VirtualClock(), 256)
+    for (let n = 0; n < responses; n++) await slots.take(holder())
+    const get = Object.assign(
+      vi.fn(async (one: CID) => bytesOf(one)),
+      { concurrency: slots.concurrency },
+    )
+    for await (const _ of fileContent(get, nodeOf({ cid, bytes: bytesOf(cid) }))) break
+    return get.mock.calls.length
+  }
+  expect([await readsWith(1), await readsWith(64), await readsWith(256)]).toEqual([8, 2, 1])
 })
 
 it('answers 429 while all slots are taken, and frees the slot of a client that leaves', async () => {
