@@ -88,6 +88,9 @@ importers:
       '@cluster/dashboard':
         specifier: workspace:*
         version: link:../../packages/dashboard
+      '@cluster/gateway':
+        specifier: workspace:*
+        version: link:../../packages/gateway
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface

@@ -57,3 +57,12 @@ it('only a directory can lack an index.html, also because of a rule', () => {
     siteFiles(join(root, path), { ...PLAIN, ignores: ignoresOf(undefined, rules) }).lacksIndex
   expect([lacks('site'), lacks('a.pdf'), lacks('.'), lacks('site', '*.html')]).toEqual([false, false, true, true])
 })
+
+it('a _redirects file that the gateway would reject is refused, unless it is ignored', () => {
+  const root = folderWith('index.html')
+  writeFileSync(join(root, '_redirects'), '/* /index.html 200\n')
+  expect(() => siteFiles(root, PLAIN)).not.toThrow()
+  writeFileSync(join(root, '_redirects'), '/* /index.html 200\n/api/* https://example.org/:splat 200\n')
+  expect(() => siteFiles(root, PLAIN)).toThrow('is invalid: line 2')
+  expect(() => siteFiles(root, { ...PLAIN, ignores: ignoresOf(undefined, ['/_redirects']) })).not.toThrow()
+})

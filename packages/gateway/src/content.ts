@@ -5,7 +5,15 @@ import { LRUCache } from 'lru-cache'
 import { type Answer, IMMUTABLE, redirect, refusal, withHeaders } from './answer.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
 import { listingPage } from './pages.ts'
-import { applyRules, isRedirect, parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, withQuery } from './redirects.ts'
+import {
+  applyRules,
+  isRedirect,
+  parseRedirects,
+  REDIRECTS_BYTES_MAX,
+  type Redirects,
+  TOO_LARGE,
+  withQuery,
+} from './redirects.ts'
 import { type Context, codecAnswer, dagAnswer, fileAnswer, notAcceptable } from './representations.ts'
 import { isDagFormat } from './request.ts'
 import { encodePath, joinPath, namesOf } from './url-path.ts'
@@ -67,8 +75,7 @@ function described({ request, target }: Context, entity: Entity, answer: Answer)
 async function redirectsOf(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
   const { file } = (await findFile(dag, ['_redirects'])) ?? {}
   if (file === undefined) return { rules: [] }
-  if (file.size > REDIRECTS_BYTES_MAX)
-    return { problem: `redirects file size cannot exceed ${REDIRECTS_BYTES_MAX} bytes` }
+  if (file.size > REDIRECTS_BYTES_MAX) return TOO_LARGE
   const key = file.cid.toString()
   const known = cache.get(key)
   if (known !== undefined) return known

@@ -22,6 +22,8 @@ interface Rule {
 
 export type Redirects = { readonly rules: readonly Rule[]; readonly problem?: undefined } | { readonly problem: string }
 
+export const TOO_LARGE = { problem: `redirects file size cannot exceed ${REDIRECTS_BYTES_MAX} bytes` }
+
 export const isRedirect = (status: number): boolean => status >= 300 && status < 400
 
 const decoded = (text: string): string => decodePercent(text) ?? text

@@ -1,7 +1,8 @@
 /** The files that `publish` uploads. */
 
-import { lstatSync, realpathSync } from 'node:fs'
+import { lstatSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { redirectsProblem } from '@cluster/gateway/redirects'
 import { errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Ignores } from '../ignore-rules.ts'
@@ -13,6 +14,7 @@ const PRIVATE = /^\.(git|env|envrc|env\..*)$/i
 /** Browsers and other clients ask for this directory by name (RFC 8615). */
 const WELL_KNOWN = '.well-known/'
 const INDEX = 'index.html'
+const REDIRECTS = '_redirects'
 
 export interface SiteFiles {
   /** Without symbolic links, since an upload would store a link itself. */
@@ -32,6 +34,14 @@ function resolved(given: string): string {
   }
 }
 
+/** With an invalid file, the gateway answers 500 for every path that does not exist. */
+function checkRedirects(file: string): void {
+  const found = lstatSync(file, { throwIfNoEntry: false })
+  const problem = found?.isFile() ? redirectsProblem(found.size, () => readFileSync(file, 'utf8')) : undefined
+  if (problem !== undefined)
+    throw new ClientError('', `${quoted(file)} is invalid: ${problem}. Fix: correct it, or add --ignore /${REDIRECTS}`)
+}
+
 /** Throws ClientError unless `given` is a file or directory that may be published. */
 export function siteFiles(given: string, { hidden, ignores }: { hidden: boolean; ignores: Ignores }): SiteFiles {
   const path = resolved(given)
@@ -40,6 +50,7 @@ export function siteFiles(given: string, { hidden, ignores }: { hidden: boolean;
     throw new ClientError('', `${quoted(given)} is neither a file nor a directory`)
   if ([given, path].some((each) => PRIVATE.test(basename(each))))
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
+  if (found.isDirectory() && !ignores(REDIRECTS)) checkRedirects(join(path, REDIRECTS))
   const hasIndex = () => !ignores(INDEX) && lstatSync(join(path, INDEX), { throwIfNoEntry: false })?.isFile() === true
   return {
     path,
