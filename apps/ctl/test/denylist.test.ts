@@ -30,7 +30,13 @@ async function start() {
     importList: async (list, body) => done(['import', list, await text(body)], { list, cid: CID, rules: 1 }),
     removeList: async (list) => done(['remove', list], { list, cid: CID, rules: 1 }),
   }
-  Object.assign(api, { takedowns })
+  const sites = [
+    { subdomain: 'blog', account: 'admin', name: 'blog', cid: CID },
+    { host: 'www.example.com', account: 'admin', name: 'blog', cid: CID },
+    { subdomain: 'blog.alice', account: 'alice', name: 'blog' },
+  ]
+  const gateway = () => ({ url: 'https://example.net', hasSubdomains: true, domains: ['example.net'] })
+  Object.assign(api, { takedowns, gateway, sites: { list: async () => sites } })
   const folder = mkdtempSync(join(tmpdir(), 'ctl-denylist-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const ctl = (...words: string[]) => runProgram(['--host', host, 'denylist', ...words])
@@ -51,6 +57,16 @@ it.each([
   ['https://my--site-org.ipns.example.net/a', '/ipns/my-site.org/a'],
 ])('%s is the path %s', (given, path) => {
   expect(takedownPath(given)).toBe(path)
+})
+
+it('a path of a site is blocked and unblocked under all of its addresses, and in its version', async () => {
+  const { ctl, calls } = await start()
+  const all = ['/ipns/blog.example.net/a', '/ipns/www.example.com/a', `/ipfs/${CID}/a`]
+  for (const command of ['add', 'rm']) {
+    expect(await ctl(command, 'https://blog.example.net/a')).toMatchObject({ code: 0, stderr: '' })
+    expect(new Set(calls.splice(0).map(([, path]) => path))).toEqual(new Set(all))
+  }
+  expect((await ctl('add', 'https://typo.example.net/a')).stderr).toContain('no site has the host')
 })
 
 it('paths are blocked and unblocked, and none if one is invalid', async () => {

@@ -342,7 +342,7 @@ export const ERRORS: ErrorTable = {
     fix: 'check the names in the path, which are case-sensitive',
   },
   CONTENT_NOT_FOUND: {
-    text: ({ cid }) => `${cid} is not pinned in this cluster`,
+    text: ({ cid }) => `${cid} is not part of a pin on any reachable peer of this cluster`,
     fix: 'pin it, or use a gateway that searches the IPFS network',
   },
   CONTENT_UNAVAILABLE: {

@@ -1,9 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
+import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { takedownText } from '../format/sites.ts'
-import { denylistText, takedownPath } from '../takedowns.ts'
+import { quoted } from '../pin-names.ts'
+import { note } from '../publish/sites.ts'
+import { denylistText, pathsOfSite, takedownPath } from '../takedowns.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -26,7 +29,8 @@ export class DenylistAdd extends BaseCommand {
   static override description = `
 The gateways answer 410 for the path and for everything below it. A path is a
 CID, /ipfs/CID/PATH, /ipns/HOST/PATH for a site, or a URL of the gateway or of a
-site. The content stays pinned, and the IPFS nodes still provide it.
+site. A path of a site is blocked under all of its present addresses, and in its
+current version. The content stays pinned, and the IPFS nodes still provide it.
 
 $ ipfs-cluster-ctl denylist add https://blog.example.net/leak.pdf --reason "ticket 4711"`
   static override argsUsage = '<CID|Path|URL>...'
@@ -35,10 +39,14 @@ $ ipfs-cluster-ctl denylist add https://blog.example.net/leak.pdf --reason "tick
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(DenylistAdd)
     const paths = eachArgument(argv, takedownPath)
-    const { client, out } = await this.session(flags)
-    await this.forEach(paths, async (path) =>
-      out.value(await requireGateway(client.blockPath(path, { reason: flags.reason })), codec, takedownText),
-    )
+    const session = await this.session(flags)
+    const { client, out } = session
+    await this.forEach(paths, async (path) => {
+      const all = await requireGateway(pathsOfSite(session, path))
+      if (all === undefined) note(`warning: no site has the host of ${quoted(path)}, so this blocks nothing yet`)
+      for (const each of all ?? [path])
+        out.value(await requireGateway(client.blockPath(each, { reason: flags.reason })), codec, takedownText)
+    })
   }
 }
 
@@ -79,10 +87,21 @@ $ ipfs-cluster-ctl denylist rm --list badbits`
     const list = flags.list === undefined ? undefined : requiredArgument(flags.list, 'the name of a list')
     if (list !== undefined && argv.length > 0) throw new ClientError('', '--list cannot be combined with paths')
     const paths = list === undefined ? eachArgument(argv, takedownPath) : []
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
     if (list !== undefined) out.value(await requireGateway(client.removeDenylist(list)), codec, takedownText)
-    await this.forEach(paths, async (path) =>
-      out.value(await requireGateway(client.unblockPath(path)), codec, takedownText),
-    )
+    await this.forEach(paths, async (path) => {
+      const all = (await requireGateway(pathsOfSite(session, path))) ?? []
+      // The given path goes last, so that an interrupted command can be repeated.
+      for (const other of all.filter((each) => each.toLowerCase() !== path.toLowerCase())) {
+        const lifted = await client.unblockPath(other).catch(unlessAbsent)
+        if (lifted !== undefined) out.value(lifted, codec, takedownText)
+      }
+      out.value(await requireGateway(client.unblockPath(path)), codec, takedownText)
+    })
   }
+}
+
+function unlessAbsent(err: unknown): undefined {
+  if (!(err instanceof RestError && err.code === 'TAKEDOWN_NOT_FOUND')) throw err
 }
