@@ -34,11 +34,16 @@ export class MemorySource implements GatewaySource {
   }
   resolveSite: GatewaySource['resolveSite'] = async ({ host, subdomain }) =>
     this.sites.get(host ?? `${subdomain}.`)?.toString()
-  denylist: GatewaySource['denylist'] = async () => ({
-    isEmpty: this.rules.size === 0,
-    blocks: (path) => this.rules.has(path),
-    blocksBelow: (path) => [...this.rules].some((rule) => rule.startsWith(`${path}/`)),
-  })
+  denylist: GatewaySource['denylist'] = async () => {
+    const { rules } = this
+    return {
+      get isEmpty() {
+        return rules.size === 0
+      },
+      blocks: (path) => rules.has(path),
+      blocksBelow: (path) => [...rules].some((rule) => rule.startsWith(`${path}/`)),
+    }
+  }
 
   put(code: number, bytes: Uint8Array): CID {
     const cid = CID.createV1(code, Digest.create(0x12, createHash('sha256').update(bytes).digest()))
