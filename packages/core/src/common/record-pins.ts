@@ -26,3 +26,13 @@ export function assertNoRecord(pin: Pin | undefined): void {
     why: `${pin.cid} stores ${recordNote(pin)} (${pin.name}): change or remove it with \`ipfs-cluster-ctl ${command}\``,
   })
 }
+
+/** Throws PIN_INVALID if a restore would take an address from the account that has it now. */
+export function assertSameOwner(stored: Pin | undefined, { metadata }: Pin): void {
+  if (stored === undefined || !isRecord(stored) || !isSite(stored)) return
+  const { account, generation } = stored.metadata
+  if (account === metadata.account && generation === metadata.generation) return
+  throw new ClusterError('PIN_INVALID', {
+    why: `${stored.name} now belongs to another account, ${account}: to restore it, first run \`ipfs-cluster-ctl sites rm\``,
+  })
+}

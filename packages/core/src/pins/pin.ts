@@ -17,7 +17,7 @@ import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { assertWritable } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
-import { assertNoRecord } from '../common/record-pins.ts'
+import { assertNoRecord, assertSameOwner } from '../common/record-pins.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation } from '../history/operation.ts'
 import { replicationFault } from '../settings/cluster.ts'
@@ -66,7 +66,8 @@ export async function planPin(
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await deps.policy.catchUp(options)
   const { effective, own: existing } = await readPin(deps.state, request.cid)
-  if (!options.isRestore) assertNoRecord(existing)
+  if (options.isRestore) assertSameOwner(existing, request)
+  else assertNoRecord(existing)
   // A pin may still be changed, since lowering its replication frees space.
   if (effective === undefined) deps.capacity.assertStateRoom()
   // Shards would take the place of the replicas that accounts have asked for.

@@ -77,6 +77,17 @@ describe('a site', () => {
     expect(await served(BLOG)).toBe(b)
   })
 
+  it('is not taken from its account by a restore', async () => {
+    const old = await setUp()
+    await old.cluster.sites.set({ name: 'blog', host })
+    const { cluster } = await setUp()
+    await account(cluster, 'alice')
+    const granted = await cluster.sites.grant(host, 'alice')
+    const results = await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
+    expect(results).toContainEqual(expect.objectContaining({ error: expect.stringContaining('another account') }))
+    expect(await cluster.sites.list()).toEqual([granted])
+  })
+
   it('is not taken over, even by an administrator, and can be set again', async () => {
     const { cluster } = await setUp()
     await account(cluster, 'alice')
