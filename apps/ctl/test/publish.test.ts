@@ -216,6 +216,7 @@ describe('publish', () => {
 describe('sites', () => {
   const withVersions = async (...versions: PinRequest[]) => {
     const started = await start()
+    for (const { cid } of versions) await started.api.pin(pinOf(cid))
     Object.assign(started.state, { versions, sites: [{ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' }] })
     return started
   }
@@ -229,6 +230,13 @@ describe('sites', () => {
     const { state, ctl } = await withVersions(versionOf(A, { status: a }), versionOf(B, { status: b }), versionOf(C))
     expect(await ctl('sites rollback blog')).toMatchObject({ code: 0, stdout: URL_OF_BLOG })
     expect(state.versions[0]?.cid).toBe(cid)
+  })
+
+  it('a rollback to a version that no reachable peer has changes nothing', async () => {
+    const { api, state, ctl } = await withVersions(versionOf(A), versionOf(B))
+    await api.unpin(B)
+    expect(await ctl('sites rollback blog')).toMatchObject({ code: 1, stderr: expect.stringContaining('no reachable') })
+    expect(state.sets).toEqual([])
   })
 
   it('a rollback keeps the options of its version, and the number of versions', async () => {

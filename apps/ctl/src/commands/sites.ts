@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { type GatewayInfo, nanosOf, type PinRequest, type Site } from '@cluster/interface'
+import { type GatewayInfo, nanosOf, type PinRequest, type Site, TrackerStatus } from '@cluster/interface'
 import { siteUrl } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
@@ -22,7 +22,7 @@ import {
 } from '../publish/sites.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { waitForRequest } from '../wait.ts'
-import { BaseCommand } from './base-command.ts'
+import { BaseCommand, type Session } from './base-command.ts'
 import { nameOf, requireVersions } from './pin/named.ts'
 
 const { codec } = ROUTES.setSite.answer
@@ -88,6 +88,16 @@ function rollbackTarget(name: string, versions: readonly PinRequest[], to: strin
   )
 }
 
+/** A version stays `pinned` when its peers go down, and the site would then switch to content that it cannot read. */
+async function requireReplica({ client }: Session, { cid }: PinRequest): Promise<void> {
+  const { peerMap } = await client.status(cid)
+  if (peerMap.values().some(({ status }) => status & (TrackerStatus.pinned | TrackerStatus.sharded))) return
+  throw new ClientError(
+    '',
+    `no reachable peer has ${cid}, so nothing was changed. Fix: start a peer that "status ${cid}" names, or choose another version with --to`,
+  )
+}
+
 export class SitesRollback extends BaseCommand {
   static override summary = 'Switch a site back to its previous version'
   static override description = `
@@ -114,6 +124,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const { client } = session
     const gateway = await requireGateway(client.gateway())
     const target = rollbackTarget(name, await requireVersions(session, name), to)
+    await requireReplica(session, target)
     const hasSite = (await sitesOf(session, target)).length > 0
     // With other options, the version could lose replicas or its expiry.
     const { cid, mode, metadata, origins, replicationFactorMin, replicationFactorMax, expiresAt } = target
