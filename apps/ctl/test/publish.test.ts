@@ -54,7 +54,8 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
     },
   }
   const sites: Omit<SiteApi, 'grant'> = {
-    list: async () => state.sites.map((site) => ({ ...site, cid: state.served() })),
+    list: async () =>
+      state.sites.filter(({ account }) => account !== 'removed').map((site) => ({ ...site, cid: state.served() })),
     async set({ name, label = name, host }, { isDryRun } = {}) {
       if (state.siteError) throw state.siteError
       const site = { ...(host === undefined ? { subdomain: label } : { host }), account: ADMIN_ACCOUNT, name }
@@ -62,9 +63,9 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
       return site
     },
     async remove(address) {
-      state.sites = state.sites.filter(
-        ({ host, subdomain }) => host !== address.host || subdomain !== address.subdomain,
-      )
+      const isAt = ({ host, subdomain }: Site) => host === address.host && subdomain === address.subdomain
+      if (!state.sites.some(isAt)) throw new ClusterError('SITE_NOT_FOUND', { host: '' })
+      state.sites = state.sites.filter((site) => !isAt(site))
       return { ...address, account: ADMIN_ACCOUNT, name: 'blog' }
     },
   }
@@ -258,6 +259,13 @@ describe('sites', () => {
     const { state, ctl } = await withVersions(versionOf(A))
     expect(await ctl(`sites rollback ${words}`)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(why) })
     expect(state.sets).toEqual([])
+  })
+
+  it('the site of a removed account can be removed, although it is not listed', async () => {
+    const { state, ctl } = await start()
+    state.sites = [{ host: 'example.org', account: 'removed', name: 'blog' }]
+    expect(await ctl('sites rm example.org')).toMatchObject({ code: 0, stdout: 'Removed example.org\n' })
+    expect(state.sites).toEqual([])
   })
 
   it('a site is added for an existing named pin, listed, and removed by its address or its URL', async () => {

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { type GatewayInfo, nanosOf, type PinRequest, type Site, TrackerStatus } from '@cluster/interface'
-import { siteUrl } from '@cluster/rest-api/client'
+import { RestError, siteUrl } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -155,6 +155,17 @@ function siteAt(text: string, sites: readonly Site[], gateway: GatewayInfo): Sit
   throw new ClientError('', `no site is published at ${quoted(text)}. Fix: ${fix}`)
 }
 
+/** The site of a removed account is not listed, but its record stays until an administrator removes it. */
+async function removeStopped(client: Session['client'], text: string): Promise<Site | undefined> {
+  for (const address of [{ subdomain: text }, { host: text }])
+    try {
+      return await client.removeSite(address)
+    } catch (err) {
+      if (!(err instanceof RestError && (err.code === 'SITE_NOT_FOUND' || err.code === 'BAD_REQUEST'))) throw err
+    }
+  return undefined
+}
+
 export class SitesRm extends BaseCommand {
   static override summary = 'Stop serving sites, and keep their named pins'
   static override description = `
@@ -168,11 +179,19 @@ content stays pinned, and the gateway still serves it by its CID.`
     const texts = eachArgument(argv, (text) => requiredArgument(text, 'the address of a site: "sites ls" lists them'))
     const { client, out } = await this.session(flags)
     const [gateway, all] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
-    // All arguments are checked before the first site is removed.
-    for (const text of texts) siteAt(text, all, gateway)
-    await this.forEach(texts, async (text) =>
-      out.value(await client.removeSite(siteAt(text, all, gateway)), codec, (site) => `Removed ${addressText(site)}`),
-    )
+    const removed = (site: Site) => out.value(site, codec, () => `Removed ${addressText(site)}`)
+    // All arguments are checked before the first site that is served is removed.
+    const listed: string[] = []
+    for (const text of texts)
+      try {
+        siteAt(text, all, gateway)
+        listed.push(text)
+      } catch (err) {
+        const stopped = await removeStopped(client, text)
+        if (stopped === undefined) throw err
+        removed(stopped)
+      }
+    await this.forEach(listed, async (text) => removed(await client.removeSite(siteAt(text, all, gateway))))
   }
 }
 
