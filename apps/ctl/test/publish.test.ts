@@ -157,12 +157,12 @@ describe('publish', () => {
   })
 
   it.each([
-    ['fails', 1, { status: 'failed', error: 'no space' }, '--name blog'],
-    ['is not replicated in time', 62, { status: 'pinning' }, '--name blog --wait-timeout 1ms'],
-  ] as const)('prints no URL if the version %s', async (_, code, version, flags) => {
+    ['fails', 1, { status: 'failed', error: 'no space' }, '--name blog', 'no space'],
+    ['is not replicated in time', 62, { status: 'pinning' }, '--name blog --wait-timeout 1ms', 'will be served once'],
+  ] as const)('prints no URL if the version %s', async (_, code, version, flags, why) => {
     const { state, publish } = await start()
     state.newVersion = version
-    expect(await publish(flags)).toMatchObject({ code, stdout: '' })
+    expect(await publish(flags)).toMatchObject({ code, stdout: '', stderr: expect.stringContaining(why) })
     expect(state.sites).toEqual([])
   })
 

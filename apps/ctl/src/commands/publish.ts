@@ -31,6 +31,7 @@ import {
   sharedTimeout,
   sitesOf,
   urlsOf,
+  waitForVersion,
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
@@ -40,7 +41,7 @@ import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { totalSizeOf } from '../upload-size.ts'
-import { pinnedLimit, waitForRequest } from '../wait.ts'
+import { pinnedLimit } from '../wait.ts'
 import type { Session } from './base-command.ts'
 import { commandPrefix, otherPinHint } from './pin/advice.ts'
 import { waitWithProgress } from './pin/status-after.ts'
@@ -178,7 +179,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     // The version holds the same CID, so the content stays pinned throughout.
     await removeTemporaryPin(job, upload.cid)
     const within = sharedTimeout(job.timeoutMs)
-    const pinned = await within('waiting for the replicas', (ms) => waitForRequest(job.client, version, ms))
+    const pinned = await within('waiting for the replicas', (ms) => waitForVersion(job, version, ms))
     if (site !== undefined) await job.client.setSite(site)
     const sites = plan.hasSite ? await within('waiting for the site', (ms) => waitUntilServed(job, pinned, ms)) : []
     note(`${quoted(name)} is ${previous?.cid === pinned.cid ? 'unchanged at' : 'now'} ${pinned.cid}`)

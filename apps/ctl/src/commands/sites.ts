@@ -17,11 +17,11 @@ import {
   sharedTimeout,
   sitesOf,
   urlsOf,
+  waitForVersion,
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
 import { requireGateway } from '../unknown-route.ts'
-import { waitForRequest } from '../wait.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 import { nameOf, requireVersions } from './pin/named.ts'
 
@@ -132,7 +132,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const options = { mode, metadata, origins, replicationFactorMin, replicationFactorMax, expireAt }
     const version = await client.setNamedPin(name, cid, options)
     const within = sharedTimeout(flags['wait-timeout'])
-    await within('waiting for the replicas', (ms) => waitForRequest(client, version, ms))
+    await within('waiting for the replicas', (ms) => waitForVersion(session, version, ms))
     const sites = hasSite ? await within('waiting for the site', (ms) => waitUntilServed(session, version, ms)) : []
     note(`${quoted(name)} is now ${cid}`)
     if (!hasSite) note(`warning: ${quoted(name)} has no site. Fix: run "sites add ${shellWord(name)}"`)

@@ -3,14 +3,14 @@
 import { Flags } from '@cluster/cli'
 import type { GatewayInfo, PinRequest, Site, WantedSite } from '@cluster/interface'
 import { RestError, siteUrl } from '@cluster/rest-api/client'
-import { ClientError } from '../client-error.ts'
+import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { addressText } from '../format/sites.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
-import { poll, realStopwatch } from '../wait.ts'
+import { poll, realStopwatch, waitForRequest } from '../wait.ts'
 
 /** `--host` is taken: it selects the API, and a site's host in its place would be sent the credentials. */
 export const addressFlags = {
@@ -72,6 +72,21 @@ export function sharedTimeout(timeoutMs: number) {
     } finally {
       line.clear()
     }
+  }
+}
+
+/** Waits until a version is replicated. Throws ClientError, which says what becomes of the version. */
+export async function waitForVersion({ client }: Session, version: PinRequest, timeoutMs: number): Promise<PinRequest> {
+  try {
+    return await waitForRequest(client, version, timeoutMs)
+  } catch (err) {
+    const { name, cid, id } = version
+    const doing = 'waiting for the replicas'
+    if (err instanceof RestError && err.code === 'REQUEST_NOT_FOUND')
+      throw new ClientError(doing, `${quoted(name)} has been changed by another command in the meantime`)
+    if (!(err instanceof ClientError && err.exitCode === EXIT.waitTimeout)) throw err
+    const fate = `The version will be served once it is replicated. "status ${cid}" shows the peers that lack it, and "requests rm ${id}" cancels it`
+    throw new ClientError(doing, `${err.message}. ${fate}`, err.exitCode)
   }
 }
 
