@@ -41,6 +41,8 @@ export interface WaitOptions {
   limit: number
   /** Milliseconds. 0 means no limit. */
   timeoutMs: number
+  /** Whether a wait for all peers leaves out those that cannot be reached. */
+  skipsUnreachable?: boolean
   /** Called after each request. */
   onProgress?: (reached: number, wanted: number) => void
 }
@@ -129,7 +131,10 @@ const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
     `error has occurred while attempting to reach status: ${target}${cause === '' ? '' : `\nCause: ${escapeForTerminal(cause)}`}`,
   )
 
-function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions): { reached: number; wanted: number } {
+function progressOf(info: GlobalPinInfo, options: WaitOptions): { reached: number; wanted: number } {
+  const { target, limit, skipsUnreachable } = options
+  const reachable = new Map([...info.peerMap].filter(([, { status }]) => status !== TrackerStatus.clusterError))
+  const peerMap = skipsUnreachable && limit <= 0 && reachable.size > 0 ? reachable : info.peerMap
   const statuses = [...peerMap.values()].map(({ status }) => status)
   const failed = peerMap.values().find(({ status }) => FAILED.has(status))
   if (failed !== undefined) throw waitError(target, failed.error)

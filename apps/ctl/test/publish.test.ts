@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
@@ -207,9 +207,23 @@ describe('publish', () => {
     expect(api.pinset.get(A)?.metadata).toEqual({})
   })
 
+  it.each(['siteError', 'setError'] as const)('fails for --domain if named pins are refused with %s', async (step) => {
+    const { api, state, publish } = await start()
+    state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member is a Go peer' })
+    expect(await publish('--name blog --domain example.org')).toMatchObject({ code: 2, stdout: '' })
+    expect(api.pinset.size).toBe(0)
+  })
+
+  it('refuses a directory without content', async () => {
+    const { state, folder, publish } = await start()
+    rmSync(join(folder, 'index.html'))
+    expect(await publish()).toMatchObject({ code: 1, stderr: expect.stringContaining('no content') })
+    expect(state.uploads).toEqual([])
+  })
+
   it('warns if there is no index.html', async () => {
     const { folder, publish } = await start()
-    rmSync(join(folder, 'index.html'))
+    renameSync(join(folder, 'index.html'), join(folder, 'page.html'))
     expect(await publish()).toMatchObject({ code: 0, stderr: expect.stringContaining('no index.html') })
   })
 })

@@ -83,6 +83,9 @@ interface Plan {
 const isUnsupported = (err: unknown): err is RestError =>
   err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED'
 
+/** An ordinary pin is no substitute for an address that the user has asked for. */
+const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? site?.label) !== undefined
+
 export class Publish extends UploadCommand {
   static override summary = 'Upload a website or a file, and print its URL on the gateway'
   static override description = `
@@ -149,7 +152,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     try {
       plan = await planOf(job, wanted, flags.keep)
     } catch (err) {
-      if (!isUnsupported(err)) throw err
+      if (!isUnsupported(err) || hasAddress(wanted)) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
     const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
@@ -170,7 +173,8 @@ $ ipfs-cluster-ctl sites rollback blog`
       version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
-      if (isUnsupported(err)) return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
+      if (isUnsupported(err) && !hasAddress(site))
+        return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
       // After a refusal, the pin would only take up the quota. After another failure, it saves the next upload.
       if (!upload.existed && err instanceof RestError && err.status >= 400 && err.status < 500)
         await removeTemporaryPin(job, upload.cid)
@@ -197,6 +201,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     const progress = new UploadProgress(line)
     const bytes = await totalSizeOf([files.path], files.options())
     progress.total = bytes
+    // With --keep 1, the output of a failed build would release the only good version.
+    if (bytes === 0) throw new ClientError('', `${quoted(files.path)} has no content to publish`)
     const skipped = { hidden: 0, private: 0 }
     const sources = sourcesOf(
       [files.path],
@@ -296,7 +302,7 @@ async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: strin
   else if (kept?.expires)
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
   const limit = await client.allocation(cid).then(pinnedLimit, () => replication.replicationFactorMin)
-  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs })
+  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs, skipsUnreachable: true })
   note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
   note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
   printPublished(job, cidUrls(job, cid), { cid })
