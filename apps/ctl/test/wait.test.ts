@@ -64,6 +64,7 @@ describe('waiting for a status', () => {
   it.each<[string, Partial<WaitOptions>, string[], number]>([
     ['all pinned', {}, ['pinning pinning', 'pinned pinQueued', 'pinned pinned'], 3],
     ['remote counts as done', {}, ['pinned remote'], 1],
+    ['an unreachable peer left out', { skipsUnreachable: true }, ['pinning clusterError', 'pinned clusterError'], 2],
     ['no peer at all', {}, [''], 1],
     ['as many as asked for', { limit: 2 }, ['pinned pinning pinning', 'pinned pinned pinning'], 2],
     ['remote does not count against a limit', { limit: 2 }, ['pinned remote', 'pinned pinned'], 2],
