@@ -6,8 +6,10 @@ import { peerIdKey } from './peer-id-key.ts'
 
 export interface ConsensusSettings {
   raft: Omit<RaftConfigInput, 'id'>
-  /** How long a write waits for a leader; 0 waits forever. */
+  /** How long a write waits for a leader, and a new peer for the others; 0 waits forever. */
   waitForLeaderMs: number
+  /** Replaces `waitForLeaderMs` for writes and consistent reads. */
+  writeTimeoutMs?: number | undefined
   retryDelayMs: number
   commitRetries: number
   /** Maximum number of backups of the raft directory. */
@@ -81,15 +83,21 @@ const keys = z.strictObject({
   ),
   wait_for_leader_timeout: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
-    'How long a write waits for a leader. A new peer waits equally long for a quorum on its first start, or for a reply from a member when it joins.',
+    'How long a new peer waits for a quorum on its first start, or for a reply from a member when it joins. Also the default of `write_timeout`.',
     'A longer timeout leaves more time for peers that start late. With a shorter one, requests fail sooner when there is no leader.',
+    '`0s`: no timeout.',
+  ),
+  write_timeout: about(
+    goDuration.meta({ hidden: true }).optional(),
+    'How long a write or a consistent read waits for a leader. If unset, `wait_for_leader_timeout` applies.',
+    'A longer timeout outlasts longer elections. With a shorter one, requests fail sooner when there is no quorum.',
     '`0s`: no timeout.',
   ),
   network_timeout: withoutEffect(positiveDuration.prefault('10s'), 'raft requests always time out after 10 seconds'),
   commit_retries: about(
     wholeNumber.prefault(0),
     'Number of retries for a write after an unrecognized error from the leader, such as one from a Go peer.',
-    'After a lost connection or a leader change, a write is always retried until `wait_for_leader_timeout` expires.',
+    'After a lost connection or a leader change, a write is always retried until `write_timeout` expires.',
   ),
   commit_retry_delay: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.retryDelayMs)),
@@ -176,6 +184,7 @@ export function consensusSettingsOf(section: z.output<typeof raftSection>): Cons
       appendEntriesMax: section.max_append_entries,
     },
     waitForLeaderMs: section.wait_for_leader_timeout,
+    writeTimeoutMs: section.write_timeout,
     retryDelayMs: section.commit_retry_delay,
     commitRetries: section.commit_retries,
     backupsRotate: section.backups_rotate,

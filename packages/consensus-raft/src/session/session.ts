@@ -148,6 +148,7 @@ function sessionOf(
   const consensus = new RaftConsensus({
     ...deps,
     ...settings,
+    waitForLeaderMs: settings.writeTimeoutMs ?? settings.waitForLeaderMs,
     raftSettings: settings.raft,
     raft,
     membership,
