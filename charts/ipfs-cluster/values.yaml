@@ -9,8 +9,12 @@ existingSecret: ""
 replicas: 3
 # The number of peers that bootstrap the cluster. Later peers join them. Never change it after the first start.
 initialPeers: 3
+# True on a Kubernetes cluster whose pods have only IPv6 addresses. Never change it after the first start.
+ipv6: false
+# The revision of the release that may stop pods which the quorum needs. A refused upgrade names it.
+forceRevision: 0
 
-# Further environment variables of the peer, in the format of a container's `env`.
+# Environment variables of the peer, in the format of a container's `env`. They override those that the chart sets.
 env: []
 resources: {}
 storage: 10Gi
@@ -23,6 +27,14 @@ kubo:
   storage: 100Gi
   # Kubo's Datastore.StorageMax, from which the cluster computes the free space. Keep it below `storage`.
   storageMax: 90GB
+  # Profiles for new repositories, such as [lowpower].
+  profiles: []
+  # Settings in the structure of Kubo's config file, such as { Swarm: { ConnMgr: { HighWater: 200 } } }. Written at each start.
+  config: {}
+  # The name of a Secret with the key `swarm.key`, for a private swarm.
+  swarmKeySecret: ""
+  # Like `env`, for Kubo.
+  env: []
 
 gateway:
   # Serves the cluster's content to browsers on port 8090, without authentication.

@@ -37,6 +37,8 @@ export const QUICK_FILES: readonly string[] = [
 
 /** The files of `pnpm test:long`. They check at scale: over many rounds, injected bugs, pins, peers or networks. */
 export const LONG_FILES: readonly string[] = [
+  'apps/service/test/kubernetes/controller.slow.test.ts',
+  'apps/service/test/kubernetes/operations.slow.test.ts',
   'packages/consensus-raft/test/session/chaos.sim.test.ts',
   'packages/consensus-raft/test/start/every-start.sim.test.ts',
   'packages/core/test/sim/mutants.sim.test.ts',

@@ -22,3 +22,23 @@ capabilities: { drop: [ALL] }
 {{- define "cluster.gateway" -}}
 {{- if (.Values.gateway).enabled }}true{{ end }}
 {{- end }}
+
+{{/* Takes the chart's variables as YAML, and the user's, which replace those of the same name. */}}
+{{- define "cluster.env" -}}
+{{- $overrides := last . | default list }}
+{{- $isOverridden := dict }}
+{{- range $overrides }}{{ $_ := set $isOverridden .name true }}{{ end }}
+{{- $env := list }}
+{{- range first . | fromYamlArray }}
+{{- if not (hasKey $isOverridden .name) }}{{ $env = append $env . }}{{ end }}
+{{- end }}
+{{- concat $env $overrides | toYaml }}
+{{- end }}
+
+{{/* The part of its spec that every Service has. */}}
+{{- define "cluster.service" -}}
+{{- if .Values.ipv6 -}}
+ipFamilies: [IPv6]
+{{ end -}}
+selector: {{- include "cluster.selector" . | nindent 2 }}
+{{- end }}

@@ -7,7 +7,7 @@ spec:
   clusterIP: None
   # Peers must resolve each other before they are ready.
   publishNotReadyAddresses: true
-  selector: {{- include "cluster.selector" . | nindent 4 }}
+  {{- include "cluster.service" . | nindent 2 }}
   ports:
     - { name: cluster, port: 9096, targetPort: cluster }
     {{- if include "cluster.metrics" . }}
@@ -22,7 +22,20 @@ metadata:
 spec:
   # A dashboard session is valid only on the peer that started it.
   sessionAffinity: ClientIP
-  selector: {{- include "cluster.selector" . | nindent 4 }}
+  {{- include "cluster.service" . | nindent 2 }}
+  ports:
+    - { name: api, port: 9094, targetPort: api }
+---
+# No pod is ready without a quorum, but those that kept running still serve reads and the dashboard.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-all
+  labels: {{- include "cluster.labels" . | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  sessionAffinity: ClientIP
+  {{- include "cluster.service" . | nindent 2 }}
   ports:
     - { name: api, port: 9094, targetPort: api }
 {{- if include "cluster.gateway" . }}
@@ -38,7 +51,7 @@ metadata:
 spec:
   type: {{ $service.type | default "ClusterIP" | quote }}
   publishNotReadyAddresses: {{ $service.publishNotReadyAddresses | default false }}
-  selector: {{- include "cluster.selector" . | nindent 4 }}
+  {{- include "cluster.service" . | nindent 2 }}
   ports:
     - { name: gateway, port: 8090, targetPort: gateway }
 {{- end }}
