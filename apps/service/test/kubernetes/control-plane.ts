@@ -94,7 +94,7 @@ export class ControlPlane {
   /** Runs a command line in the repository, with `helm` and `kubectl` set to this server. */
   async sh(namespace: string, command: string): Promise<string> {
     const env = { PATH: process.env.PATH, HOME: this.#folder, KUBECONFIG: this.#kubeconfig(namespace) }
-    return (await promisify(execFile)('sh', ['-ec', command], { cwd: ROOT, env })).stdout
+    return (await promisify(execFile)('sh', ['-ec', command], { cwd: ROOT, env, timeout: 90_000 })).stdout
   }
 
   #kubeconfig(namespace: string): string {

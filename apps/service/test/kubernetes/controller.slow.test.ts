@@ -157,7 +157,7 @@ describe('the chart on Kubernetes with IPv6 and MaxUnavailableStatefulSet', NEED
     await release.upgrade('image=v2,forceRevision=2')
     await release.observed()
     expect(await release.uids()).toEqual(before)
-    await release.sh('kubectl delete pod cluster-0')
+    await release.sh('kubectl delete pod cluster-0 --wait=false')
     await release.expectPods('v2 down', 'v1', 'v1')
     release.down.clear()
     await release.expectPods('v2', 'v2', 'v2')
