@@ -12,7 +12,7 @@ const long: readonly string[] = [
   'hosts.test.ts',
   'cluster.sim.test.ts',
   'git-url.slow.test.ts',
-  'kubernetes.slow.test.ts',
+  'chart.slow.test.ts',
   'archive.slow.test.ts',
   'reference.slow.test.ts',
   'install.slow.test.ts',
