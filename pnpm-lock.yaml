@@ -324,6 +324,9 @@ importers:
       '@cluster/interface':
         specifier: workspace:*
         version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@oclif/core':
         specifier: ^5.1.9
         version: 5.1.9

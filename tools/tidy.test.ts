@@ -71,6 +71,25 @@ const tricksIn = (file: string, text: string): string[] =>
     ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
   )
 
+/** Ways to open an HTTP or TLS connection that would ignore the proxy variables or the system's authorities. */
+const OWN_REQUESTS = [
+  /(?<![\w.#]|async )fetch\((?!\)|\w+: )|\b(globalThis|window)\.fetch\b|\bnew (WebSocket|EventSource)\(/,
+  /import (?!type )\{[^}]*(?<!type )\b(request|get|Agent|globalAgent|connect|TLSSocket)\b[^}]*\} from '(node:)?(https?|http2|tls)'/,
+  /import (?!type )(\w+|\* as \w+)(, \{[^}]*\})? from '(node:)?(https?|http2|tls)'/,
+  /(import|require|getBuiltinModule)\('(node:)?(https?|http2|tls)'\)/,
+  /'(undici|axios|got|ky|node-fetch|kubo-rpc-client)'/,
+]
+const makesOwnRequests = (text: string): boolean => OWN_REQUESTS.some((pattern) => pattern.test(text))
+/** Files that may. */
+const REQUESTING = [
+  /^packages\/runtime\/src\/http\//,
+  /^packages\/testkit\//,
+  // These run in a browser.
+  /^packages\/dashboard\/src\/page\/|^packages\/rest-api\/src\/client\/fetch-transport\.ts$/,
+  // Speaks HTTP over a libp2p stream.
+  /^packages\/rest-api\/src\/client\/libp2p-request\.ts$/,
+]
+
 /** Returns the workspace packages that each package may import, parsed from the table in docs/architecture.md. */
 function allowedImports(): ReadonlyMap<string, readonly string[]> {
   const [, section = ''] = read('docs/architecture.md').split('## Which package may import which')
@@ -230,6 +249,22 @@ describe('sources', () => {
     'const { _handle } = socket',
   ])('may not contain %s', (text) => {
     expect(tricksIn('any.ts', text)).not.toEqual([])
+  })
+
+  it('make HTTP requests only with @cluster/runtime/http, which knows the proxies and authorities', () => {
+    const others = sources.filter((file) => !REQUESTING.some((allowed) => allowed.test(file)))
+    expect(others.filter((file) => makesOwnRequests(code(file)))).toEqual([])
+  })
+
+  it.each([
+    'await fetch(url)',
+    "import { type Server, request as send } from 'node:http'",
+    "import https from 'node:https'",
+    "import { connect } from 'node:tls'",
+    "process.getBuiltinModule('node:https')",
+    "import { request } from 'undici'",
+  ])('would be reported for %s', (text) => {
+    expect(makesOwnRequests(text)).toBe(true)
   })
 
   it('are exempt from the Reflect rule only while they still use Reflect', () => {

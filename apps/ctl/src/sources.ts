@@ -3,6 +3,7 @@ import { open, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type AddSource, decodeFileName, encodeFileName, errorText, publicUrl } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { get } from '@cluster/runtime/http'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import type { Ignores } from './ignore-rules.ts'
@@ -128,14 +129,15 @@ export const nameOf = (path: string): string => {
 
 async function* download(url: string): AsyncIterable<Uint8Array> {
   try {
-    const response = await fetch(url)
-    if (!response.ok || response.body === null) throw new Error(`HTTP status ${response.status}`)
+    using response = await get(url)
+    // 204 and 205 have no content, not even an empty one.
+    if (response.status >= 300 || response.status === 204 || response.status === 205)
+      throw new Error(`HTTP status ${response.status}${response.via}`)
     yield* response.body
   } catch (err) {
-    const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
     throw new RestError(
       0,
-      `Get "${url}": ${errorText(cause)}`.replaceAll(url, () => publicUrl(url)),
+      `Get "${url}": ${errorText(err)}`.replaceAll(url, () => publicUrl(url)),
     )
   }
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorText } from '@cluster/interface'
+import { configureOtherClients } from '@cluster/runtime/http'
 import type { Config } from '@oclif/core/config'
 import { type InstalledPlugin, installed, registerAll } from './installed.ts'
 import { commandsOf, loadPlugin, registerApi } from './plugins.ts'
@@ -24,6 +25,7 @@ export async function managePlugins(
   mkdirSync(host.folder, { recursive: true })
   const folder = realpathSync(host.folder)
   process.env[config.scopedEnvVarKey('DATA_DIR')] = folder
+  configureOtherClients()
   if (action !== 'link') {
     // Skip `peerDependencies`, which the program provides. Copy a directory instead of linking it.
     Object.assign(process.env, { npm_config_legacy_peer_deps: 'true', npm_config_install_links: 'true' })

@@ -1,6 +1,7 @@
 import { registerHooks } from 'node:module'
 import { join, resolve } from 'node:path'
 import { errorText } from '@cluster/interface'
+import { configureOtherClients } from '@cluster/runtime/http'
 import type { Command } from '@oclif/core/command'
 import { Config, Plugin } from '@oclif/core/config'
 import { CommandHelp, HelpFormatter } from '@oclif/core/help'
@@ -92,5 +93,10 @@ function commandOf(command: Command.Loadable, config: Config): PluginCommand {
   const shown = { ...command, id: toConfiguredId(id, config) }
   const help = new CommandHelp(shown, config, { maxWidth: helpWidth(), stripAnsi: !process.stdout.isTTY })
   const [summary = ''] = help.render(command.summary ?? description).split('\n', 1)
-  return { summary, hidden, args, flags, load: () => command.load(), help: () => `${summary}\n\n${help.generate()}\n` }
+  const load = () => {
+    // Only now, because reading the certificate authorities would slow down every command.
+    configureOtherClients()
+    return command.load()
+  }
+  return { summary, hidden, args, flags, load, help: () => `${summary}\n\n${help.generate()}\n` }
 }

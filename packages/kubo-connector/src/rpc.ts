@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream'
 import { writeErrorOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
 import { Deadline, yieldToEventLoop } from '@cluster/runtime'
+import { HttpClient } from '@cluster/runtime/http'
 import * as z from 'zod'
 import { burstsTo, type SendBurst } from './burst.ts'
 import { Circuit } from './circuit.ts'
@@ -60,7 +61,7 @@ export interface Call {
 const kuboError = z.object({ Message: z.string() })
 
 /** Status codes that a proxy returns when Kubo is unreachable. Kubo never sends them itself. */
-const PROXY_FAILURES = new Set([502, 503, 504])
+const PROXY_FAILURES = new Set([407, 502, 503, 504])
 
 /** An HTTP client for Kubo's RPC API. Handles connection pooling, Kubo's error formats and daemon outages. */
 export class KuboRpc {
@@ -69,6 +70,8 @@ export class KuboRpc {
   readonly #headers: Readonly<Record<string, string>>
   readonly #circuit: Circuit
   readonly #sendBurst: SendBurst
+  /** Names the proxy of HTTP_PROXY or HTTPS_PROXY, for messages. */
+  readonly #via: string
   readonly #closed = new AbortController()
   #noBurstsUntil = Number.NEGATIVE_INFINITY
 
@@ -82,6 +85,12 @@ export class KuboRpc {
     }
     this.#headers = options.authorization === '' ? {} : { authorization: options.authorization }
     this.#sendBurst = burstsTo(options.endpoint, this.#headers)
+    this.#via = new HttpClient(options.endpoint.origin, { socketPath: options.endpoint.socketPath }).via
+    // Proxies time out on long pins, and drop the trailer in which Kubo reports errors.
+    if (this.#via !== '')
+      log.warn('requests to IPFS go through a proxy: add its host to NO_PROXY, unless that is intended', {
+        address: address + this.#via,
+      })
     this.#circuit = new Circuit({ address, clock, log, probe: () => this.#probe() })
   }
 
@@ -179,7 +188,7 @@ export class KuboRpc {
     let failure: ErrorResponse | undefined
     try {
       response = await post(this.#pools[call.kind], request, signal)
-      failure = await readError(call.path, response)
+      failure = await readError(call.path, response, this.#via)
     } catch (err) {
       throw this.#failureOf(call, err)
     }
@@ -188,7 +197,7 @@ export class KuboRpc {
     const { message, text } = failure
     if (message !== undefined && call.isExpectedError?.(message)) return undefined
     if (message !== undefined) throw ipfsError(call, response.status, message)
-    const why = `IPFS request failed (is it running?) (${call.path}). Code ${response.status}: ${text.slice(0, 1_000)}`
+    const why = `IPFS request failed (is it running?) (${call.path}). Code ${response.status}${this.#via}: ${text.slice(0, 1_000)}`
     throw new ClusterError('IPFS_FAILED', { why })
   }
 
@@ -221,7 +230,7 @@ export class KuboRpc {
     const request = { path: '/api/v0/version', headers: this.#headers, body: null }
     try {
       const response = await post(this.#pools.short, request, deadline.signal)
-      await readError('version', response)
+      await readError('version', response, this.#via)
       response.close()
     } catch (err) {
       throw deadline.hasPassed ? new TransportError(err) : err
@@ -236,13 +245,13 @@ interface ErrorResponse {
 }
 
 /** Reads an error response; returns undefined for a successful one. Throws if a proxy could not reach the daemon. */
-async function readError(path: string, response: KuboResponse): Promise<ErrorResponse | undefined> {
+async function readError(path: string, response: KuboResponse, via: string): Promise<ErrorResponse | undefined> {
   const { status } = response
   if (status === 200) return undefined
   const text = new TextDecoder().decode(await readAll(path, response))
   const message = kuboError.safeParse(parseJson(text)).data?.Message
   if (message !== undefined || !PROXY_FAILURES.has(status)) return { text, message }
-  throw new TransportError(new Error(`a proxy returned status ${status}: ${text.slice(0, 200)}`))
+  throw new TransportError(new Error(`a proxy returned status ${status}${via}: ${text.slice(0, 200)}`))
 }
 
 async function readAll(path: string, response: KuboResponse): Promise<Uint8Array> {

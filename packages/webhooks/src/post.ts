@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto'
-import { request as httpRequest } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import { urlToHttpOptions } from 'node:url'
 import type { AbortOptions, Clock } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { HttpClient } from '@cluster/runtime/http'
 import type { WebhookEvent } from './events.ts'
 import type { Endpoint } from './section.ts'
 
@@ -10,30 +10,38 @@ const TIMEOUT_MS = 15_000
 /** A response is only read so that its connection can be used again. */
 const RESPONSE_BYTES_MAX = 64 << 10
 
+/** Idle connections close by themselves, so a client needs no cleanup. */
+const POOL = { keepAlive: true, timeout: 5_000 }
+const clients = new WeakMap<Endpoint, HttpClient>()
+
 /** The endpoint works, but does not accept this event. */
 export class EventRejectedError extends Error {}
 const REJECTIONS = new Set([400, 409, 413, 422])
 
 /** Makes one attempt to deliver an event, signed as Standard Webhooks specifies. Throws unless the status is 2xx. */
 export async function post(
-  { url, secret }: Endpoint,
+  endpoint: Endpoint,
   { id, body }: Pick<WebhookEvent, 'id' | 'body'>,
   { clock, version, ...options }: { readonly clock: Clock; readonly version: string } & AbortOptions,
 ): Promise<void> {
   const timestamp = Math.floor(clock.now() / 1000)
-  const key = Buffer.from(secret.slice('whsec_'.length), 'base64')
+  const key = Buffer.from(endpoint.secret.slice('whsec_'.length), 'base64')
+  const target = new URL(endpoint.url)
+  const { auth } = urlToHttpOptions(target)
   const headers = {
+    ...(auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }),
     'content-type': 'application/json',
     'user-agent': `ipfs-cluster-typescript/${version}`,
     'webhook-id': id,
     'webhook-timestamp': timestamp,
     'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')}`,
   }
-  const target = new URL(url)
-  const request = target.protocol === 'https:' ? httpsRequest : httpRequest
+  const client = clients.get(endpoint) ?? new HttpClient(target.origin, { pool: POOL })
+  clients.set(endpoint, client)
   const send = ({ signal }: { signal: AbortSignal }) =>
     new Promise<number>((resolve, reject) => {
-      const sent = request(target, { method: 'POST', headers, signal }, (response) => {
+      const sent = client.request({ method: 'POST', path: target.pathname + target.search, headers, signal })
+      sent.on('response', (response) => {
         let bytes = 0
         response.on('data', (chunk: Buffer) => {
           bytes += chunk.length
@@ -46,6 +54,6 @@ export async function post(
   const status = await within(clock, TIMEOUT_MS, options, send)
   if (status >= 200 && status < 300) return
   const hint = status >= 300 && status < 400 ? ': redirects are not followed, so configure the final URL' : ''
-  const message = `the endpoint responded with status ${status}${hint}`
+  const message = `the endpoint responded with status ${status}${client.via}${hint}`
   throw REJECTIONS.has(status) ? new EventRejectedError(message) : new Error(message)
 }

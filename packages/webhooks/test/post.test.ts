@@ -2,16 +2,16 @@ import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { VirtualClock } from '@cluster/testkit'
+import { TestProxy, VirtualClock } from '@cluster/testkit'
 import { Webhook } from 'standardwebhooks'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { eventOf } from '../src/events.ts'
 import { post } from '../src/post.ts'
 
 const secret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`
 const event = eventOf('pin.replicated', 'a', 0, { name: 'größe' })
 
-async function receiver(respond: (response: ServerResponse) => void) {
+async function receiver(respond: (response: ServerResponse) => void, host = '127.0.0.1') {
   const requests: { headers: IncomingHttpHeaders; body: string }[] = []
   const server = createServer(async (request, response) => {
     requests.push({ headers: request.headers, body: await text(request) })
@@ -19,7 +19,7 @@ async function receiver(respond: (response: ServerResponse) => void) {
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close().closeAllConnections())
-  const url = `http://user:password@127.0.0.1:${(server.address() as AddressInfo).port}/hook`
+  const url = `http://user:password@${host}:${(server.address() as AddressInfo).port}/hook`
   const clock = new VirtualClock(Date.now())
   return { requests, clock, send: () => post({ url, secret }, event, { clock, version: '1.2.3' }) }
 }
@@ -33,6 +33,15 @@ test('the reference library verifies the signature, and credentials in the URL a
   expect(() => verify(`${body} `)).toThrow('signature')
   expect(headers).toMatchObject({ 'webhook-id': event.id, authorization: `Basic ${btoa('user:password')}` })
   expect(headers?.['user-agent']).toBe('ipfs-cluster-typescript/1.2.3')
+})
+
+test('an event goes through the proxy, which a failure names', async () => {
+  using proxy = await TestProxy.start()
+  vi.stubEnv('HTTP_PROXY', proxy.address)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const { requests, send } = await receiver((response) => response.writeHead(503).end(), 'hooks.test')
+  await expect(send()).rejects.toThrow(`503 (through the proxy http://${proxy.address} in HTTP_PROXY)`)
+  expect(requests).toHaveLength(1)
 })
 
 test.each([301, 307])('status %i is a failure, and is not followed', async (status) => {

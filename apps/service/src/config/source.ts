@@ -1,5 +1,5 @@
-import querystring from 'node:querystring'
 import { ClusterError, decodeLossy, errorText, formatGoDuration, publicUrl } from '@cluster/interface'
+import { type GetResponse, get } from '@cluster/runtime/http'
 
 /**
  * Timeout for fetching a remote configuration. It is short because the peer does not react to signals during the fetch.
@@ -7,29 +7,16 @@ import { ClusterError, decodeLossy, errorText, formatGoDuration, publicUrl } fro
 const TIMEOUT_MS = 30_000
 const BYTES_MAX = 1 << 20
 
-/** Builds an Authorization header from the credentials in a URL, because `fetch` rejects URLs that contain them. */
-function authorizationOf(url: string): Record<string, string> {
-  const { username = '', password = '' } = URL.parse(url) ?? {}
-  if (username === '' && password === '') return {}
-  const user = `${querystring.unescape(username)}:${querystring.unescape(password)}`
-  return { authorization: `Basic ${Buffer.from(user).toString('base64')}` }
-}
-
 /** Fetches a remote configuration, following redirects. Throws CONFIG_UNREACHABLE, CONFIG_INVALID, or `stop`'s reason. */
 export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS, stop?: AbortSignal): Promise<Uint8Array> {
   const url = publicUrl(source)
   const signal = AbortSignal.timeout(timeoutMs)
-  const unreachable = (err: unknown) => {
+  const unreachable = (cause: unknown) => {
     stop?.throwIfAborted()
-    const cause = err instanceof Error && err.cause !== undefined ? err.cause : err
     const why = signal.aborted ? `no complete response within ${formatGoDuration(timeoutMs)}` : errorText(cause)
     return new ClusterError('CONFIG_UNREACHABLE', { url, why }, { cause })
   }
-  const target = source.replace(/^([a-z]+:\/\/)[^/?#]*@/i, '$1')
-  const response = await fetch(target, {
-    signal: AbortSignal.any([signal, stop ?? signal]),
-    headers: authorizationOf(source),
-  }).catch((err: unknown) => {
+  using response = await get(source, { signal: AbortSignal.any([signal, stop ?? signal]) }).catch((err: unknown) => {
     throw unreachable(err)
   })
   const body = await headOf(response).catch((err: unknown) => {
@@ -38,17 +25,18 @@ export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS, stop?:
   if (response.status < 300 && body.length > BYTES_MAX)
     throw new ClusterError('CONFIG_INVALID', { file: url, problems: ['it is larger than 1 MiB'] })
   if (response.status < 300) return body
-  const why = `unsuccessful request (${response.status}): ${decodeLossy(body).trim().slice(0, 200)}`
-  throw response.status >= 500
+  const why = `unsuccessful request (${response.status})${response.via}: ${decodeLossy(body).trim().slice(0, 200)}`
+  // A proxy's 407 says nothing about the configuration.
+  throw response.status >= 500 || response.status === 407
     ? new ClusterError('CONFIG_UNREACHABLE', { url, why })
     : new ClusterError('CONFIG_INVALID', { file: url, problems: [why] })
 }
 
 /** Reads a body until it ends or exceeds the size limit. */
-async function headOf({ body }: Response): Promise<Uint8Array> {
+async function headOf({ body }: GetResponse): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []
   let size = 0
-  for await (const chunk of body ?? []) {
+  for await (const chunk of body) {
     chunks.push(chunk)
     size += chunk.length
     if (size > BYTES_MAX) break

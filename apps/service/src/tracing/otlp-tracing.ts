@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { errorText, type LogFields, type Logger, publicUrl, type Tracing } from '@cluster/interface'
+import { HttpClient } from '@cluster/runtime/http'
 import {
   type Attributes,
   type Context,
@@ -16,7 +17,7 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
 import type { ServiceConfig } from '../config/schema.ts'
-import { samplerOf, tracesUrl } from './standard-variables.ts'
+import { samplerOf, tlsOf, tracesUrl } from './standard-variables.ts'
 
 /** Interval between exports to the collector, and the timeout for each export. */
 const EXPORT_MS = 5_000
@@ -37,7 +38,13 @@ export class OtlpTracing implements Tracing {
   constructor(config: ServiceConfig['observations']['tracing'], { peer, peername, version, logger }: TracedPeer) {
     const url = tracesUrl(config, process.env)
     const sampler = samplerOf(config, process.env)
-    const exporter = new OTLPTraceExporter({ url, timeoutMillis: EXPORT_MS })
+    const tls = tlsOf(process.env, logger)
+    const client = new HttpClient(url, { pool: { keepAlive: true }, tls, connectTimeoutMs: EXPORT_MS })
+    const exporter = new OTLPTraceExporter({
+      url,
+      timeoutMillis: EXPORT_MS,
+      httpAgentOptions: () => client.createAgent(),
+    })
     this.#provider = new TracerProvider({
       resource: resourceFromAttributes({
         'service.name': config.service_name || 'cluster-daemon',
@@ -48,14 +55,14 @@ export class OtlpTracing implements Tracing {
       sampler,
       spanProcessors: [
         new BatchSpanProcessor({
-          exporter: withFailureLogging(exporter, publicUrl(url), logger),
+          exporter: withFailureLogging(exporter, publicUrl(url) + client.via, logger),
           scheduledDelayMillis: EXPORT_MS,
           exportTimeoutMillis: EXPORT_MS,
         }),
       ],
     })
     this.#tracer = this.#provider.getTracer('ipfs-cluster')
-    logger.info('sending traces', { to: publicUrl(url), sampler: sampler.toString() })
+    logger.info('sending traces', { to: publicUrl(url) + client.via, sampler: sampler.toString() })
   }
 
   request(traceparent: string | undefined, run: (end: (name: string, fields: LogFields) => void) => void): void {

@@ -1,4 +1,5 @@
-import { ClusterError } from '@cluster/interface'
+import { readFileSync } from 'node:fs'
+import { ClusterError, type Logger } from '@cluster/interface'
 import { ParentBasedSampler, type Sampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace'
 import type { Environment } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
@@ -32,4 +33,20 @@ export function samplerOf({ sampling_prob }: Config, env: Environment): Sampler 
   if (!(ratio >= 0 && ratio <= 1)) throw invalid(`OTEL_TRACES_SAMPLER_ARG="${argument}": expected a number from 0 to 1`)
   const root = new TraceIdRatioBasedSampler(ratio)
   return followsParent ? new ParentBasedSampler({ root }) : root
+}
+
+/** The files that OpenTelemetry's variables name. The exporter only reads them for its own HTTP agent. */
+export function tlsOf(env: Environment, logger: Logger): Record<'ca' | 'cert' | 'key', Buffer | undefined> {
+  const read = (suffix: string) => {
+    const variable = [`OTEL_EXPORTER_OTLP_TRACES_${suffix}`, `OTEL_EXPORTER_OTLP_${suffix}`].find((name) =>
+      env[name]?.trim(),
+    )
+    try {
+      return variable === undefined ? undefined : readFileSync(env[variable] ?? '')
+    } catch (err) {
+      logger.warn('cannot read a TLS file for traces, ignoring it', { variable, err })
+      return undefined
+    }
+  }
+  return { ca: read('CERTIFICATE'), cert: read('CLIENT_CERTIFICATE'), key: read('CLIENT_KEY') }
 }

@@ -71,6 +71,16 @@ const readAll = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
   return text + decoder.decode()
 }
 
+/** Reads an error response. One that is not the API's may be the page of a proxy, which says nothing about the cluster. */
+async function failureOf(endpoint: Endpoint, response: TransportResponse): Promise<RestError> {
+  const { status, via } = response
+  const body = await readAll(response.body)
+  const code = response.header('x-cluster-error')
+  if (!via || code !== undefined || response.header('content-type')?.includes('json'))
+    return responseError(status, body, code)
+  return new RestError(status, `${endpointText(endpoint)}: HTTP status ${status}${via}`)
+}
+
 const transportError = (endpoint: Endpoint, err: unknown): RestError =>
   err instanceof RestError
     ? err
@@ -277,7 +287,7 @@ export class Exchange {
         route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204, 206]
       if (expected.includes(response.status))
         return timeout ? { ...response, body: timed(response.body, timeout) } : response
-      throw responseError(response.status, await readAll(response.body), response.header('x-cluster-error'))
+      throw await failureOf(endpoint, response)
     } catch (err) {
       throw transportError(endpoint, err)
     }

@@ -1,7 +1,9 @@
-import { Agent, type ClientRequest, request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http'
-import type { Agent as HttpsAgent } from 'node:https'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
+import type { HttpClient, HttpRequest } from '@cluster/runtime/http'
 import type { Endpoint } from './host.ts'
+import { httpClientOf } from './http-client.ts'
+import { requestOn } from './libp2p-request.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport.ts'
 
 export interface NodeTransportOptions {
@@ -18,8 +20,9 @@ export interface NodeTransportOptions {
 const pairsOf = (raw: readonly string[], name: string): readonly string[] =>
   raw.flatMap((value, i) => (i % 2 === 1 && raw[i - 1]?.toLowerCase() === name ? [value] : []))
 
-const responseOf = (res: IncomingMessage): TransportResponse => ({
+const responseOf = (res: IncomingMessage, via: string): TransportResponse => ({
   status: res.statusCode ?? 0,
+  via,
   header: (name) => {
     const value = res.headers[name]
     return Array.isArray(value) ? value[0] : value
@@ -59,9 +62,6 @@ async function* copied(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Arra
   for await (const chunk of body) yield new Uint8Array(chunk)
 }
 
-/** TLS is loaded lazily, because loading it takes longer than a plain HTTP request. */
-const loadHttps = () => process.getBuiltinModule('node:https')
-
 /** A transport based on node:http, which loads in a few milliseconds and exposes trailers. */
 export const createNodeTransport = ({
   verifyTls = true,
@@ -69,43 +69,36 @@ export const createNodeTransport = ({
   openLibp2p,
 }: NodeTransportOptions = {}): Transport => {
   // Node reads `maxFreeSockets: 0` as its default of 256.
-  const agentOptions = { keepAlive: idleConnections > 0, maxFreeSockets: idleConnections }
-  const plainAgent = new Agent(agentOptions)
-  let tlsAgent: HttpsAgent | undefined
-  const start = (tls: boolean, options: RequestOptions): ClientRequest => {
-    if (options.createConnection !== undefined) return httpRequest(options)
-    if (!tls) return httpRequest({ ...options, agent: plainAgent })
-    const https = loadHttps()
-    tlsAgent ??= new https.Agent({ ...agentOptions, rejectUnauthorized: verifyTls })
-    return https.request({ ...options, agent: tlsAgent })
+  const pool = { keepAlive: idleConnections > 0, maxFreeSockets: idleConnections }
+  const clients = new Map<string, HttpClient>()
+  const clientOf = (endpoint: Endpoint): HttpClient => {
+    const key = `${endpoint.protocol} ${endpoint.socketPath ?? endpoint.hostname} ${endpoint.port}`
+    const client = clients.get(key) ?? httpClientOf(endpoint, { pool, tls: { rejectUnauthorized: verifyTls } })
+    clients.set(key, client)
+    return client
   }
-  const targetOf = async (
-    { hostname, port, socketPath, libp2p }: Endpoint,
-    signal: AbortSignal | undefined,
-  ): Promise<RequestOptions> => {
-    if (socketPath !== undefined) return { socketPath, setHost: false, headers: { host: 'unix' } }
-    if (libp2p === undefined) return { hostname: hostname.replace(/^\[|\]$/g, ''), port }
-    if (openLibp2p === undefined) throw new TypeError(`${libp2p}: libp2p addresses need the openLibp2p option`)
-    const stream = await openLibp2p(libp2p, signal ? { signal } : {})
-    return { createConnection: () => stream, setHost: false, headers: { host: hostname } }
+  const streamTo = (address: string, signal: AbortSignal | undefined): Promise<Duplex> => {
+    if (openLibp2p === undefined) throw new TypeError(`${address}: libp2p addresses need the openLibp2p option`)
+    return openLibp2p(address, signal ? { signal } : {})
   }
   return async ({ endpoint, method, path, headers, body, signal }: TransportRequest) => {
-    const target = await targetOf(endpoint, signal)
+    const stream = endpoint.libp2p === undefined ? undefined : await streamTo(endpoint.libp2p, signal)
+    const options = (host?: string): HttpRequest => ({
+      method,
+      path: endpoint.base + path,
+      headers: { ...headers, ...(host && { host }) },
+      signal,
+    })
     return new Promise((resolve, reject) => {
-      const options = {
-        method,
-        path: endpoint.base + path,
-        ...target,
-        headers: { ...headers, ...target.headers },
-        ...(signal ? { signal } : {}),
-      }
-      const req = start(endpoint.protocol === 'https:', options)
-      req.once('response', (res) => resolve(responseOf(res)))
+      const req = stream
+        ? requestOn(stream, options(endpoint.hostname))
+        : clientOf(endpoint).request(options(endpoint.socketPath && 'unix'))
+      req.once('response', (res) => resolve(responseOf(res, stream ? '' : clientOf(endpoint).via)))
       // One connection can emit several errors. Only the first matters.
       req.on('error', reject)
       if (body === undefined || typeof body === 'string') req.end(body)
       else {
-        const chunks = target.createConnection === undefined ? body : copied(body)
+        const chunks = stream === undefined ? body : copied(body)
         // If the response arrives before the whole body is sent, a later body error is ignored.
         sendBody(req, chunks).catch((err: unknown) => {
           reject(err)

@@ -12,6 +12,8 @@ export interface TransportRequest {
 
 export interface TransportResponse {
   readonly status: number
+  /** Names the proxy that the response came through, as a suffix for messages. */
+  readonly via?: string
   header(name: string): string | undefined
   /** The body, with backpressure. Ending the iteration early cancels the request. */
   readonly body: AsyncIterable<Uint8Array>

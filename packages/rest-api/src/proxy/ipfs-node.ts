@@ -1,6 +1,7 @@
-import { Agent, request as httpRequest, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
+import { httpClientOf } from '../client/http-client.ts'
 
 export interface NodeRequest {
   readonly method: string
@@ -28,16 +29,18 @@ export const noIpfsNode: IpfsNode = {
   close: () => {},
 }
 
-export const createIpfsNode = ({ protocol, hostname, port, socketPath }: Endpoint): IpfsNode => {
-  const secure = protocol === 'https:' ? process.getBuiltinModule('node:https') : undefined
-  const agent = secure === undefined ? new Agent({ keepAlive: true }) : new secure.Agent({ keepAlive: true })
-  const start = secure?.request ?? httpRequest
-  const target = socketPath === undefined ? { hostname: hostname.replace(/^\[|\]$/g, ''), port } : { socketPath }
+export const createIpfsNode = (endpoint: Endpoint): IpfsNode => {
+  const client = httpClientOf(endpoint, { pool: { keepAlive: true } })
 
   const request: IpfsNode['request'] = ({ method, path, headers, body, signal }) =>
     new Promise((resolve, reject) => {
-      const sent = start({ ...target, method, path, headers: [...headers], agent, signal })
-      sent.once('response', resolve)
+      const sent = client.request({ method, path, headers, signal })
+      sent.once('response', (response) => {
+        if (response.statusCode !== 407 || client.via === '') return resolve(response)
+        // The challenge is for this peer, not for its client.
+        response.resume()
+        reject(new Error(`HTTP status 407${client.via}`))
+      })
       // One connection can emit several errors. Only the first matters.
       sent.on('error', reject)
       if (body === undefined) return void sent.end()
@@ -47,5 +50,5 @@ export const createIpfsNode = ({ protocol, hostname, port, socketPath }: Endpoin
       body.pipe(sent)
     })
 
-  return { request, close: () => agent.destroy() }
+  return { request, close: () => client.close() }
 }
