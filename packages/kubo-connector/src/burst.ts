@@ -1,5 +1,5 @@
 import { finished } from 'node:stream/promises'
-import { connectTo } from './connections.ts'
+import { clientOf } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 
 /** Size limit per response. A one-line response from Kubo is 500 bytes, including headers. */
@@ -19,7 +19,9 @@ export function burstsTo(endpoint: Endpoint, headers: Readonly<Record<string, st
     .map(([name, value]) => `${name}: ${value}\r\n`)
     .join('')
   return async (paths, signal) => {
-    const socket = connectTo(endpoint, signal)
+    const socket = clientOf(endpoint, signal).connectDirectly()
+    // Forward proxies do not pipeline POST requests.
+    if (socket === undefined) return ''
     socket.write(`${paths.map((path) => `POST ${path} HTTP/1.1\r\n${lines}`).join('\r\n')}connection: close\r\n\r\n`)
     let text = ''
     socket.on('data', (chunk: Buffer) => {
