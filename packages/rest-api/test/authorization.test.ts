@@ -402,6 +402,14 @@ describe('the pinning service of an account', () => {
     expect(JSON.parse(body)).toMatchObject({ count: 2, results: [result] })
   })
 
+  test('reads metadata in brackets, and refuses an unknown filter', async () => {
+    const { service, view, issue } = await setUp()
+    const list = vi.spyOn(view.requests, 'list')
+    expect((await service('GET /pins?app=shop', issue(['read']))).status).toBe(400)
+    await service('GET /pins?meta[app]=shop', issue(['read']))
+    expect(list.mock.calls.map(([query]) => query?.metadata)).toEqual([{ app: 'shop' }])
+  })
+
   test('reports a full quota as the specification says', async () => {
     const { service, view, issue } = await setUp()
     vi.spyOn(view.requests, 'create').mockRejectedValue(

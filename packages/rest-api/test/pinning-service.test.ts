@@ -136,6 +136,9 @@ describe('a list', () => {
     const meta = encodeURIComponent('{"k":"v"}')
     expect((await list(`?meta=${meta}`)).cids).toEqual([C, B, A])
     expect((await list(`?meta=${encodeURIComponent('{"k":"v","l":"w"}')}`)).cids).toEqual([A])
+    expect((await list('?meta%5Bl%5D=w')).cids).toEqual([A])
+    expect((await list(`?meta=${meta}&meta[l]=w&_=1`)).cids).toEqual([A])
+    expect((await list(`?cid[]=${A}&cid[]=${C}&status[0]=queued&status[1]=pinned`)).cids).toEqual([C, A])
     expect((await list('?after=1970-01-01T00:02:00Z')).cids).toEqual([C, B])
     expect((await list('?before=1970-01-01T00:02:00Z')).cids).toEqual([A])
     expect((await list(`?cid=${A},${B},${cidOf('unknown')}`)).cids).toEqual([B, A])
@@ -164,6 +167,9 @@ describe('a list', () => {
     ['before=x', "error decoding 'before' query param: x: parsing time"],
     ['limit=-1', "error parsing 'limit' query param: -1"],
     ['meta=[]', "error unmarshalling 'meta' query param: []: json: cannot unmarshal array into Go value"],
+    ['cids=x', 'unknown parameter cids'],
+    ['cid=', 'parameter cid is empty'],
+    ['meta={"k":"v"}&meta[k]=w', 'parameter meta[k] is given twice'],
     ['cid=x', 'error decoding cid x: invalid cid'],
   ])('rejects %s', async (query, reason) => {
     const { send } = await startService()

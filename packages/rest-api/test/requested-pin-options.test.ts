@@ -53,6 +53,8 @@ describe('options that Go ignores', () => {
     ['?expires=1h', 'unknown parameter expires: did you mean expire-in or expire-at?'],
     ['?repl=1', 'unknown parameter repl: did you mean replication?'],
     ['?name=a&name=b', 'parameter name is given twice, with different values'],
+    ['?meta=a', 'parameter meta: pass metadata as meta-KEY=VALUE'],
+    ['?meta-a=1&meta[a]=2', 'parameter meta-a is given twice, with different values'],
     ['?meta-a=1&meta-a=2', 'parameter meta-a is given twice, with different values'],
     ['?replication-min=2&rmin=3', 'parameter replication-min is given twice, with different values'],
     [

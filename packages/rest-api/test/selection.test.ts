@@ -224,12 +224,6 @@ test('a limit above the maximum page size is rejected, not clamped', async () =>
   expect(await Array.fromAsync(client.statusAll(0, { limit: 10_000 }))).toHaveLength(20)
 })
 
-test('empty values do not filter', async () => {
-  const { port } = await setUp()
-  const response = await rawRequest(port, { path: '/allocations?limit=&cursor=&name=&after=&before=&meta-=' })
-  expect(response.body.trimEnd().split('\n')).toHaveLength(20)
-})
-
 test('the client fails if the peer ignores the selection', async () => {
   const go = createServer((_req, res) => {
     res.writeHead(200, { 'Content-Type': 'application/json' })

@@ -73,7 +73,7 @@ export const STATUS_FILTER = list(
   'filter',
   'statuses to list. `error` matches all error statuses, and `queued` matches all queued statuses',
 )
-export const CIDS = list('cids', 'list only these CIDs; the `filter` parameter is then ignored')
+export const CIDS = list('cids', 'list only these CIDs; `filter` is then ignored, and other filters are refused')
 
 export const UNDER_REPLICATED = boolean('under-replicated', 'only pins with fewer confirmed replicas than required')
 export const UNAVAILABLE = boolean('unavailable', 'only pins without any confirmed replica')

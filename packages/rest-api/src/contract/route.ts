@@ -52,6 +52,10 @@ interface RouteDetails {
   readonly bodySchema?: BodySchema
   /** Accepts pin options in the request body, although it has no `body`. */
   readonly hasOptionsInBody?: true
+  /** Its one JSON value is a list. The query is validated as strictly as that of a streamed list. */
+  readonly isList?: true
+  /** The list can be filtered by `meta-KEY=value`. */
+  readonly hasMetadataFilter?: true
   /** Other websites must not read the response, although the default CORS settings let them read the pinset. */
   readonly isPrivate?: true
   readonly managesAccounts?: true

@@ -1,14 +1,14 @@
 import { ClusterError, isObject } from '@cluster/interface'
 import { DRY_RUN, PIN_OPTIONS } from '../contract/parameters.ts'
 import { parseBooleanText } from './booleans.ts'
-import { copyOf, type Query, repeatedNames } from './query.ts'
+import { copyOf, parseQuery, type Query, repeatedNames } from './query.ts'
 
 /**
  * This module detects misspelled query parameters. Go ignores unknown parameters, so a typo creates a pin with options
  * that the user did not intend.
  */
 
-const normalize = (name: string): string => name.replaceAll(/[-_.\s]/g, '').toLowerCase()
+export const normalize = (name: string): string => name.replaceAll(/[-_.\s]/g, '').toLowerCase()
 
 /**
  * Accepted aliases of query parameters. The aliases come from the JSON keys of a pin and the flags of ipfs-cluster-ctl.
@@ -38,7 +38,8 @@ export const PIN_NAMES = namesOf(PIN_OPTIONS.map(({ name }) => name))
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const givenTwice = (name: string): ClusterError => badRequest(`parameter ${name} is given twice, with different values`)
+export const givenTwice = (name: string): ClusterError =>
+  badRequest(`parameter ${name} is given twice, with different values`)
 
 /**
  * Patterns for wrong parameter names that users often guess, such as `expires`. Each entry also has the correct name to
@@ -94,6 +95,14 @@ export function rejectDryRun(written: string, value: string): void {
     )
 }
 
+const METADATA_NAME = /^(?:meta-(.+)|meta(?:data)?(?:\[([^\]]+)\]|\.(.+)))$/s
+
+/** Returns `meta-KEY` for that name, and for `meta[KEY]` and `meta.KEY`, as which query libraries encode an object. */
+export function metadataNameOf(written: string): string | undefined {
+  const [, ...keys] = METADATA_NAME.exec(written) ?? []
+  return keys.length === 0 ? undefined : `meta-${keys.join('')}`
+}
+
 /**
  * Returns the canonical name of a parameter, or undefined if it resembles no known parameter. Throws BAD_REQUEST for a
  * likely typo.
@@ -101,12 +110,12 @@ export function rejectDryRun(written: string, value: string): void {
 export function nameOf(written: string, value: string, names: Names): string | undefined {
   if (written.startsWith('meta-')) return undefined
   const letters = normalize(written)
-  const name = names.get(letters)
+  const takesPinOptions = names.has('expirein')
+  const name = (takesPinOptions ? metadataNameOf(written) : undefined) ?? names.get(letters)
   if (name !== undefined) return name
   if (!names.has('dryrun')) rejectDryRun(written, value)
   else if (meansDryRun(letters)) throw badRequest(`unknown parameter ${written}: did you mean ${DRY_RUN.name}?`)
-  const takesPinOptions = names.has('expirein')
-  if (takesPinOptions && letters === 'metadata')
+  if (takesPinOptions && /^meta(data)?($|\[)/.test(letters))
     throw badRequest(`parameter ${written}: pass metadata as meta-KEY=VALUE`)
   const like = [...names.keys()].find((known) => isLike(known, letters))
   const stem = STEMS.find(([prefix, , requires]) => names.has(requires) && prefix.test(letters))?.[1]
@@ -156,19 +165,37 @@ const textOf = (name: string, value: unknown): string => {
   return texts.join()
 }
 
-/** Reads options from a JSON object. Unknown names are handled as in a query. Throws BAD_REQUEST. */
-export function optionsOfJson(json: Readonly<Record<string, unknown>>): Query {
+/**
+ * Reads options from a JSON object. Likely typos throw BAD_REQUEST, as in a query. Other unknown keys, and metadata
+ * without a key, are passed to `onUnknown`.
+ */
+export function optionsOfJson(json: Readonly<Record<string, unknown>>, onUnknown?: (key: string) => void): Query {
   const options = new Map<string, string>()
   for (const [key, value] of entriesOf(json)) {
     // Skip `allocations` if `user_allocations` is set. A pin copied from a response has both keys, and only
     // `user_allocations` is the user's choice.
     if (value === null || (key === 'allocations' && json.user_allocations)) continue
-    if (key === 'metadata' && isObject(value)) {
-      for (const [name, text] of Object.entries(value)) options.set(`meta-${name}`, textOf(`metadata.${name}`, text))
+    // `meta` is the name in the Pinning Service API.
+    if (/^meta(data)?$/i.test(key)) {
+      if (!isObject(value)) throw badRequest(`${key} in the body must be an object, such as {"KEY":"VALUE"}`)
+      if (Object.hasOwn(value, '')) onUnknown?.(`${key}.`)
+      for (const [name, text] of Object.entries(value)) addTo(options, `meta-${name}`, textOf(`${key}.${name}`, text))
       continue
     }
-    const name = nameOf(key, JSON.stringify(value), PIN_NAMES)
-    if (name !== undefined) addTo(options, name, textOf(key, value))
+    const name = metadataNameOf(key) ?? nameOf(key, JSON.stringify(value), PIN_NAMES)
+    if (name === undefined) onUnknown?.(key)
+    else addTo(options, name, textOf(key, value))
   }
   return options
+}
+
+/** The parameters in a JSON or form body. */
+export function entriesOfBody(body: string): Iterable<readonly [string, unknown]> {
+  try {
+    const json: unknown = JSON.parse(body)
+    return isObject(json) ? Object.entries(json) : []
+  } catch {
+    // The body is not JSON, so try to parse it as a URL-encoded form.
+    return parseQuery(body.trim())
+  }
 }

@@ -3,12 +3,14 @@ import { type AccessToken, type AccountView, type ChangeOptions, type Clock, Clu
 import type { FastifyReply } from 'fastify'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
+import type { ListParameters } from './list-parameters.ts'
 import { type KnownPeers, NO_KNOWN_PEERS, parsePeer } from './peer-parameters.ts'
 import { copyOf, parseQuery, type Query } from './query.ts'
 import type { WriteParameters } from './write-parameters.ts'
 
 /** Timeout for reading a request body, except for uploads. */
 const BODY_TIMEOUT_MS = 30_000
+const UNUSED_BODY_LIMIT = 64 * 1024
 
 /** The results of fastify's routing and hooks. */
 export interface RouteContext {
@@ -52,13 +54,21 @@ export class RestRequest implements Caller {
     return this.#raw
   }
 
+  get #search(): string {
+    const url = this.#raw.url ?? ''
+    const mark = url.indexOf('?')
+    return mark < 0 ? '' : url.slice(mark + 1)
+  }
+
   get query(): Query {
-    if (this.#query === undefined) {
-      const url = this.#raw.url ?? ''
-      const mark = url.indexOf('?')
-      this.#query = parseQuery(mark < 0 ? '' : url.slice(mark + 1))
-    }
+    this.#query ??= parseQuery(this.#search)
     return this.#query
+  }
+
+  /** Validates the filters of a list, and replaces the query with its canonical form. Throws BAD_REQUEST. */
+  async checkFilters(parameters: ListParameters): Promise<void> {
+    this.#query = parameters.read(this.#search)
+    if (this.hasBody) parameters.rejectInBody(new TextDecoder().decode(await this.body(UNUSED_BODY_LIMIT)))
   }
 
   /** Validates the query and replaces it with its canonical form. Throws BAD_REQUEST. */

@@ -1,9 +1,9 @@
-import { ClusterError, isObject } from '@cluster/interface'
+import { ClusterError } from '@cluster/interface'
 import { DRY_RUN, LOCAL } from '../contract/parameters.ts'
 import type { Parameter } from '../contract/route.ts'
 import { requireBoolean } from './booleans.ts'
-import { type Names, nameOf, namesOf, withCanonicalNames } from './parameter-names.ts'
-import { bareNames, copyOf, droppedNames, parseQuery, type Query } from './query.ts'
+import { entriesOfBody, type Names, nameOf, namesOf, withCanonicalNames } from './parameter-names.ts'
+import { bareNames, copyOf, droppedNames, type Query } from './query.ts'
 
 /**
  * Boolean parameters that must not be empty. An empty value normally selects the default, as in Go, but the default of
@@ -63,20 +63,10 @@ export class WriteParameters {
    * that do not read their body, where the parameter would be silently ignored.
    */
   rejectInBody(body: string): void {
-    for (const [written, value] of entriesOf(body)) {
+    for (const [written, value] of entriesOfBody(body)) {
       const name = nameOf(written, typeof value === 'string' ? value : JSON.stringify(value), this.#names)
       if (this.#booleans.has(name ?? ''))
         throw badRequest(`parameter ${written} is in the body, which this route does not read: put it in the query`)
     }
-  }
-}
-
-function entriesOf(body: string): Iterable<readonly [string, unknown]> {
-  try {
-    const json: unknown = JSON.parse(body)
-    return isObject(json) ? Object.entries(json) : []
-  } catch {
-    // The body is not JSON, so try to parse it as a URL-encoded form.
-    return parseQuery(body.trim())
   }
 }

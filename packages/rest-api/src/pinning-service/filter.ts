@@ -11,13 +11,25 @@ import {
   type UnixNanos,
 } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
-import { goTimeError } from '../http/pin-options.ts'
+import { ListParameters } from '../http/list-parameters.ts'
+import { givenTwice } from '../http/parameter-names.ts'
+import { goTimeError, metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import { metaOf, NAME_LIMIT } from './pin-body.ts'
 import { type PinStatus, SERVICE_STATUSES, type ServiceStatus, statusesFor } from './pin-status.ts'
 
 const DEFAULT_LIMIT = 10
 const MAX_LIMIT = 1000
+
+export const FILTER_PARAMETERS = new ListParameters(
+  [
+    { name: 'cid', type: 'list' },
+    { name: 'status', type: 'list' },
+    { name: 'limit', type: 'integer' },
+    ...['name', 'match', 'before', 'after', 'meta'].map((name) => ({ name, type: 'string' }) as const),
+  ],
+  { hasMetadata: true },
+)
 
 /** The parsed filter of a list request. */
 export interface Filter {
@@ -78,7 +90,7 @@ const limitOf = (query: Query): number => {
   return Math.min(Number(text), MAX_LIMIT)
 }
 
-const metaFilterOf = (query: Query): readonly (readonly [string, string])[] => {
+const jsonMetaOf = (query: Query): readonly (readonly [string, string])[] => {
   const text = query.get('meta')
   if (!text) return []
   try {
@@ -86,6 +98,16 @@ const metaFilterOf = (query: Query): readonly (readonly [string, string])[] => {
   } catch (err) {
     return fail(`error unmarshalling 'meta' query param: ${text}: ${errorText(err)}`, err)
   }
+}
+
+/** The specification asks for JSON, but its JavaScript client sends `meta[KEY]=VALUE`. */
+const metaFilterOf = (query: Query): readonly (readonly [string, string])[] => {
+  const meta = new Map(jsonMetaOf(query))
+  for (const [key, value] of Object.entries(metadataOf(query))) {
+    if ((meta.get(key) ?? value) !== value) throw givenTwice(`meta[${key}]`)
+    meta.set(key, value)
+  }
+  return [...meta]
 }
 
 /** Builds the name predicate that the `match` parameter selects. An unknown value means `exact`. */
@@ -106,7 +128,7 @@ const nameFilterOf = (query: Query): ((name: string) => boolean) => {
   }
 }
 
-/** Parses the query parameters of `GET /pins` (docs/go/pinning-service.md#filters). Throws BAD_REQUEST. */
+/** Parses a query that `FILTER_PARAMETERS` has read (docs/go/pinning-service.md#filters). Throws BAD_REQUEST. */
 export const parseFilter = (query: Query): Filter => {
   const wanted = statusesOf(query)
   const matchesName = nameFilterOf(query)

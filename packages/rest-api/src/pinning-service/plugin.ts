@@ -2,12 +2,14 @@ import { jsonString } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
 import type { Access } from '../contract/access.ts'
 import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
+import type { ListParameters } from '../http/list-parameters.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
 import { ERROR_CODE } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { routeTable, unmatchedStatus } from '../http/unmatched.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
 import { type AccountHandler, accountError, forAccount } from './account-requests.ts'
+import { FILTER_PARAMETERS } from './filter.ts'
 import { BODY_LIMIT } from './pin-body.ts'
 import { add, get, type Handler, list, remove, replace, serviceError } from './requests.ts'
 
@@ -18,6 +20,7 @@ export interface Route {
   readonly handler: Handler
   /** Replaces `handler` in an account. */
   readonly inAccount?: AccountHandler
+  readonly filters?: ListParameters
 }
 
 /** The Pinning Services API specification defines no query parameters for requests that change data. */
@@ -27,7 +30,14 @@ const health: Handler = async () => ({ status: 204, text: '' })
 
 /** All routes, in the order of Go's router (docs/go/pinning-service.md#requests). */
 export const routesOf = (token: Handler): readonly Route[] => [
-  { method: 'GET', path: '/pins', access: 'read', handler: list, inAccount: forAccount.list },
+  {
+    method: 'GET',
+    path: '/pins',
+    access: 'read',
+    handler: list,
+    inAccount: forAccount.list,
+    filters: FILTER_PARAMETERS,
+  },
   { method: 'POST', path: '/pins', access: 'pin', handler: add, inAccount: forAccount.add },
   { method: 'GET', path: '/pins/:id', access: 'read', handler: get, inAccount: forAccount.get },
   { method: 'POST', path: '/pins/:id', access: 'pin and unpin', handler: replace, inAccount: forAccount.replace },
@@ -55,7 +65,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
     },
     unmatchedStatus: (method, path) => unmatchedStatus(method, path, table),
   })
-  for (const { method, path: url, access, handler, inAccount } of routes)
+  for (const { method, path: url, access, handler, inAccount, filters } of routes)
     app.route<{ Params: { id?: string } }>({
       method,
       url,
@@ -63,6 +73,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
       config: { access },
       handler: async ({ params, clusterCaller: caller }, reply) => {
         const request = new RestRequest(reply.raw, clock, { params, caller })
+        if (filters !== undefined) await request.checkFilters(filters)
         if (method !== 'GET') request.checkQuery(NO_PARAMETERS)
         if (method === 'DELETE' && request.hasBody)
           NO_PARAMETERS.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))

@@ -64,12 +64,13 @@ const badFilter = (text: string, names: readonly string[]): ClusterError =>
 
 /**
  * Parses a filter into a bitmask of PinType values. Unknown type names are ignored, provided that the filter has at
- * least one known name. An empty name means all types.
+ * least one known name. A filter without names means all types.
  */
 const pinTypeFilter = (query: Query): number => {
   const text = query.get('filter') ?? ''
-  const names = text.split(',')
-  const filter = names.reduce((sum, name) => sum | (name === '' ? PinType.all : (pinTypeOf(name) ?? 0)), 0)
+  const names = text.split(',').filter((name) => name !== '')
+  if (names.length === 0) return PinType.all
+  const filter = names.reduce((sum, name) => sum | (pinTypeOf(name) ?? 0), 0)
   if ((filter & PinType.all) === 0) throw badFilter(text, PIN_TYPE_FILTERS)
   return filter
 }
@@ -80,6 +81,19 @@ const statusFilter = (query: Query): StatusFilter => {
   const filter = text.split(',').reduce((sum, name) => sum | (filterBitsOf(name) ?? 0), 0)
   if (filter === 0) throw badFilter(text, STATUS_FILTER_NAMES)
   return filter
+}
+
+/** Go's client sends all of the first three in every request. */
+const BESIDE_CIDS = ['cids', 'filter', 'local', 'consistent']
+
+/** Returns undefined if the query does not select pins by CID. */
+function cidsOf(query: Query): readonly string[] | undefined {
+  const text = query.get('cids')
+  if (text === '' && !query.has('filter')) throw badRequest('parameter cids is empty: give it a value, or omit it')
+  if (!text) return undefined
+  const other = [...query.keys()].find((name) => !BESIDE_CIDS.includes(name))
+  if (other !== undefined) throw badRequest(`parameter ${other} cannot be combined with cids`)
+  return text.split(',').map((cid) => parsed('error decoding Cid', () => parseCidText(cid)))
 }
 
 const BODY_LIMIT = 64 * 1024
@@ -203,15 +217,14 @@ export const createHandlers = (
     },
     statusAll: (request) => {
       const { query, signal } = request
-      const cids = query.get('cids')
+      const cids = cidsOf(query)
       const options = { ...isLocal(request), signal }
-      if (!cids) {
+      if (cids === undefined) {
         const replicas = replicaFilterOf(query)
         const wanted = { ...options, filter: statusFilter(query), selection: parseSelection(query), replicas }
         return reads.list(request, () => selectedStatuses(api, wanted))
       }
-      const parsedCids = cids.split(',').map((cid) => parsed('error decoding Cid', () => parseCidText(cid)))
-      return reads.list(request, () => statusOf(api, parsedCids, options))
+      return reads.list(request, () => statusOf(api, cids, options))
     },
     recover: (request) =>
       api.recover(checkedCid(request), { ...isLocal(request), ...(request.revoked && { signal: request.revoked }) }),

@@ -4,6 +4,7 @@ import type { Route } from '../contract/route.ts'
 import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
 import { sendJson, sendNothing } from '../http/api-scope.ts'
 import { IN_BAND } from '../http/list-format.ts'
+import { ListParameters } from '../http/list-parameters.ts'
 import { parsePeer } from '../http/peer-parameters.ts'
 import { errorBody, hijackReply } from '../http/raw-response.ts'
 import { RestRequest } from '../http/rest-request.ts'
@@ -101,9 +102,21 @@ const responderOf = (name: string, { answer }: Route, handler: AnyHandler, deps:
 
 const BODY_LIMIT = 64 * 1024
 
-/** Wraps a route's responder so that request parameters are validated before it runs. GET routes are not wrapped. */
+const STREAMED_LISTS: readonly Route['answer']['kind'][] = ['stream', 'events', 'text']
+
+const withFilters = (route: Route, respond: Responder): Responder => {
+  const parameters = new ListParameters(route.query, { hasMetadata: route.hasMetadataFilter === true })
+  return async (request, reply) => {
+    await request.checkFilters(parameters)
+    request.resolvePeerIn('holder')
+    return respond(request, reply)
+  }
+}
+
+/** Wraps the responder of a write or a list, so that request parameters are validated before it runs. */
 const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): Responder => {
-  if (route.method === 'GET') return respond
+  if (route.method === 'GET')
+    return route.isList || STREAMED_LISTS.includes(route.answer.kind) ? withFilters(route, respond) : respond
   const parameters = new WriteParameters(route.query)
   const ignoresBody = route.body === undefined && !route.hasOptionsInBody
   return async (request, reply) => {
@@ -124,9 +137,8 @@ const ifIncremental =
     return sendJson(reply, 404, errorBody(404, 'not found'))
   }
 
-/** Creates the requests of a route. Their `:peer` and `holder` are full IDs, however the client wrote them. */
+/** Creates the requests of a route. Their `:peer` is a full ID, however the client wrote it. */
 const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => {
-  const hasHolder = route.query.some(({ name }) => name === 'holder')
   const isRemoval = route.removesPeer === true
   return (request: FastifyRequest, reply: FastifyReply): RestRequest => {
     const caller = request.clusterCaller
@@ -137,9 +149,7 @@ const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => 
     if (fixed !== undefined) params = { ...params, ...fixed }
     if (params.peer !== undefined)
       params = { ...params, peer: parsePeer('error decoding Peer ID', params.peer, knownPeers, { isRemoval }) }
-    const parsed = new RestRequest(reply.raw, clock, { params, caller, reply, knownPeers })
-    if (hasHolder) parsed.resolvePeerIn('holder')
-    return parsed
+    return new RestRequest(reply.raw, clock, { params, caller, reply, knownPeers })
   }
 }
 

@@ -24,6 +24,12 @@ type ReplicaFilter = Pick<
 
 /** Returns undefined if the query does not filter by replicas. */
 export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
+  const names = [UNDER_REPLICATED, UNAVAILABLE, DEGRADED, MISPLACED]
+    .map(({ name }) => name)
+    .filter((name) => query.get(name) === 'true')
+  // Unavailable pins are among the under-replicated ones. No other pair can be applied together.
+  if (names.length > 1 && (names.includes(DEGRADED.name) || names.includes(MISPLACED.name)))
+    throw new ClusterError('BAD_REQUEST', { why: `parameters ${names.join(' and ')} cannot be combined` })
   if (query.get(UNAVAILABLE.name) === 'true') return { isUnavailable: true }
   if (query.get(DEGRADED.name) === 'true') return { isDegraded: true }
   if (query.get(MISPLACED.name) === 'true') return { isMisplaced: true }

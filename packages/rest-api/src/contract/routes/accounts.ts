@@ -234,7 +234,7 @@ export const ACCOUNT_ROUTES = {
     one(whoAmI),
     { isPrivate: true },
   ),
-  accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { ...MANAGEMENT }),
+  accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { isList: true, ...MANAGEMENT }),
   account: route('GET /accounts/:account', 'admin', 'Get the quota and usage of an account.', one(account), {
     ...MANAGEMENT,
   }),
@@ -262,7 +262,7 @@ export const ACCOUNT_ROUTES = {
     'admin',
     'List access tokens, including expired and revoked ones.',
     one(accessTokenList),
-    { query: [TOKENS_ACCOUNT], ...MANAGEMENT },
+    { query: [TOKENS_ACCOUNT], isList: true, ...MANAGEMENT },
   ),
   createToken: route(
     'POST /tokens',
@@ -283,7 +283,7 @@ export const ACCOUNT_ROUTES = {
     'read',
     'Search the pin requests of the account or, for an administrator, of all accounts.',
     one(requestPage),
-    { query: REQUEST_QUERY, isPrivate: true },
+    { query: REQUEST_QUERY, isList: true, hasMetadataFilter: true, isPrivate: true },
   ),
   request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest), { isPrivate: true }),
   removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest)),

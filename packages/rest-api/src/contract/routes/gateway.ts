@@ -64,7 +64,7 @@ export const GATEWAY_ROUTES = {
     'read',
     'List the sites and hosts of the account or, for an administrator, of all accounts.',
     one(siteList),
-    { isPrivate: true },
+    { isList: true, isPrivate: true },
   ),
   setSite: route(
     'POST /sites',
@@ -85,6 +85,7 @@ export const GATEWAY_ROUTES = {
     managesAccounts: true,
   }),
   takedowns: route('GET /denylist', 'admin', 'List the blocked paths and the imported denylists.', one(takedownList), {
+    isList: true,
     isPrivate: true,
   }),
   blockPath: route(

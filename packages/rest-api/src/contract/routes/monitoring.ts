@@ -190,6 +190,7 @@ export const MONITORING_ROUTES = {
     'admin',
     'List alerts, which are raised when a peer metric expires.',
     one(alerts),
+    { isList: true },
   ),
   bandwidth: route(
     'GET /health/bandwidth',
@@ -198,7 +199,7 @@ export const MONITORING_ROUTES = {
     one(bandwidthByProtocol),
   ),
   metrics: route('GET /monitor/metrics/:name', 'admin', 'Get the latest value of a metric on each peer.', one(metrics)),
-  metricNames: route('GET /monitor/metrics', 'admin', 'List metric names.', one(metricNames)),
+  metricNames: route('GET /monitor/metrics', 'admin', 'List metric names.', one(metricNames), { isList: true }),
   metricHistory: route(
     'GET /monitor/history/:name',
     'admin',

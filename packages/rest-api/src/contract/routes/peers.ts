@@ -126,6 +126,7 @@ export const PEER_ROUTES = {
     'admin',
     'List the peers that a name or an ID prefix can refer to. Calls no other peer.',
     one(peerNames),
+    { isList: true },
   ),
   logLevels: route('GET /log/levels', 'admin', 'Get the log levels of this peer.', one(logLevels), { isPrivate: true }),
   setLogLevels: route(
@@ -169,7 +170,7 @@ export const PEER_ROUTES = {
     'admin',
     'List the invitations of all members, without their tokens.',
     one(invitationList),
-    { isPrivate: true },
+    { isList: true, isPrivate: true },
   ),
   revokeInvitation: route(
     'DELETE /invitations/:id',

@@ -130,6 +130,7 @@ const WHOLE = option.boolean('whole', 'isWhole', 'deprecated: use full')
 export const PIN_ROUTES = {
   allocations: route('GET /allocations', 'read', 'List the pinset.', stream(storedPin), {
     query: [PIN_TYPE_FILTER, ...SELECTION, EXPIRES_BEFORE, NEWEST, SKIP, CONSISTENT],
+    hasMetadataFilter: true,
   }),
   allocation: route('GET /allocations/:hash', 'read', 'Get one pin from the pinset.', one(storedPin), {
     query: [CONSISTENT, ...PIN_OPTIONS],
@@ -147,6 +148,7 @@ export const PIN_ROUTES = {
       ...SELECTION,
       CONSISTENT,
     ],
+    hasMetadataFilter: true,
   }),
   status: route('GET /pins/:hash', 'read', 'Get the status of one pin.', one(globalPinInfo), {
     query: [LOCAL, CONSISTENT, ...PIN_OPTIONS],
