@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient as createBrowserClient } from '../src/client/browser.ts'
 import { createClient } from '../src/client/index.ts'
+import { storedPin } from '../src/contract/pin-json.ts'
 import { bulkLinesOf } from '../src/rest/bulk-body.ts'
 import { CID, OTHER } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
@@ -161,6 +162,13 @@ describe('with a peer that has no bulk route, the client', () => {
 })
 
 describe('the body', () => {
+  function read(body: Buffer, size: number) {
+    async function* chunks() {
+      for (let at = 0; at < body.length; at += size) yield body.subarray(at, at + size)
+    }
+    return Array.fromAsync(bulkLinesOf(chunks(), { clock: new VirtualClock(), resolve: async () => CID }))
+  }
+
   test('is not taken for complete if it is truncated at any byte', async () => {
     const { post, completed } = await bulkPeer()
     const body = `${UNPIN_LINE}${end(1)}`.trimEnd()
@@ -188,7 +196,44 @@ describe('the body', () => {
     )
   })
 
+  test('is read alike with joined or indented objects, in an array, and as UTF-16', async () => {
+    const name = fc.string({ unit: fc.constantFrom(...'{}[]",:\\\nü ') })
+    const layout = fc.constantFrom<(objects: object[]) => string>(
+      (objects) => objects.map((each) => JSON.stringify(each)).join(''),
+      (objects) => objects.map((each) => JSON.stringify(each, null, 2)).join('\n'),
+      (objects) => JSON.stringify(objects),
+      (objects) => JSON.stringify(objects, null, '\t'),
+    )
+    const encoding = fc.constantFrom('utf8' as const, 'utf16le' as const)
+    await fc.assert(
+      fc.asyncProperty(fc.array(name), layout, encoding, fc.nat(40), async (names, write, encoding, size) => {
+        const pins = names.map((name) => ({ type: 'pin', cid: CID, name, meta: { k: name }, origins: [] }))
+        const body = Buffer.from(write([...pins, { type: 'end', changes: pins.length }]), encoding)
+        expect(await read(body, size + 1)).toEqual(
+          names.map((name) => ({ type: 'pin', pin: pinOf(CID, { name, metadata: { k: name } }) })),
+        )
+      }),
+    )
+  })
+
+  test('is limited for each object, not for a line of joined ones', async () => {
+    const pin = (length: number) => JSON.stringify({ type: 'pin', cid: CID, name: 'x'.repeat(length) })
+    expect(await read(Buffer.from(pin(60_000) + pin(70_000) + pin(60_000) + end(3)), 1_000)).toMatchObject([
+      { type: 'pin' },
+      { error: 'object 2 on line 1 of the body: the line exceeds 65536 bytes' },
+      { type: 'pin' },
+    ])
+  })
+
+  test('can have the pins of a listing', async () => {
+    const pin = pinOf(CID, { name: 'a', mode: 'direct', metadata: { k: 'v' } })
+    const body = `${storedPin.encode({ ...pin, timestamp: 1n, size: 5 })}\n${end(1)}`
+    expect(await read(Buffer.from(body), 100)).toEqual([{ type: 'pin', pin }])
+  })
+
   test.each([
+    [`[${UNPIN_LINE}]`, 'the array lacks its last item'],
+    [`${UNPIN_LINE}{"type":"end","changes":1,"dry_run":true}`, 'the end line has only type and changes'],
     [`${UNPIN_LINE}${end(2)}`, 'has 1 changes, but its last line says 2'],
     [`${end(0)}${UNPIN_LINE}`, 'line 2 of the body comes after the end line'],
   ])('fails with a wrong end line (%#)', async (body, why) => {
@@ -199,7 +244,17 @@ describe('the body', () => {
 
   const pinLine = (options: object) => JSON.stringify({ type: 'pin', cid: CID, ...options })
   test.each([
-    ['[]', 'not a JSON object'],
+    [`["${CID}"]`, 'not a JSON object'],
+    ['{"type":"pin",', 'the object is not closed'],
+    ['{"type":"pin","name":"a', 'the object is not closed'],
+    ['{"type":"pin",}', 'invalid JSON'],
+    [`{"changes":[\n${UNPIN_LINE},\n${UNPIN_LINE}]}`, 'has no "type"'],
+    [pinLine({ owner: 'design' }), 'unknown key "owner"'],
+    [pinLine({ options: { owner: 'design' } }), 'unknown key "owner"'],
+    [pinLine({ meta: 'design' }), 'must be an object'],
+    [pinLine({ meta: { k: 'a' }, metadata: { k: 'b' } }), 'given twice'],
+    [pinLine({ mode: 'shallow' }), 'must be recursive or direct'],
+    [pinLine({ max_depth: 0 }), 'does not fit the mode'],
     [pinLine({ type: 'remove' }), 'must be pin, unpin or end'],
     [pinLine({ cid: undefined }), 'either a cid or a path'],
     [pinLine({ path: `/ipfs/${CID}` }), 'either a cid or a path'],

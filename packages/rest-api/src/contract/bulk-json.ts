@@ -14,7 +14,7 @@ const pinLine = (target: Record<string, s.Described>) =>
 export const BULK_LINE = s.anyOf(
   s.doc(
     pinLine({ cid: s.cid }),
-    'a pin to create. All keys besides `type` and `cid` are pin options, as in a Pin: name, metadata, replication_factor_min, …',
+    'a pin to create. All keys besides `type` and `cid` are pin options, as in a Pin: name, metadata, replication_factor_min, …. A line with an unknown key fails',
   ),
   pinLine({ path }),
   s.shape({ type: s.literal('unpin'), cid: s.cid }),

@@ -3,22 +3,29 @@ import {
   type CidText,
   type Clock,
   ClusterError,
+  diagnoseJsonError,
   errorText,
   isObject,
   isPathNamespace,
+  notUtf8,
+  PIN_MODES,
+  type PinOptions,
   pinOf,
+  Utf8Stream,
 } from '@cluster/interface'
 import { encodeBulkEnd } from '../contract/bulk-json.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
+import { ObjectSplitter, type Piece } from './object-splitter.ts'
 
-const NEWLINE = 10
-/** Maximum length of a line. It equals the size limit for the body of a request that creates one pin. */
-const LINE_MAX = 64 * 1024
+/** Maximum length of an object. It equals the size limit for the body of a request that creates one pin. */
+const OBJECT_MAX = 64 * 1024
 /** How much of an invalid CID or path is repeated in its result. */
 const ECHO_MAX = 1_000
+/** Diagnosing a syntax error parses the text many times. */
+const DIAGNOSED_MAX = 1_000
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -28,49 +35,68 @@ export interface BodyDeps {
   resolve(path: string): Promise<CidText>
 }
 
-/**
- * Splits a body into lines in linear time, with at most one incomplete line in memory. A line is valid until the next
- * one is read. A line that is too long is yielded as undefined as soon as it exceeds the limit, since it may never end.
- */
-class LineSplitter {
-  readonly #pending = new Uint8Array(LINE_MAX)
-  #size = 0;
-
-  *push(chunk: Uint8Array): Generator<Uint8Array | undefined> {
-    for (let start = 0; start < chunk.length; ) {
-      const end = chunk.indexOf(NEWLINE, start)
-      const piece = chunk.subarray(start, end < 0 ? chunk.length : end)
-      const before = this.#size
-      const size = before + piece.length
-      this.#size = end < 0 ? size : 0
-      if (size <= LINE_MAX) {
-        this.#pending.set(piece, before)
-        if (end >= 0) yield this.#pending.subarray(0, size)
-      } else if (before <= LINE_MAX) yield undefined
-      if (end < 0) return
-      start = end + 1
+/** Yields the body as UTF-8. Windows PowerShell writes UTF-16. */
+async function* utf8Of(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const text = new Utf8Stream()
+  const converted = (convert: () => Uint8Array): Uint8Array => {
+    try {
+      return convert()
+    } catch (err) {
+      throw badRequest(`the body cannot be read: ${errorText(err)}`)
     }
   }
+  for await (const chunk of body) yield converted(() => text.push(chunk))
+  yield converted(() => text.end())
 }
 
-/** Ends the last line of the body, which may lack its line break. */
-async function* terminated(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  yield* body
-  yield Uint8Array.of(NEWLINE)
+/** Each list must be read to its end before the next one. */
+async function* piecesOf(body: AsyncIterable<Uint8Array>, splitter: ObjectSplitter): AsyncGenerator<Iterable<Piece>> {
+  for await (const chunk of utf8Of(body)) yield splitter.push(chunk)
+  yield splitter.end()
 }
 
 type Json = Readonly<Record<string, unknown>>
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-/** Returns undefined for a blank line. */
-function jsonOf(bytes: Uint8Array | undefined): Json | undefined {
-  if (bytes === undefined) throw new TypeError(`the line exceeds ${LINE_MAX} bytes`)
-  const text = UTF8.decode(bytes)
-  if (text.trim() === '') return undefined
-  const json: unknown = JSON.parse(text)
-  if (!isObject(json)) throw new TypeError('the line is not a JSON object')
+function textOf(bytes: Uint8Array): string {
+  try {
+    return UTF8.decode(bytes)
+  } catch {
+    throw notUtf8()
+  }
+}
+
+function jsonOf({ bytes, isCut }: Piece): Json {
+  if (bytes === undefined) throw new TypeError(`the line exceeds ${OBJECT_MAX} bytes`)
+  if (isCut) throw new TypeError('the object is not closed: a quotation mark or a brace is missing')
+  const text = textOf(bytes)
+  let json: unknown
+  try {
+    if (text.startsWith('{')) json = JSON.parse(text)
+  } catch (err) {
+    const mistake = text.length > DIAGNOSED_MAX ? undefined : diagnoseJsonError(text, err).mistake
+    throw new TypeError(`invalid JSON: ${mistake ?? errorText(err)}`)
+  }
+  if (!isObject(json)) throw new TypeError('the line is not a JSON object, such as {"type":"pin","cid":"bafy…"}')
   return json
+}
+
+/**
+ * Reads the options of a pin, and refuses any other key. A pin from `GET /allocations` is a valid line, so the keys in
+ * which the cluster reports its own findings are skipped.
+ */
+function optionsOf({ timestamp: _, size: __, max_depth: depth, ...json }: Json, deps: BodyDeps): PinOptions {
+  const query = optionsOfJson(json, (key) => {
+    throw new TypeError(`unknown key ${JSON.stringify(key)}: remove it, or put it in "metadata"`)
+  })
+  const mode = query.get('mode')
+  if (mode && !PIN_MODES.some((known) => known === mode.toLowerCase()))
+    throw new TypeError(`mode ${JSON.stringify(mode)} must be ${PIN_MODES.join(' or ')}`)
+  const options = parsePinOptions(query, deps.clock, deps.knownPeers)
+  if (depth !== undefined && depth !== null && depth !== (options.mode === 'direct' ? 0 : -1))
+    throw new TypeError(`max_depth ${JSON.stringify(depth)} does not fit the mode ${options.mode}: set only the mode`)
+  return options
 }
 
 function cidOf(cid: unknown, path: unknown, { resolve }: BodyDeps): CidText | Promise<CidText> {
@@ -85,9 +111,10 @@ function cidOf(cid: unknown, path: unknown, { resolve }: BodyDeps): CidText | Pr
 
 async function changeOf({ type, cid, path, ...others }: Json, deps: BodyDeps): Promise<BulkLine> {
   if (type === 'pin') {
-    const options = parsePinOptions(optionsOfJson(others), deps.clock, deps.knownPeers)
+    const options = optionsOf(others, deps)
     return { type, pin: pinOf(await cidOf(cid, path, deps), options) }
   }
+  if (type === undefined) throw new TypeError('the line has no "type", which must be pin, unpin or end')
   if (type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)
   // Reject any other key on an unpin line. Ignoring a key such as `dry_run` would remove the pin against the user's
   // intent.
@@ -96,40 +123,48 @@ async function changeOf({ type, cid, path, ...others }: Json, deps: BodyDeps): P
   return { type, cid: await cidOf(cid, path, deps) }
 }
 
-type Line = BulkLine | { readonly type: 'end'; readonly changes: unknown }
+type Line = BulkLine | { readonly type: 'end'; readonly json: Json }
 
-async function parseLine(bytes: Uint8Array | undefined, number: number, deps: BodyDeps): Promise<Line | undefined> {
+const placeOf = ({ line, position }: Piece): string =>
+  `${position === 1 ? '' : `object ${position} on `}line ${line} of the body`
+
+async function parseLine(piece: Piece, deps: BodyDeps): Promise<Line> {
   let json: Json | undefined
   try {
-    json = jsonOf(bytes)
-    if (json === undefined) return undefined
-    return json.type === 'end' ? { type: json.type, changes: json.changes } : await changeOf(json, deps)
+    json = jsonOf(piece)
+    return json.type === 'end' ? { type: json.type, json } : await changeOf(json, deps)
   } catch (err) {
     const written = json?.cid ?? json?.path
     const cid = typeof written === 'string' ? written.slice(0, ECHO_MAX) : ''
-    return { type: 'invalid', cid, error: `line ${number} of the body: ${errorText(err)}` }
+    return { type: 'invalid', cid, error: `${placeOf(piece)}: ${errorText(err)}` }
   }
+}
+
+function checkEnd({ type: _, changes, ...others }: Json, count: number): void {
+  const [other] = Object.keys(others)
+  if (other !== undefined) throw badRequest(`the end line has only type and changes, not ${JSON.stringify(other)}`)
+  if (changes !== count && changes !== String(count))
+    throw badRequest(`the body has ${count} changes, but its last line says ${JSON.stringify(changes)}`)
 }
 
 /** Reads the body of `POST /bulk`. Throws BAD_REQUEST if the body is incomplete. */
 export async function* bulkLinesOf(body: AsyncIterable<Uint8Array>, deps: BodyDeps): AsyncGenerator<BulkLine> {
-  const splitter = new LineSplitter()
-  let number = 0
+  const splitter = new ObjectSplitter(OBJECT_MAX)
   let count = 0
   let hasEnded = false
-  for await (const chunk of terminated(body))
-    for (const bytes of splitter.push(chunk)) {
-      const line = await parseLine(bytes, ++number, deps)
-      if (line === undefined) continue
-      if (hasEnded) throw badRequest(`line ${number} of the body comes after the end line`)
+  for await (const pieces of piecesOf(body, splitter))
+    for (const piece of pieces) {
+      if (hasEnded) throw badRequest(`${placeOf(piece)} comes after the end line`)
+      const line = await parseLine(piece, deps)
       if (line.type === 'end') {
-        if (line.changes !== count)
-          throw badRequest(`the body has ${count} changes, but its last line says ${JSON.stringify(line.changes)}`)
+        checkEnd(line.json, count)
         hasEnded = true
       } else {
         count++
         yield line
       }
     }
-  if (!hasEnded) throw badRequest(`the body is truncated, or lacks its last line, ${encodeBulkEnd(count)}`)
+  if (hasEnded) return
+  const why = splitter.endsWithArray ? 'the array lacks its last item' : 'the body is truncated, or lacks its last line'
+  throw badRequest(`${why}, ${encodeBulkEnd(count)}`)
 }
