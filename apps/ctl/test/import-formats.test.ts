@@ -42,6 +42,22 @@ const rowsNamed = (name: fc.Arbitrary<string>) =>
   fc.array(name, { minLength: 1, maxLength: 4 }).map((names) => names.map((text, n) => ({ cid: cidOf(n), name: text })))
 const names = fc.string({ unit: fc.constantFrom(...'ab1é鳥🐦 ,;|"\'#[{') }).map((name) => name.trim())
 
+it('reads or refuses each key of the lines of a bulk request', async () => {
+  const lines = [
+    { type: 'pin', cid: A, meta: { k: 'v' } },
+    { type: 'unpin', cid: B },
+    { type: 'pin', cid: C, owner: 'design' },
+    { type: 'end', changes: 3 },
+  ]
+  expect(await read(lines.map((line) => `${JSON.stringify(line)}\n`).join(''))).toMatchObject({
+    pins: [{ cid: A, metadata: { k: 'v' } }],
+    failures: [
+      { cid: B, why: expect.stringContaining('an unpin cannot be imported') },
+      { cid: C, why: expect.stringContaining('owner') },
+    ],
+  })
+})
+
 describe('however it is saved', () => {
   it('a table keeps its CIDs, names and metadata', async () => {
     const style = fc.record({ mark: fc.constantFrom(',', ';', '\t'), quotesAll: fc.boolean(), flips: fc.boolean() })

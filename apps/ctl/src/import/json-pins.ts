@@ -1,6 +1,6 @@
 import { decodeText, errorText, isAccountLine, isObject, ObjectReader, type Pin, pinTypeOf } from '@cluster/interface'
 import { isCidLike, mentionsCid } from './cid-search.ts'
-import { jsonObjects, type Read, toPin } from './exported-pins.ts'
+import { jsonObjects, type Read, textValues, toPin } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
 import { isPaginationKey, Pagination } from './pagination.ts'
 import { THE_SOURCE } from './progress.ts'
@@ -107,6 +107,13 @@ const isExported = (object: Fields): boolean =>
   (typeof object.type === 'string' && pinTypeOf(object.type) !== undefined) ||
   (!('type' in object || 'timestamp' in object) && ['user_allocations', 'recursive'].some((key) => key in object))
 
+/** Whether an object is a line of a `POST /bulk` body. A pin of a cluster has the same type, but more keys. */
+const isBulkLine = (object: Fields): boolean =>
+  'cid' in object && (object.type === 'unpin' || (object.type === 'pin' && !EXPORT_KEYS.some((key) => key in object)))
+
+const isBulkEnd = ({ type, changes, ...others }: Fields): boolean =>
+  type === 'end' && typeof changes === 'number' && Object.keys(others).length === 0
+
 const ACCOUNTS_SKIPPED =
   'skipping the accounts, tokens and pin requests of the backup: "ipfs-cluster-ctl restore" brings them back. ' +
   "Their content is pinned as the administrator's, unless accounts request it in this cluster"
@@ -153,6 +160,8 @@ class JsonWalk {
 
   *#object(at: string, object: Fields): Generator<Read<Pin>> {
     if (isAccountRecord(object)) return this.#layout.warn(ACCOUNTS_SKIPPED)
+    if (isBulkEnd(object)) return
+    if (isBulkLine(object)) return yield this.#bulkLine(at, object)
     if ('cid' in object && isExported(object)) return yield* this.#exported(at, object)
     const fields = fieldsIn(object)
     const isPin = fields.some((field) => keyOf(field[0]) === 'cid' || holdsCid(field))
@@ -186,6 +195,20 @@ class JsonWalk {
     else {
       if (!isPaginationKey(key)) this.#layout.ignore([key])
       yield* passedOver(at, text, [], `not pinned, because it is part of a text in ${JSON.stringify(key)}`)
+    }
+  }
+
+  /** Unlike an export, such a line was written for this cluster, so a key that would be ignored is refused. */
+  #bulkLine(at: string, { meta, ...line }: Fields): Read<Pin> {
+    const cid = String(unlinked(line.cid))
+    if (line.type === 'unpin') return { at, cid, why: 'an unpin cannot be imported: use `pin rm`, or POST /bulk' }
+    if (meta && line.metadata) return { at, cid, why: 'it has both meta and metadata: keep one' }
+    const object = meta ? { ...line, metadata: textValues(meta) } : line
+    for (const key of OPTIONS) if (key in object) this.#layout.columns.add(key)
+    try {
+      return { at, value: toPin(object) }
+    } catch (err) {
+      return { at, cid, why: errorText(err) }
     }
   }
 
