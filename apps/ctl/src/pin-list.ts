@@ -60,7 +60,7 @@ function pathOf(text: string, number: number): string | undefined {
   try {
     return pathArgument(text)
   } catch (err) {
-    const hint = /[\s,;]/.test(text) ? '. For a list with names or columns, use "pin import"' : ''
+    const hint = /^[[{]|[\s,;]/.test(text) ? '. For a list with names or columns, or for JSON, use "pin import"' : ''
     process.stderr.write(`error on line ${number}: ${escapeError(errorText(err))}${hint}\n`)
     return undefined
   }
@@ -82,7 +82,8 @@ export async function pinList(
   await printSteps(client.bulk(changes(), { command: 'pin', isDryRun }), out, {
     isDryRun,
     otherFailures: () => invalid,
-    summary: ({ add, change, failed }) => `${add + change} ${isDryRun ? 'to be ' : ''}pinned, ${failed} failed`,
+    summary: ({ add, change, keep, failed }) =>
+      `${add + change} ${isDryRun ? 'to be ' : ''}pinned, ${keep > 0 ? `${keep} unchanged, ` : ''}${failed} failed`,
   })
 }
 

@@ -46,6 +46,15 @@ describe('a stream of changes', () => {
     )
   })
 
+  it('reports an unchanged pin as kept in a dry run', async () => {
+    const peers = await Peers.start(3)
+    const once = { name: 'x', metadata: { k: 'v' }, replicationFactorMin: 1, replicationFactorMax: 1 }
+    await bulk(peers, [pin(a, once), pin(b)])
+    const lines = [pin(a, once), pin(b), pin(a, { ...once, name: 'y' }), pin(cidOf('c'))]
+    const results = await bulk(peers, lines, 0, { isDryRun: true })
+    expect(results.map(({ change, what }) => `${change} ${what}`)).toEqual(['keep ', 'keep ', 'change name', 'add '])
+  })
+
   it('takes one call to the leader per batch, and its unpins are one operation', async () => {
     const peers = await Peers.start(3)
     const at = followerOf(peers)

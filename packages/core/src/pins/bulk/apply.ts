@@ -149,6 +149,8 @@ export class BulkOperation implements Disposable {
       const task: Task = { result: { cid: pin.cid, name: pin.name, change, what, error: '' } }
       tasks.push(task)
       await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))
+      // A real run reports a change, because it commits even an unchanged pin.
+      if (this.#options.isDryRun && step.isRequest && isUnchanged(task.result)) task.result.change = 'keep'
     }
     if (!this.#options.isDryRun) await this.#commit(tasks)
     // Report the operation ID only once the undo history has recorded the operation. A Go leader strips the ID from the
@@ -210,7 +212,8 @@ export class BulkOperation implements Disposable {
     const stored = await ownPin(deps.state, request.cid)
     if (stored !== undefined) task.result.change = 'change'
     const { pin, gained, size } = await planPin(deps, request, options)
-    if (stored !== undefined) task.result.what = differingKeys(stored, pin).join(', ')
+    if (stored !== undefined)
+      task.result.what = differingKeys(stored, pin).join(', ') || (gained.length > 0 ? 'allocations' : '')
     if (!this.#options.isDryRun) deps.placement.reserve(gained, size)
     this.#setWrite(task, { type: 'pin', pin })
   }
@@ -336,6 +339,9 @@ export class BulkOperation implements Disposable {
     }
   }
 }
+
+const isUnchanged = ({ change, what, error }: RestoredPin): boolean =>
+  change === 'change' && what === '' && error === ''
 
 /**
  * Splits tasks whose pins are too large for one batch. A short line can stand for a large pin, since an unpin or an
