@@ -1,5 +1,14 @@
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -145,6 +154,35 @@ it('get replaces a file only with --force and a complete download, and never a s
   expect(readFileSync(target, 'utf8')).toBe('mine')
   expect((await get('--format', 'car', '--force')).code).toBe(0)
   expect(readFileSync(target, 'utf8')).toBe('car')
+})
+
+it('get saves a file in an existing directory, and replaces it only with --force', async () => {
+  const { target, get } = await serve(entry('r', 'File', 'a'), END)
+  mkdirSync(target)
+  const saved = join(target, A)
+  expect(await get()).toMatchObject({ code: 0, stdout: `saved ${saved}\n` })
+  writeFileSync(saved, 'mine')
+  expect(await get()).toMatchObject({ code: 1, stderr: expect.stringContaining(`${saved} already exists`) })
+  expect(readFileSync(saved, 'utf8')).toBe('mine')
+  expect([(await get('--force')).code, (await get('--format', 'car')).code]).toEqual([0, 0])
+  expect([readFileSync(saved, 'utf8'), readdirSync(target).sort()]).toEqual(['a', [A, `${A}.car`]])
+})
+
+it('get merges a directory into an existing one, and changes nothing if an entry is in the way', async () => {
+  const entries = [entry('r/a', 'File', 'a'), entry('r/d', 'Directory'), entry('r/d/b', 'File', 'b')]
+  const { folder, target, get } = await serve(TOP, ...entries, END)
+  const files = () => readdirSync(target, { recursive: true }).sort()
+  mkdirSync(target)
+  symlinkSync(folder, join(target, 'd'))
+  expect((await get('--force')).code).toBe(1)
+  expect([readdirSync(folder), readdirSync(target)]).toEqual([['out'], ['d']])
+  rmSync(join(target, 'd'))
+  mkdirSync(join(target, 'd'))
+  for (const name of ['d/b', 'd/c']) writeFileSync(join(target, name), 'mine')
+  expect(await get()).toMatchObject({ code: 1, stderr: expect.stringContaining('d/b already exists') })
+  expect(files()).toEqual(['d', 'd/b', 'd/c'])
+  expect(await get('--force')).toMatchObject({ code: 0, stdout: `saved ${target}\n` })
+  expect([files(), readFileSync(join(target, 'd/b'), 'utf8')]).toEqual([['a', 'd', 'd/b', 'd/c'], 'b'])
 })
 
 it('the progress bar never claims that a download is complete', () => {

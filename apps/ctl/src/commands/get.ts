@@ -5,7 +5,7 @@ import { filePathArgument } from '../arguments.ts'
 import { DownloadError } from '../client-error.ts'
 import { toStdout } from '../download/output.ts'
 import { withProgress } from '../download/progress.ts'
-import { checkFileName, save } from '../download/save.ts'
+import { save } from '../download/save.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { resolveName } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
@@ -18,19 +18,23 @@ This command saves content under the last name in its path, or as --output. It
 works through any peer, also one to which the pin is not allocated. A path can
 start with the name of a pin, as in website/index.html.
 
-The file or directory appears only once it is complete. Nothing is written
-outside it, and nothing is replaced unless you use --force.
+If --output is an existing directory, a file is saved in it, and the entries of
+a directory are added to it, as with "ipfs get". Nothing appears before the
+download is complete, and nothing is replaced unless you use --force.
 
 "--format car" exports the DAG, which "add --format car" imports again.`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
-    output: Flags.string({ char: 'o', description: 'the file or directory to create, or - for standard output' }),
+    output: Flags.string({
+      char: 'o',
+      description: 'the file or directory to create, an existing directory to save in, or - for standard output',
+    }),
     format: Flags.option({ options: ['car', 'tar', 'raw'] as const })({
       description: 'save a CAR, a tar archive or the root block, instead of the files',
     }),
-    force: Flags.boolean({ description: 'replace an existing file. Directories are never replaced' }),
+    force: Flags.boolean({ description: 'replace existing files. Directories are never replaced' }),
   }
 
   async run(): Promise<void> {
@@ -40,22 +44,22 @@ outside it, and nothing is replaced unless you use --force.
     const { client, out } = session
     const { path, named } = await resolveName(session, args.path ?? '', filePathArgument)
     const typed = named === undefined ? path : (args.path ?? '')
-    const target = flags.output || `./${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
+    const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
+    const target = flags.output || `./${name}`
     if (target === '-') return toStdout(path, format ? client.download(path, { format }) : client.cat(path))
     const { untar } = await import('../download/untar.ts')
     const chunks = withProgress(new StatusLine(), (onSize) =>
       client.download(path, { format: format ?? 'tar', onSize }),
     )
-    const onFile = () => checkFileName(target)
-    try {
-      if (format) onFile()
-      await save(target, flags.force, (to) =>
-        format ? writeFile(to, chunks, { flush: true }) : untar(chunks, to, onFile),
-      )
-    } catch (err) {
+    const options = { isForced: flags.force, name: flags.output ? name : undefined }
+    const output = await save(target, options, (to, onFile) => {
+      if (!format) return untar(chunks, to, onFile)
+      onFile()
+      return writeFile(to, chunks, { flush: true })
+    }).catch((err: unknown) => {
       throw new DownloadError(`saving ${target}`, err)
-    }
-    if (out.isJson) out.json(JSON.stringify({ path, output: target }))
-    else out.line(`saved ${escapeForTerminal(target)}`)
+    })
+    if (out.isJson) out.json(JSON.stringify({ path, output }))
+    else out.line(`saved ${escapeForTerminal(output)}`)
   }
 }

@@ -1,32 +1,77 @@
-import { lstatSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs'
-import { basename, dirname, join, sep } from 'node:path'
+import { lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { basename, dirname, sep } from 'node:path'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false
+
 /** Throws if only a directory can have this name. */
-export function checkFileName(target: string): void {
+function checkFileName(target: string): void {
   if (target.endsWith('/') || target.endsWith(sep))
     throw new Error('the content is a file, but the name ends with a slash: give --output the name of the file')
 }
 
-function checkTarget(target: string, isForced: boolean): void {
-  const parent = dirname(target)
-  if (!statSync(parent, { throwIfNoEntry: false })?.isDirectory())
-    throw new Error(`there is no directory ${parent}: create it, or choose another with --output`)
-  // With a trailing slash, lstat would not find a file.
-  const existing = lstatSync(`${parent}${sep}${basename(target)}`, { throwIfNoEntry: false })
+/** Throws unless `path` is free or may be replaced. `subject` names it in the error. */
+function checkFree(path: string | Buffer, subject: string, { isForced, isFile }: Replacement): void {
+  const existing = lstatSync(path, { throwIfNoEntry: false })
   if (existing === undefined) return
-  if (!existing.isFile()) throw new Error('it already exists: choose a new name with --output')
-  if (!isForced) throw new Error('it already exists: choose a new name with --output, or replace it with --force')
+  const exists = `${subject} already exists: choose a new name with --output`
+  if (!existing.isFile() || !isFile) throw new Error(exists)
+  if (!isForced) throw new Error(`${exists}, or replace it with --force`)
+}
+
+interface Replacement {
+  readonly isForced: boolean
+  /** False if the new content is a directory. */
+  readonly isFile: boolean
+}
+
+function checkTarget(target: string, isForced: boolean, subject = 'it'): void {
+  const parent = dirname(target)
+  if (!isFolder(parent)) throw new Error(`there is no directory ${parent}: create it, or choose another with --output`)
+  // With a trailing slash, lstat would not find a file.
+  checkFree(`${parent}${sep}${basename(target)}`, subject, { isForced, isFile: true })
+}
+
+/** Yields the renames that merge the directory `from` into `to`. It follows no symlink. Names need not be UTF-8. */
+function* mergeOf(from: Buffer, to: Buffer, isForced: boolean): Generator<readonly [from: Buffer, to: Buffer]> {
+  for (const name of readdirSync(from, 'buffer')) {
+    const below = (parent: Buffer) => Buffer.concat([parent, Buffer.from(sep), name])
+    const [source, target] = [below(from), below(to)]
+    const isFile = !lstatSync(source).isDirectory()
+    if (!isFile && lstatSync(target, { throwIfNoEntry: false })?.isDirectory()) yield* mergeOf(source, target, isForced)
+    else {
+      checkFree(target, target.toString(), { isForced, isFile })
+      yield [source, target]
+    }
+  }
+}
+
+export interface SaveOptions {
+  readonly isForced: boolean
+  /**
+   * If this is set, the target may be an existing directory. As with `ipfs get`, a file is then saved in it under this
+   * name, and a directory is merged into it.
+   */
+  readonly name?: string | undefined
 }
 
 /**
  * Lets `write` create a file or directory in a temporary directory, and moves it to `target` once it is complete. Only
- * a regular file is ever replaced, and only if `isForced`.
+ * a regular file is ever replaced, and only if `isForced`. `write` calls `onFile` before it writes anything but a
+ * directory. Returns the path of the result.
  */
-export async function save(target: string, isForced: boolean, write: (path: string) => Promise<void>): Promise<void> {
-  checkTarget(target, isForced)
-  const folder = mkdtempSync(join(dirname(target), '.ipfs-cluster-partial-'))
+export async function save(
+  target: string,
+  { isForced, name }: SaveOptions,
+  write: (path: string, onFile: () => void) => Promise<void>,
+): Promise<string> {
+  const isInside = name !== undefined && isFolder(target)
+  const path = isInside ? `${target}${target.endsWith(sep) ? '' : sep}${name}` : target
+  const check = () => checkTarget(path, isForced, isInside ? path : undefined)
+  if (!isInside) check()
+  // An existing directory may be a mount point, into which nothing can be renamed from outside.
+  const folder = mkdtempSync(`${dirname(path)}${sep}.ipfs-cluster-partial-`)
   // The retries are for a write that is still running in the thread pool when a signal arrives.
   const discard = () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   const stop = (signal: NodeJS.Signals) => {
@@ -35,11 +80,17 @@ export async function save(target: string, isForced: boolean, write: (path: stri
   }
   for (const signal of SIGNALS) process.once(signal, stop)
   try {
-    const staged = join(folder, 'content')
-    await write(staged)
+    const staged = `${folder}${sep}content`
+    await write(staged, () => (isInside ? check() : checkFileName(target)))
+    if (isInside && lstatSync(staged).isDirectory()) {
+      // Find every conflict before the first rename, so that a refusal changes nothing.
+      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced)]) renameSync(from, to)
+      return target
+    }
     // Check again, because the download may have taken hours.
-    checkTarget(target, isForced)
-    renameSync(staged, target)
+    check()
+    renameSync(staged, path)
+    return path
   } finally {
     for (const signal of SIGNALS) process.off(signal, stop)
     discard()
