@@ -9,6 +9,14 @@ const duration = Flags.custom<number>({
   },
 })
 
+/** A flag that filters a list. It must not be empty, or an unset shell variable would select everything. */
+export const filterFlag = Flags.custom<string>({
+  parse: async (text) => {
+    if (text === '') throw new Error('it is empty: give it a value, or omit the flag')
+    return text
+  },
+})
+
 export const waitTimeoutFlag = (what: string) =>
   duration({ aliases: ['wt'], default: 0, description: `${what}, such as 10s or 5m. Default: forever` })
 
@@ -33,12 +41,12 @@ export const tableFlag = {
 
 /** Flags that filter a pin listing. */
 export const selectionFlags = {
-  name: Flags.string({
+  name: filterFlag({
     char: 'n',
     default: '',
     description: 'Only pins with exactly this name, from --name or "pin set"',
   }),
-  search: Flags.string({
+  search: filterFlag({
     helpValue: 'TEXT',
     description: 'Only pins with this text in a name, the CID or the metadata, in any case',
   }),
@@ -47,12 +55,12 @@ export const selectionFlags = {
     default: [],
     description: 'Only pins with this key=value. Can be repeated',
   }),
-  after: Flags.string({
+  after: filterFlag({
     default: '',
     helpValue: 'TIME',
     description: `Only pins created at this time or later. ${TIME_HELP.after}`,
   }),
-  before: Flags.string({
+  before: filterFlag({
     default: '',
     helpValue: 'TIME',
     description: `Only pins created up to this time. ${TIME_HELP.before}`,

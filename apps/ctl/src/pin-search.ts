@@ -1,5 +1,6 @@
 import { type Pin, pinHasText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import type { SelectionFlagValues } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import { shellWord } from './format/shell.ts'
 
@@ -9,10 +10,13 @@ interface SearchFlags {
   readonly cursor?: string | undefined
 }
 
-/** Throws ClientError if `--search` would have no effect. */
-export function refuseSearch({ search }: SearchFlags, args: readonly unknown[]): void {
-  if (search && args.length > 0)
-    throw new ClientError('', '--search filters the whole pinset and cannot be combined with CIDs or names')
+const FILTER_FLAGS = ['name', 'search', 'metadata', 'after', 'before'] as const
+
+/** Throws ClientError if a filter would have no effect. */
+export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown[]): void {
+  const flag = FILTER_FLAGS.find((name) => flags[name]?.length)
+  if (flag !== undefined && args.length > 0)
+    throw new ClientError('', `--${flag} filters the whole pinset and cannot be combined with CIDs or names`)
 }
 
 /** Some earlier releases filter by name, but ignore `search`. That shows in the first item that does not match. */

@@ -51,6 +51,20 @@ it('pin add pins the valid lines, and fails', async () => {
   expect(pinned()).toEqual([A])
 })
 
+it.each([
+  [['--name', ''], 'it is empty'],
+  [['--search='], 'it is empty'],
+  [['--before', ''], 'it is empty'],
+  [['--filter', 'nonsense,'], 'invalid filter name'],
+  [['--metadata', '=v'], 'unknown parameter'],
+  [['--name', 'other', A], 'cannot be combined'],
+])('pin ls %j is refused instead of listing pins', async (words, why) => {
+  const { code, stdout, stderr } = await (await start(A)).pin('', 'ls', ...words)
+  expect(code).not.toBe(0)
+  expect(stdout + stderr).toContain(why)
+  expect(stdout).not.toContain(A)
+})
+
 it('pin rm unpins nothing if a line is invalid', async () => {
   const { pin, pinned } = await start(A)
   expect(await pin(`${A}\nnonsense!`, 'rm', '-')).toMatchObject({

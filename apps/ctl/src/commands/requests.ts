@@ -9,7 +9,7 @@ import {
   requiredArgument,
   timeArgument,
 } from '../arguments.ts'
-import { TIME_HELP } from '../flags.ts'
+import { filterFlag, TIME_HELP } from '../flags.ts'
 import { requestText } from '../format/accounts.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { resolveCids } from '../pin-names.ts'
@@ -36,12 +36,12 @@ $ ipfs-cluster-ctl --account alice requests ls --search photo`
   static override strict = true
   static override flags = {
     cid: Flags.string({ multiple: true, description: 'Only requests for these comma-separated CIDs' }),
-    name: Flags.string({ char: 'n', description: 'Only requests with this name' }),
+    name: filterFlag({ char: 'n', description: 'Only requests with this name' }),
     match: Flags.option({ options: NAME_MATCHES })({
       dependsOn: ['name'],
       description: 'How to match --name: exact (the default) or partial; iexact and ipartial ignore case',
     }),
-    search: Flags.string({
+    search: filterFlag({
       helpValue: 'TEXT',
       exclusive: ['name', 'match'],
       description: 'Only requests with this text in their name, in any case',
@@ -51,11 +51,11 @@ $ ipfs-cluster-ctl --account alice requests ls --search photo`
       description: `Comma-separated list of statuses: ${REQUEST_STATUSES.join(', ')}`,
     }),
     metadata: Flags.string({ multiple: true, description: 'Only requests with this key=value. Can be repeated' }),
-    after: Flags.string({
+    after: filterFlag({
       helpValue: 'TIME',
       description: `Only requests created after this time. ${TIME_HELP.after}`,
     }),
-    before: Flags.string({
+    before: filterFlag({
       helpValue: 'TIME',
       description: `Only requests created before this time. ${TIME_HELP.before}`,
     }),

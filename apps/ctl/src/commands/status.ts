@@ -9,7 +9,7 @@ import { statusColumns } from '../format/columns.ts'
 import { printList } from '../format/table.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseSearch } from '../pin-search.ts'
+import { checkSearch, hintAtSearch, refuseFilters } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
@@ -72,7 +72,7 @@ fails, it prints the cause, and the exit code is 1.`
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Status)
-    refuseSearch(flags, argv)
+    refuseFilters(flags, argv)
     const filter = filterOf(flags.filter)
     const conditions = CONDITIONS.filter((name) => flags[name])
     const [condition] = conditions

@@ -8,7 +8,7 @@ import { peerNames, pinColumns } from '../../format/columns.ts'
 import { printList } from '../../format/table.ts'
 import { pinText } from '../../format/text.ts'
 import { resolveCids } from '../../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseSearch } from '../../pin-search.ts'
+import { checkSearch, hintAtSearch, refuseFilters } from '../../pin-search.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinLs extends BaseCommand {
@@ -36,7 +36,7 @@ information about the pins, use "status".`
     const { argv, flags } = await this.parse(PinLs)
     const { codec } = ROUTES.allocations.answer
     const read = { consistent: flags.consistent }
-    refuseSearch(flags, argv)
+    refuseFilters(flags, argv)
     const session = await this.session(flags)
     const { client, out } = session
     const columns = flags.table ? pinColumns(await peerNames(client)) : undefined
