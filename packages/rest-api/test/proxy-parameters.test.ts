@@ -29,6 +29,10 @@ test.each([
   ['pin/rm?arg=A&cid-base=base99', 'cid-base cannot be "base99": must be one of base32, base58btc'],
   ['pin/ls?type=odd', 'type cannot be "odd": must be direct, recursive or all'],
   ['pin/ls?type=indirect', 'type cannot be "indirect": the cluster does not track indirect pins'],
+  ['pin/ls?nmae=a', 'unknown parameter nmae: did you mean name?'],
+  ['pin/ls?arg[]=a', 'unknown parameter arg[]: did you mean arg?'],
+  ['pin/ls?cid=a', 'unknown parameter cid: this list takes arg, type, name, names, stream, quiet, cid-base'],
+  ['pin/ls?name=50%', 'parameter name cannot be parsed: separate parameters with &, and write ; as %3B and % as %25'],
   ['pin/ls?timeout=soon', 'timeout cannot be "soon": must be a duration, such as 30s'],
   ['pin/ls?enc=text', 'encoding cannot be "text": the cluster only supports json'],
   ['pin/add', 'argument "ipfs-path" is required'],
@@ -134,6 +138,7 @@ describe('pin/ls', () => {
     ['?names=true', { [A]: { Type: 'recursive', Name: 'first name' }, [B]: { Type: 'direct', Name: 'second' } }],
     ['?name=first', { [A]: { Type: 'recursive', Name: 'first name' } }],
     ['?name=First', {}],
+    ['?paths=&n=First&encoding=json&stream-channels=true&offline=true&_=1', {}],
     [`?arg=${B}&names=1`, { [B]: { Type: 'direct', Name: 'second' } }],
   ])('%s', async (parameters, keys) => {
     const { post } = await withPins()

@@ -81,6 +81,8 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
       return calls.revokeToken(segment(id), o)
     },
     requests: async (wanted = {}, o) => {
+      // An empty list would be left out of the query, and so match every request.
+      if (wanted.cids?.length === 0) return { requests: [], next: undefined, count: wanted.withCount ? 0 : undefined }
       const query = queryText([...optionEntries(ROUTES.requests, wanted), ...metadataEntries(wanted.metadata)])
       return exchange.one('requests', { ...o, query })
     },

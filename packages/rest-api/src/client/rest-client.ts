@@ -331,11 +331,14 @@ export function clientWith(uploader: Uploader, options: ClientOptions): FullRest
         ...callOf(o),
         ...selectionCall(o, [...statusEntries(o), ['filter', formatStatusFilter(filter)]], replicaEntries(o)),
       }),
-    statusCids: (cids, o = {}) =>
-      exchange.stream('statusAll', {
+    async *statusCids(cids, o = {}) {
+      // A request without CIDs would list all pins.
+      if (cids.length === 0) return
+      yield* exchange.stream('statusAll', {
         ...callOf(o),
         query: queryText([...statusEntries(o), ['cids', cids.join()]]),
-      }),
+      })
+    },
     status: (hash, o = {}) =>
       exchange.one('status', {
         ...callOf(o),

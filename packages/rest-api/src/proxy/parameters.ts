@@ -1,5 +1,6 @@
 import { ClusterError, isClusterError } from '@cluster/interface'
 import { parseKuboBoolean } from '../http/booleans.ts'
+import type { ListParameters } from '../http/list-parameters.ts'
 import { type Names, nameOf } from '../http/parameter-names.ts'
 import { droppedNames, parseQuery, type Query } from '../http/query.ts'
 
@@ -9,6 +10,7 @@ export class Parameters {
   readonly args: readonly string[]
   /** All other parameters, by their long names. */
   readonly query: Query
+  readonly #search: string
   readonly #twice = new Set<string>()
   readonly #names: Names | undefined
   #rejection: ClusterError | undefined
@@ -40,6 +42,7 @@ export class Parameters {
       else if ((query.get(name) ?? value) !== value) this.#twice.add(name)
       else query.set(name, value)
     }
+    this.#search = search
     this.args = args
     this.query = query
     this.mistake = mistake
@@ -51,6 +54,17 @@ export class Parameters {
     this.#rejection = this.mistake
     if (this.#rejection !== undefined) throw this.#rejection
     for (const name of this.#names?.values() ?? []) this.text(name)
+  }
+
+  /** Throws if a parameter of a list may be a filter that would be ignored. */
+  checkFilters(filters: ListParameters): void {
+    try {
+      // The JavaScript client sends its option `paths` too, even if it is an empty list.
+      filters.checkNames(this.#search.replace(/(^|&)paths=(?=&|$)/, ''))
+    } catch (err) {
+      if (isClusterError(err)) this.#rejection = err
+      throw err
+    }
   }
 
   text(name: string): string | undefined {

@@ -9,12 +9,42 @@ import {
 } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
 import { endWithTrailers, startStream } from '../http/list-format.ts'
+import { ListParameters } from '../http/list-parameters.ts'
 import { LineWriter } from '../http/stream.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Command, CommandDeps } from './commands.ts'
 import type { Exchange } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
+
+const FILTERS = new ListParameters(
+  ['arg', 'type', 'name', 'names', 'stream', 'quiet', 'cid-base'].map((name) => ({ name, type: 'string' })),
+  {
+    // Short names, Kubo's global options, and options that its JavaScript client passes on.
+    ignored: [
+      ...[
+        'n',
+        'q',
+        's',
+        't',
+        'L',
+        'D',
+        'c',
+        'h',
+        'enc',
+        'offline',
+        'api',
+        'api-auth',
+        'repo-dir',
+        'config',
+        'config-file',
+        'debug',
+        'help',
+      ],
+      ...['upgrade-cidv0-in-output', 'headers', 'signal', 'preload'],
+    ],
+  },
+)
 
 /** The filters and encoders of a `pin/ls` request. */
 interface Listing {
@@ -55,6 +85,7 @@ export const pinList: Command = async (exchange, deps) => {
       streams ? pins.map(listing.line).join('') : `{"Keys":{${[...new Set(pins.map(listing.entry))].join()}}}`,
     )
   }
+  parameters.checkFilters(FILTERS)
   const pins = wanted(deps.api.pins(PinType.all, deps.limit), listing)
   return streams ? pinLines(exchange, deps.clock, pins, listing) : pinMap(exchange, deps.clock, pins, listing)
 }
