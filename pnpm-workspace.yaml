@@ -10,6 +10,8 @@ allowBuilds:
   pnpm: true
   esbuild: true
   classic-level: true
+  # Only compiles if there is no prebuilt binary.
+  koffi: false
   # Only prints a notice.
   protobufjs: false
 overrides:

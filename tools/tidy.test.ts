@@ -265,8 +265,8 @@ describe('documents', () => {
 
 it('both programs bundle the same Node version, and have the version of the root package', () => {
   const about = (file: string): Record<string, unknown> => JSON.parse(read(file))
-  const { version, optionalDependencies } = about('apps/service/package.json')
-  expect(about('apps/ctl/package.json')).toMatchObject({ version, optionalDependencies })
+  const { version, optionalDependencies } = about('apps/ctl/package.json')
+  expect(about('apps/service/package.json')).toMatchObject({ version, optionalDependencies })
   expect(about('package.json')).toMatchObject({ version })
 })
 

@@ -10,7 +10,7 @@ await bundleProgram({
   folder: folder ?? 'dist',
   // Native modules stay out of the bundle. The embedded IPFS node is bundled, but its code only runs in peers that are
   // configured to use it.
-  external: ['classic-level', 'sodium-native'],
+  external: ['classic-level', 'koffi', 'sodium-native'],
   separate: ['../../packages/pinset/src/import-thread.ts', '../../packages/cli/src/oclif-plugins.ts'],
 })
 // Place the dashboard's files next to the bundle, where the program looks for them.

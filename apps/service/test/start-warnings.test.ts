@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { startWarnings } from '../src/daemon/start-warnings.ts'
+import { modeWarnings, startWarnings } from '../src/daemon/start-warnings.ts'
 import { changed, goldenFile, read } from './config/golden-file.ts'
 
 const [A, B, C, D] = [
@@ -11,6 +11,14 @@ const [A, B, C, D] = [
 const bare = { container: false, ephemeral: false, ips: ['192.0.2.1'] }
 const withPeerset = (...peers: readonly string[]) =>
   startWarnings(read(changed({ 'consensus.raft.init_peerset': peers })), A, bare).map(({ text }) => text)
+
+it.each([
+  ['crdt', ['IPFS_CLUSTER_CONSENSUS is crdt, but this peer was initialized with raft, and keeps using it']],
+  ['raft', []],
+  ['', []],
+])('a raft peer warns if IPFS_CLUSTER_CONSENSUS names another mode: "%s"', (mode, texts) => {
+  expect(modeWarnings(read(goldenFile()), { IPFS_CLUSTER_CONSENSUS: mode }).map(({ text }) => text)).toEqual(texts)
+})
 
 describe('init_peerset', () => {
   it('of three peers including this one is fine', () => {

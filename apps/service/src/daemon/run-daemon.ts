@@ -17,7 +17,7 @@ import { checkFormerData } from '../upgrade/former-data.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
-import { runtimeEnvironmentOf, startWarnings, warningLine } from './start-warnings.ts'
+import { modeWarnings, runtimeEnvironmentOf, startWarnings, warningLine } from './start-warnings.ts'
 
 export interface DaemonOptions {
   session: Session
@@ -58,7 +58,11 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     const { config: effective } = settings
     const expired = await checkCertificates(config, systemClock.now())
     const environment = await runtimeEnvironmentOf(session.folder, session.env)
-    for (const warning of [...expired, ...startWarnings(effective, identity.id, environment)]) {
+    for (const warning of [
+      ...expired,
+      ...startWarnings(effective, identity.id, environment),
+      ...modeWarnings(effective, session.env),
+    ]) {
       session.logger.child('cluster').warn(warningLine(warning))
     }
     const start = { bootstrap, trustsBootstrap: !options.noTrust }
@@ -196,7 +200,7 @@ async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions, reas
 async function runPeerUntil(stop: AbortSignal, peer: RunningPeer, session: Session): Promise<void> {
   try {
     const stopped = whenAborted(stop).then(() => during('shutting down cluster', () => peer.stop()))
-    await Promise.race([stopped, during('running cluster', () => peer.stopped), failedStart(peer, session)])
+    await Promise.race([stopped, during('running cluster', () => peer.stopped), failedStart(peer, session, stop)])
   } finally {
     // Stop the peer even if it has failed. Ignore errors from `stop`, so that they do not mask the error that caused
     // the failure.
@@ -214,9 +218,11 @@ const whenAborted = (signal: AbortSignal): Promise<void> =>
  * Returns a promise that never resolves, and that rejects if the peer fails to start. A start that is interrupted by a
  * stop request does not count as failed. This function also notifies systemd when the start succeeds.
  */
-const failedStart = (peer: RunningPeer, { env }: Session): Promise<never> =>
+const failedStart = (peer: RunningPeer, { env, logger }: Session, signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => {
-    const ready = peer.ready.then(() => notifyReady(env))
+    const ready = peer.ready.then(() =>
+      notifyReady({ env, clock: systemClock, logger: logger.child('cluster'), signal }),
+    )
     ready.catch((err: unknown) => {
       if (!isClusterError(err, 'STOPPED')) reject(new Failure('starting cluster', err))
     })

@@ -45,6 +45,18 @@ export function startWarnings(
   ]
 }
 
+/** Only `init` reads IPFS_CLUSTER_CONSENSUS, so a volume may have another mode than its container asks for. */
+export function modeWarnings(
+  config: ServiceConfig,
+  env: Readonly<Record<string, string | undefined>>,
+): readonly ConfigWarning[] {
+  const { name } = modeOf(config)
+  const asked = env.IPFS_CLUSTER_CONSENSUS
+  if (!asked || asked === name) return []
+  const text = `IPFS_CLUSTER_CONSENSUS is ${asked}, but this peer was initialized with ${name}, and keeps using it`
+  return [{ text, fix: 'unset the variable, or change the mode as described in docs/consensus.md' }]
+}
+
 /** Warns about APIs that other machines can reach without authentication. */
 export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[] {
   const { restapi, pinsvcapi, ipfsproxy } = api
