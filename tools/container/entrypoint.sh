@@ -7,6 +7,7 @@ set -e
 user=ipfs
 folder=$IPFS_CLUSTER_PATH
 command=
+subcommand=
 option=
 [ "$1" != ipfs-cluster-service ] || shift
 for word; do
@@ -18,9 +19,9 @@ for word; do
     *)
       case $word in
         -c=* | -config=* | --config=*) folder=${word#*=} ;;
-        -h | -help | --help | -v | -version | --version) [ "${command:-daemon}" != daemon ] || command=help ;;
+        -h | -help | --help | -v | -version | --version) command=help ;;
         -*) option=$word && continue ;;
-        *) command=${command:-$word} ;;
+        *) if [ -z "$command" ]; then command=$word; else subcommand=${subcommand:-$word}; fi ;;
       esac
       ;;
   esac
@@ -51,13 +52,15 @@ case $command in
     fi
     ;;
 esac
-if [ "$command" = daemon ] && [ ! -e "$folder/service.json" ]; then
-  consensus=$IPFS_CLUSTER_CONSENSUS
-  # Go's image defaults to crdt, so files that were written for it set CLUSTER_CRDT_* variables without naming the mode.
-  if [ -z "$consensus" ] && env | grep -q '^CLUSTER_CRDT_[A-Z_]*=.'; then consensus=crdt; fi
-  ipfs-cluster-service --config "$folder" init \
-    ${consensus:+--consensus "$consensus"} ${IPFS_CLUSTER_PEERS:+--peers "$IPFS_CLUSTER_PEERS"}
+# Go's image defaults to crdt, so files that were written for it set CLUSTER_CRDT_* variables without naming the mode.
+# Every `init` reads the variable, also one in a script for `sh -c`.
+if [ -z "$IPFS_CLUSTER_CONSENSUS" ] && env | grep -q '^CLUSTER_CRDT_[A-Z_]*=.'; then
+  if [ "$command" != daemon ] || [ ! -e "$folder/service.json" ]; then export IPFS_CLUSTER_CONSENSUS=crdt; fi
 fi
+# Only these commands have a use for an empty volume. The others should report it.
+case "$command $subcommand" in
+  'daemon '* | 'state import') [ -e "$folder/service.json" ] || ipfs-cluster-service --config "$folder" init ;;
+esac
 case $1 in
   ipfs-cluster-* | sh) exec "$@" ;;
   *) exec ipfs-cluster-service "$@" ;;

@@ -61,6 +61,8 @@ describe('the entry script', () => {
     ['--version', ['--version']],
     ['daemon --help', ['daemon --help']],
     ['-f state cleanup', ['-f state cleanup']],
+    ['-f state import pins.json', [INIT, '-f state import pins.json']],
+    ['state import --help', ['state import --help']],
     ['-c daemon init', ['-c daemon init']],
     ['ipfs-cluster-ctl peers ls', ['peers ls']],
     ['ipfs-cluster-service daemon', [INIT, 'daemon']],
@@ -68,20 +70,20 @@ describe('the entry script', () => {
     expect(container().run(line)).toEqual({ status: 0, stderr: '', calls })
   })
 
-  it('passes the peers and the consensus to init', () => {
-    const { calls } = container().run('daemon', { IPFS_CLUSTER_PEERS: 'A,B', IPFS_CLUSTER_CONSENSUS: 'raft' })
-    expect(calls).toEqual([`${INIT} --consensus raft --peers A,B`, 'daemon'])
-  })
-
-  it.each([
-    [{ IPFS_CLUSTER_CONSENSUS: 'crdt' }, ' --consensus crdt'],
-    [{ CLUSTER_CRDT_TRUSTEDPEERS: '*' }, ' --consensus crdt'],
-    [{ CLUSTER_CRDT_BATCHING_MAXBATCHSIZE: '9' }, ' --consensus crdt'],
-    [{ CLUSTER_CRDT_TRUSTEDPEERS: '*', IPFS_CLUSTER_CONSENSUS: 'raft' }, ' --consensus raft'],
-    [{ CLUSTER_CRDT_TRUSTEDPEERS: '' }, ''],
-  ])('chooses the consensus from %j', (env, flag) => {
-    expect(container().run('daemon', env).calls).toEqual([`${INIT}${flag}`, 'daemon'])
-  })
+  describe.each(['daemon', 'init', 'ipfs-cluster-service -f init', 'state import', 'sh ipfs-cluster-service'])(
+    '"%s"',
+    (line) => {
+      it.each([
+        [{ IPFS_CLUSTER_CONSENSUS: 'crdt' }, 'crdt'],
+        [{ CLUSTER_CRDT_TRUSTEDPEERS: '*' }, 'crdt'],
+        [{ CLUSTER_CRDT_BATCHING_MAXBATCHSIZE: '9', IPFS_CLUSTER_CONSENSUS: '' }, 'crdt'],
+        [{ CLUSTER_CRDT_TRUSTEDPEERS: '*', IPFS_CLUSTER_CONSENSUS: 'raft' }, 'raft'],
+        [{ CLUSTER_CRDT_TRUSTEDPEERS: '' }, ''],
+      ])('gives init the consensus from %j', (env, mode) => {
+        expect(container('echo "$IPFS_CLUSTER_CONSENSUS"').run(line, env).calls[0]).toBe(mode)
+      })
+    },
+  )
 
   it('does not start the peer if init fails', () => {
     expect(container('echo "$*"; exit 2').run('daemon')).toMatchObject({ status: 2, calls: [INIT] })

@@ -291,3 +291,17 @@ it('init reports a read-only directory and leaves nothing behind', async () => {
   expect(code).toBe(6)
   expect(stderr).toContain(`cannot write ${at('below')}`)
 })
+
+describe("the container image's variables", () => {
+  const PEER = '12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
+
+  it.each([
+    ['crdt', [], { crdt: { trusted_peers: [PEER] } }],
+    ['crdt', ['--consensus', 'raft'], { raft: { init_peerset: [PEER] } }],
+    ['', [], { raft: { init_peerset: [PEER] } }],
+  ])('apply to init, unless a flag is given: "%s" %j', async (mode, flags, consensus) => {
+    const env = { IPFS_CLUSTER_CONSENSUS: mode, IPFS_CLUSTER_PEERS: `/ip4/192.0.2.1/tcp/9096/p2p/${PEER}` }
+    await run(['init', ...flags], { env })
+    expect(JSON.parse(readFileSync(at('service.json'), 'utf8'))).toMatchObject({ consensus })
+  })
+})

@@ -45,6 +45,7 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
   static override flags = {
     consensus: Flags.string({
       default: 'raft',
+      env: 'IPFS_CLUSTER_CONSENSUS',
       helpValue: ['raft', 'crdt'],
       description: "select consensus: 'raft' or 'crdt'",
     }),
@@ -67,7 +68,10 @@ is kept: to get a new one, first remove identity.json and run "state cleanup".`
       description:
         'join a cluster with a token from "ipfs-cluster-ctl peers invite". With "-", read the token from stdin, which keeps it out of the process list and the shell history [$CLUSTER_JOINTOKEN]',
     }),
-    peers: Flags.string({ description: 'comma-separated list of multiaddresses to init with' }),
+    peers: Flags.string({
+      env: 'IPFS_CLUSTER_PEERS',
+      description: 'comma-separated list of multiaddresses to init with',
+    }),
     'identity-seed': Flags.string({
       env: 'CLUSTER_IDENTITYSEED',
       description:
