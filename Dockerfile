@@ -2,9 +2,12 @@
 # Builds from the archives written by `pnpm release`: docker build --tag ipfs-cluster .
 FROM debian:bookworm-slim
 ARG TARGETARCH
+# Default: the highest version in dist/.
+ARG VERSION
 RUN --mount=type=bind,source=dist,target=/dist \
+    --mount=type=bind,source=tools/container/unpack.sh,target=/unpack.sh \
     case "$TARGETARCH" in arm64) platform=linux-arm64 ;; *) platform=linux-x64 ;; esac && \
-    tar -xzf /dist/ipfs-cluster-*-"$platform".tar.gz --strip-components=1 -C /usr/local && \
+    sh /unpack.sh /dist "$platform" /usr/local "$VERSION" && \
     groupadd --gid 1000 ipfs && useradd --uid 1000 --gid ipfs --home-dir /data/ipfs-cluster ipfs && \
     install -d -o 1000 -g 1000 /data/ipfs-cluster
 COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
