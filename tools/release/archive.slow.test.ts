@@ -107,8 +107,22 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
     if (existsSync('/usr/bin/man'))
       expect(execFileSync('man', ['--warnings', '-l', manual], { encoding: 'utf8' })).toContain('CLI for IPFS Cluster')
     const notices = await readFile(join(root, 'usr/local/THIRD-PARTY-NOTICES.txt'), 'utf8')
-    for (const name of ['Node.js is licensed', 'libstdc++', 'classic-level', 'fastify', 'protons-runtime'])
+    for (const name of [
+      'Node.js is licensed',
+      'libstdc++',
+      'LevelDB Authors',
+      'koffi',
+      'fastify',
+      'Grant of Patent License',
+    ])
       expect(notices).toContain(name)
+  })
+
+  it('contains the native module that notifies systemd', async () => {
+    const home = '/usr/local/lib/ipfs-cluster'
+    const script = `export LD_LIBRARY_PATH=${home}/lib; cd ${home}/apps/service/dist; exec ${home}/bin/node -p "$0"`
+    const call = "require('koffi').load(null).func('int getpid()')() === process.pid"
+    expect(await run('/bin/sh', '-c', script, call)).toBe('true\n')
   })
 
   it('runs a peer like the image does: unprivileged, configured by environment variables, until SIGTERM', async () => {

@@ -1,13 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { NOTICES, noticeOf } from '../build/notices.ts'
+import { formatNotices, NOTICES, noticesOf, parseNotices } from '../build/notices.ts'
 import { PROGRAMS } from '../docs/cli.ts'
+import { compiledNoticesOf } from './compiled.ts'
 import { copyLibraries } from './libraries.ts'
 import { manPage } from './man-page.ts'
 import { copyPrograms, packagesOf } from './packages.ts'
-import { nodeOf, type Platform } from './platforms.ts'
+import { koffiOf, nodeOf, type Platform } from './platforms.ts'
 import { writeScripts } from './script.ts'
 
 /** Location of the programs and their dependencies. The layout also works when unpacked into `/usr/local`. */
@@ -17,6 +18,9 @@ const COMPLETIONS = {
   zsh: (name: string) => `share/zsh/site-functions/_${name}`,
   fish: (name: string) => `share/fish/vendor_completions.d/${name}.fish`,
 }
+
+/** The directories of the packages that are not bundled, by name. */
+type Packages = ReadonlyMap<string, string>
 
 /** Builds the archive for a platform and returns its path. */
 export async function makeArchive(root: string, folder: string, platform: Platform): Promise<string> {
@@ -36,31 +40,39 @@ export async function makeArchive(root: string, folder: string, platform: Platfo
 /** Fills a directory with the programs, all their dependencies except libc, their documentation and all licences. */
 export async function layOut(root: string, target: string, platform: Platform): Promise<void> {
   const home = join(target, HOME)
-  await installPrograms(root, home, platform)
+  const packages = new Map([...(await packagesOf(join(root, 'apps/service'))), ...koffiOf(platform)])
+  await installPrograms(root, home, platform, packages)
   const bundled = ['service/dist', 'service/dist/page', 'ctl/dist'].map((part) =>
     readFile(join(root, 'apps', part, NOTICES), 'utf8'),
   )
-  const notices = [...(await Promise.all(bundled)), ...(await noticesIn(home)), await noticeOf(nodeOf(platform))]
+  const notices = [
+    ...(await Promise.all(bundled)).flatMap(parseNotices),
+    ...(await packageNotices(packages)),
+    // This file covers the libraries in Node too.
+    `Node.js\n\n${await readFile(join(nodeOf(platform), 'LICENSE'), 'utf8')}`,
+  ]
   await mkdir(join(target, 'bin'))
   if (platform.startsWith('linux-')) notices.push(...(await copyLibraries(platform, join(home, 'lib'))))
   await writeScripts(join(nodeOf(platform), 'bin/node'), target, HOME)
-  await writeFile(join(target, NOTICES), notices.join(`\n\n${'-'.repeat(80)}\n\n`))
+  await writeFile(join(target, NOTICES), formatNotices(notices))
   for (const file of ['LICENSE', 'CHANGELOG.md']) await copyFile(join(root, file), join(target, file))
   await copyFile(join(root, 'docs/operations/installing.md'), join(target, 'README.md'))
   await addDocuments(root, target)
 }
 
 /** Copies all programs and their dependencies for one platform. */
-async function installPrograms(root: string, to: string, platform: Platform): Promise<void> {
+async function installPrograms(root: string, to: string, platform: Platform, packages: Packages): Promise<void> {
   await copyPrograms(root, to)
   const [os = '', arch = ''] = platform.split('-')
-  // LevelDB's sources are only needed to build it.
+  // The sources of LevelDB and koffi are only needed to build them, and the bundled Node needs glibc.
   const isUnneeded = (path: string) =>
-    /classic-level\/deps$/.test(path) ||
+    /\/(classic-level\/deps|koffi\/(doc|lib|vendor)|musl_\w+)$/.test(path) ||
     (basename(dirname(path)) === 'prebuilds' && ![os, arch].every((word) => basename(path).includes(word)))
-  const service = join(root, 'apps/service')
-  for (const [name, folder] of await packagesOf(service))
-    await cp(folder, join(to, 'node_modules', name), { recursive: true, filter: (path) => !isUnneeded(path) })
+  for (const [name, folder] of packages)
+    await cp(await realpath(folder), join(to, 'node_modules', name), {
+      recursive: true,
+      filter: (path) => !isUnneeded(path),
+    })
   for (const path of await readdir(to, { recursive: true })) if (isForeignCache(path, arch)) await rm(join(to, path))
 }
 
@@ -71,9 +83,10 @@ async function installPrograms(root: string, to: string, platform: Platform): Pr
 const isForeignCache = (path: string, arch: string): boolean =>
   path.endsWith('.cache') && !path.endsWith(`.${arch}.cache`)
 
-async function noticesIn(folder: string): Promise<string[]> {
-  const packages = (await readdir(join(folder, 'node_modules'))).filter((name) => !name.startsWith('.'))
-  return Promise.all(packages.map((name) => noticeOf(join(folder, 'node_modules', name))))
+/** Throws if a package, or code that is compiled into it, lacks a licence text. */
+export async function packageNotices(packages: Packages): Promise<readonly string[]> {
+  const notices = [...packages.values()].flatMap((folder) => [noticesOf(folder), compiledNoticesOf(folder)])
+  return (await Promise.all(notices)).flat()
 }
 
 async function addDocuments(root: string, target: string): Promise<void> {
