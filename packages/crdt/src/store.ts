@@ -1,4 +1,5 @@
 import { ClusterError, errorText } from '@cluster/interface'
+import { flushDriveCache } from '@cluster/runtime/files'
 import { Dag } from './dag.ts'
 import { ElementSet, type Outcome } from './element-set.ts'
 import { Journal } from './journal.ts'
@@ -262,6 +263,7 @@ export class CrdtStore {
     try {
       const updates = await fill(batch)
       await batch.write(SYNC)
+      await flushDriveCache(this.#level)
       for (const update of updates ?? []) update()
     } catch (err) {
       await batch.close()

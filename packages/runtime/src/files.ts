@@ -47,6 +47,16 @@ export async function syncPath(path: string): Promise<void> {
 }
 
 /**
+ * Call this after a LevelDB write with `sync`. On macOS, LevelDB's `fsync` leaves the data in the drive's cache. Node
+ * syncs with F_FULLFSYNC, which also persists all that was fsynced on the drive before. Syncs the directory, because
+ * closing a file would release LevelDB's lock on it. A database in memory has no location.
+ */
+export async function flushDriveCache(level: object): Promise<void> {
+  if (process.platform === 'darwin' && 'location' in level && typeof level.location === 'string')
+    await syncPath(level.location)
+}
+
+/**
  * Atomically and durably replaces a file's content. After a crash, the file has either the old or the new content; once
  * the promise resolves, it has the new content. Symbolic links are followed. The file's owner is preserved, so that a
  * peer can still read its file after root has rewritten it.

@@ -1,5 +1,5 @@
 import type { Logger } from '@cluster/interface'
-import { makeFolder, onDisk } from '@cluster/runtime/files'
+import { flushDriveCache, makeFolder, onDisk } from '@cluster/runtime/files'
 import { ClassicLevel } from 'classic-level'
 
 /** A durable map of JSON values. */
@@ -43,6 +43,7 @@ export async function openStore(folder: string, logger: Logger): Promise<Store> 
         rows.map(([key, value]) => (value === undefined ? { type: 'del', key } : { type: 'put', key, value })),
         { sync: true },
       )
+      await flushDriveCache(db)
       isFailing = false
     } catch (err) {
       // Deliveries go on from memory: a full disk is when alerts matter.

@@ -12,6 +12,7 @@ import {
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
 import { isPart, LevelBatch } from '@cluster/pinset'
+import { flushDriveCache } from '@cluster/runtime/files'
 import * as z from 'zod'
 import { SINGLE_COMMANDS } from '../common/commands.ts'
 import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
@@ -371,6 +372,7 @@ export class History implements StateJournal {
       // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
+      await flushDriveCache(this.#level)
       written()
     } catch (err) {
       throw new ClusterError('DISK_FAILED', { file: 'the history', why: errorText(err) }, { cause: err })

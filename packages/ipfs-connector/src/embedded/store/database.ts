@@ -1,4 +1,5 @@
 import { ClusterError, errorText } from '@cluster/interface'
+import { flushDriveCache } from '@cluster/runtime/files'
 import { ClassicLevel } from 'classic-level'
 import { isCorruption, openAndRepair } from './damage.ts'
 import { bytesToOpen, freeBytesIn, MIB } from './space.ts'
@@ -121,14 +122,15 @@ export class Database {
 
   /** Throws IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED. A failed write may still take effect, as a whole. */
   write(changes: Iterable<Change>): Promise<void> {
-    return this.#onDisk(() => {
+    return this.#onDisk(async () => {
       const batch = this.#db.batch()
       for (const [key, value] of changes) {
         if (value === undefined) batch.del(key)
         else if (typeof value === 'string') batch.put(key, value)
         else batch.put(key, value, { valueEncoding: 'view' })
       }
-      return batch.write({ sync: true })
+      await batch.write({ sync: true })
+      await flushDriveCache(this.#db)
     })
   }
 
