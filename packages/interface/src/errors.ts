@@ -471,8 +471,8 @@ export const ERRORS: ErrorTable = {
   },
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>
-      `split brain: ${peer} and ${other} have different pinsets after log entry ${index}`,
-    fix: 'if one of the two peers was moved to another cluster, remove that peer from its old cluster with `ipfs-cluster-ctl peers rm`. Otherwise merge the two pinsets as described in docs/operations/split-brain.md',
+      `split brain: ${peer} and ${other} have different pinsets after log entry ${index}${index === 0 ? ': they run separate clusters' : ''}`,
+    fix: 'if one of the two peers was moved to another cluster, remove that peer from its old cluster with `ipfs-cluster-ctl peers rm`, and from peer_addresses. Otherwise merge the two pinsets as described in docs/operations/split-brain.md',
   },
   PINSET_DIVERGED: {
     text: ({ index, majority, file }) =>

@@ -62,14 +62,21 @@ describe('disaster recovery', () => {
     await within(5_000, peers, () => expectPins(peers[2] ?? first, [cidOf('after')]))
   })
 
-  it('two clusters with the same secret stay separate when they meet', async () => {
+  it('two clusters with the same secret stay separate when they meet, and say so', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
-    for (const peer of [a, b]) await peer.configure({ 'cluster.peer_addresses': [(peer === a ? b : a).address] })
     a.start()
+    await a.ready()
+    await b.configure({ 'cluster.peer_addresses': [a.address] })
+    expect((await b.service(['daemon'])).stderr).toContain(`To join: daemon --bootstrap ${a.address}`)
+    expect((await b.service(['state', 'cleanup', '--force'])).code).toBe(0)
     b.start()
-    await Promise.all([a.ready(), b.ready()])
+    await b.ready()
+    await within(20_000, [a, b], async () => {
+      for (const peer of [a, b]) expect(await peer.ctlOk('health', 'alerts')).toContain('two_histories')
+    })
+    expect((await a.service(['doctor'])).stdout).toMatch(/FAIL +history.*run separate clusters/)
     const [inA, inB] = [cidOf('only in a'), cidOf('only in b')]
     await pin(a, inA)
     await pin(b, inB)

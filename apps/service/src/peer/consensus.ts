@@ -2,6 +2,7 @@ import { crdtConsensus, crdtSettingsOf } from '@cluster/consensus-crdt'
 import { createPeer, type Peer, type PeerOptions } from '@cluster/core'
 import type { Host } from '@cluster/host'
 import { assertNotDiverged, ClusterError, type Logger, type PeerId } from '@cluster/interface'
+import { parsePeerAddress } from '@cluster/peerstore'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
@@ -36,7 +37,7 @@ export function daemonConsensus(config: ServiceConfig, options: ConsensusOptions
 }
 
 function withRaft({ section, folder }: RaftMode, options: ConsensusOptions): DaemonConsensus {
-  const { self, host, bootstrap, metrics, logger } = options
+  const { self, host, bootstrap, peerAddresses, metrics, logger } = options
   const { init_peerset: listed, wait_for_leader_timeout: bootstrapTimeoutMs } = section
   return {
     folder: folder.path,
@@ -50,6 +51,7 @@ function withRaft({ section, folder }: RaftMode, options: ConsensusOptions): Dae
         ...(listed.length > 0 && { initPeerset: [...listed, self] }),
         bootstrap,
         bootstrapTimeoutMs,
+        namedPeers: [...new Set(peerAddresses.map((address) => parsePeerAddress(address).peer))],
         onCommit: metrics?.observeCommit,
       })
       metrics?.followRaft(peer)

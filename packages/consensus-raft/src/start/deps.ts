@@ -12,6 +12,8 @@ export interface EntryOptions {
   readonly initPeerset: readonly string[]
   /** Addresses of members through which to join an existing cluster. */
   readonly bootstrap: readonly MultiaddrText[]
+  /** Peers that the configuration names. This peer starts no cluster beside theirs, and reports a separate one. */
+  readonly namedPeers?: readonly PeerId[] | undefined
   /** How long the initial peers wait for each other, and then for a leader, before the start fails; 0 waits forever. */
   readonly bootstrapTimeoutMs: number
   /** Never bootstrap a cluster. Unless `bootstrap` is given, wait until a member adds this peer. */

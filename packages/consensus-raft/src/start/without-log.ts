@@ -6,6 +6,7 @@ import { isSecondTo } from '../membership/log-status.ts'
 import type { StartRecord } from '../storage/raft-folder.ts'
 import type { StartDeps } from './deps.ts'
 import type { Target } from './join.ts'
+import { stepBesideNamed } from './named-peers.ts'
 import type { WithoutLog } from './next-step.ts'
 import { type Decided, pollUntilDecided } from './poll-log-statuses.ts'
 import { startTips } from './tips.ts'
@@ -22,6 +23,9 @@ const LOG_DELAY_MS = 1_000
 /** Running members dial a missing member at least every 5 seconds. */
 const LISTEN_MS = 6_000
 
+/** New peers that wait to join this one give up after `waitForLeaderMs`. */
+const listenMs = ({ waitForLeaderMs }: StartDeps): number => Math.min(LISTEN_MS, waitForLeaderMs / 2 || LISTEN_MS)
+
 const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
 
 /**
@@ -32,15 +36,16 @@ const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
 export async function askWhoHasLog(deps: StartDeps, former: readonly PeerId[]): Promise<WithoutLog> {
   const plan = await withCallers(deps, await planOf(deps, former))
   const isAlone = plan.list.length + plan.known.length === 1
-  if (isAlone && plan.record.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
-  const decided =
-    isAlone || deps.skipsLogCheck ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(deps, plan)
+  const asksNobody = (isAlone && plan.named.length === 0) || deps.skipsLogCheck
+  const decided = asksNobody ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(deps, plan)
   switch (decided.type) {
     case 'found':
+      if (isAlone && plan.record.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
       return { type: 'bootstrap', voters: decided.list }
     case 'return':
       return { type: 'rejoin', target: await rememberLoss(deps, plan, decided.through) }
     case 'refuse':
+      if (![...plan.list, ...plan.known].includes(decided.by)) throw await refuseBeside(decided.by, deps, plan)
       // Before exiting, send our initial peerset to the peer that disagrees with it (`decided.by`), so that it detects
       // the mismatch too.
       await deps.logStatuses.ask(decided.by, deps.signal).catch((err: unknown) => {
@@ -58,6 +63,8 @@ interface Plan {
   readonly list: readonly PeerId[]
   /** Other peers that may have been in a cluster with this peer. */
   readonly known: readonly PeerId[]
+  /** Further peers that the configuration names. */
+  readonly named: readonly PeerId[]
 }
 
 async function planOf(deps: StartDeps, former: readonly PeerId[]): Promise<Plan> {
@@ -71,7 +78,9 @@ async function planOf(deps: StartDeps, former: readonly PeerId[]): Promise<Plan>
     await folder.writeStartNote({ ...record, peerset: list })
   const known = new Set([...(record.isAnew ? [] : network.knownPeers), ...record.members, ...former])
   for (const peer of list) known.delete(peer)
-  return { startedMs: clock.monotonic(), record, list, known: [...known] }
+  const named = record.isAnew ? [] : (deps.namedPeers ?? []).filter((peer) => !list.includes(peer) && !known.has(peer))
+  if (named.length > 0) network.connections.keep(named)
+  return { startedMs: clock.monotonic(), record, list, known: [...known], named }
 }
 
 /**
@@ -79,11 +88,10 @@ async function planOf(deps: StartDeps, former: readonly PeerId[]): Promise<Plan>
  * be running and have the log, so it gives them time to connect. Returns the plan with the first that lists this peer.
  */
 async function withCallers(deps: StartDeps, plan: Plan): Promise<Plan> {
-  const { self, bootstrap, logStatuses, clock, logger, signal, waitForLeaderMs } = deps
+  const { self, bootstrap, logStatuses, clock, logger, signal } = deps
   if (bootstrap.length === 0 || plan.record.isAnew || plan.list.length + plan.known.length > 1) return plan
   logger.info('this peer has no raft log: waiting briefly for members of an existing cluster to connect')
-  // New peers that wait to join this one give up after `waitForLeaderMs`.
-  using deadline = new Deadline(clock, Math.min(LISTEN_MS, waitForLeaderMs / 2 || LISTEN_MS), { signal })
+  using deadline = new Deadline(clock, listenMs(deps), { signal })
   const caller = Promise.withResolvers<readonly PeerId[]>()
   deadline.signal.addEventListener('abort', () => caller.resolve([]))
   const unsubscribe = logStatuses.onStatus((from, { log, members }) => {
@@ -106,16 +114,16 @@ async function withCallers(deps: StartDeps, plan: Plan): Promise<Plan> {
  */
 async function decideWithOthers(deps: StartDeps, plan: Plan): Promise<Decided> {
   const { self, clock, logger, network, logStatuses, waitForLeaderMs, bootstrapTimeoutMs } = deps
-  const { startedMs, record, list, known } = plan
+  const { startedMs, record, list, known, named } = plan
   const disk = record.members.length > 0 ? 'lost' : 'none'
   const { hadLog = false } = record
   const { servers: members } = configurationOf(disk === 'lost' ? record.members : list)
   logStatuses.setOwn((): LogStatus => ({ log: disk, group: undefined, members, isNew: false }))
-  const all = [...list, ...known]
+  const all = [...list, ...known, ...named]
   network.connections.keep(all)
   // Keep only the initial and previously known peers in the peerstore file. Peers found through mDNS would look like
   // former members on the next start.
-  await network.book.setMembers(all).catch((err: unknown) => logger.error(errorText(err)))
+  await network.book.setMembers([...list, ...known]).catch((err: unknown) => logger.error(errorText(err)))
   const report = new WaitingReport({
     clock,
     logger,
@@ -124,11 +132,13 @@ async function decideWithOthers(deps: StartDeps, plan: Plan): Promise<Decided> {
     lastFailure: (peer) => network.connections.lastFailure(peer),
   })
   const waitedMs = () => clock.monotonic() - startedMs
+  using besideNamed = watchNamed(deps, plan)
   let reported = ''
   const check = (): StartStep => {
     const isPatienceOver = waitForLeaderMs > 0 && waitedMs() >= waitForLeaderMs * WAIT_FOR_ALL_FRACTION
     const heard = new Map([...logStatuses.received].filter(([, status]) => !isSecondTo(logStatuses.older, status)))
-    const step = decideStart({ self, disk, hadLog, list, known, heard, isPatienceOver })
+    const own = decideStart({ self, disk, hadLog, list, known, heard, isPatienceOver })
+    const step = own.type === 'found' && named.length > 0 ? besideNamed.step() : own
     if (step.type !== 'ask' || step.whom.join() === reported || waitedMs() < LOG_DELAY_MS) return step
     reported = step.whom.join()
     const areInitialPeers = disk === 'none' && step.whom.every((peer) => list.includes(peer))
@@ -157,6 +167,44 @@ async function decideWithOthers(deps: StartDeps, plan: Plan): Promise<Decided> {
     timer?.cancel()
     report.end()
   }
+}
+
+/**
+ * Follows the named peers, and the peers that ask this one because they name it. `LogStatuses.received` would not show
+ * that one of them has bootstrapped in the meantime.
+ */
+function watchNamed(deps: StartDeps, { startedMs, list, known, named }: Plan): Disposable & { step(): StartStep } {
+  const { self, logStatuses, network, clock, logger } = deps
+  const latest = new Map(logStatuses.received)
+  const unsubscribe = logStatuses.onStatus((from, status) => {
+    if (logStatuses.received.has(from)) latest.set(from, status)
+  })
+  const isRelevant = ([peer, status]: readonly [PeerId, LogStatus]) =>
+    !list.includes(peer) && !known.includes(peer) && !isSecondTo(logStatuses.older, status)
+  return {
+    [Symbol.dispose]: unsubscribe,
+    step() {
+      const unheard = named.filter((peer) => !latest.has(peer))
+      const isEarly = clock.monotonic() - startedMs < listenMs(deps)
+      // A peer that is connected but does not answer is still reading its disk.
+      const expected = unheard.filter((peer) => isEarly || network.connections.isConnected(peer))
+      const step = stepBesideNamed({ self, list, heard: new Map([...latest].filter(isRelevant)), expected })
+      if (step.type !== 'found') return step
+      if (unheard.length > 0) logger.warn(withoutNamedText(unheard))
+      // From now on, another new peer must not take its turn first.
+      const { servers: members } = configurationOf(list)
+      if (list.length === 1) logStatuses.setOwn(() => ({ log: 'founding', group: undefined, members, isNew: true }))
+      return step
+    },
+  }
+}
+
+/** Adds the peer to the peerstore file, so that a restart does not bootstrap while that peer happens to be down. */
+async function refuseBeside(peer: PeerId, { network, logger }: StartDeps, plan: Plan): Promise<ClusterError> {
+  const { book } = network
+  await book.setMembers([...plan.list, ...plan.known, peer]).catch((err: unknown) => logger.error(errorText(err)))
+  const address = book.addressesOf(peer)[0] ?? `/p2p/${peer}`
+  return new ClusterError('LOG_MISSING', { peers: [peer], address, doAnswer: true })
 }
 
 /**
@@ -207,6 +255,10 @@ const emptyStartText = (folder: string): string =>
   `this peer had a pinset, but ${folder} has no log and no other peer is known: starting a new cluster without pins. ` +
   'The content in IPFS is kept. If a volume is not mounted, stop the peer and mount it; otherwise restore a backup with ' +
   '`ipfs-cluster-ctl restore` (docs/operations/backup.md)'
+
+const withoutNamedText = (peers: readonly PeerId[]): string =>
+  `no response from ${peers.join(', ')} in peer_addresses: starting a new cluster without them. Start them with ` +
+  '--bootstrap and the address of this peer. If they already have a cluster, start this peer with --bootstrap instead'
 
 export const REUSING_PEERSET =
   'init_peerset is empty: reusing the peerset of an earlier first start that never elected a leader. ' +

@@ -20,6 +20,7 @@ export const REDIAL_MS = 5_000
 export interface Flags {
   readonly bootstrap?: readonly string[]
   readonly initPeerset?: readonly string[]
+  readonly namedPeers?: readonly PeerId[]
 }
 
 /** Runs the real `RaftProvider` of several peers in virtual time. Two peers are connected if either dials the other. */
@@ -95,6 +96,7 @@ export class Machine {
   readonly onConnect = new Set<(peer: PeerId) => void>()
   readonly id: PeerId
   readonly folder: MemoryFolder
+  peerstore: readonly PeerId[] = []
   isUp = false
   /** The error that ended the last run. */
   error: unknown
@@ -102,7 +104,6 @@ export class Machine {
   session: RaftSession | undefined
   readonly #world: Machines
   #kept: readonly PeerId[] = []
-  #peerstore: readonly PeerId[] = []
   #stop = new AbortController()
   #running = Promise.resolve()
 
@@ -148,12 +149,12 @@ export class Machine {
     return pins.flatMap((pin) => pin?.name ?? [])
   }
 
-  async #run({ bootstrap = [], initPeerset = [] }: Flags, stopped: AbortSignal): Promise<void> {
+  async #run({ bootstrap = [], initPeerset = [], namedPeers }: Flags, stopped: AbortSignal): Promise<void> {
     const world = this.#world
     const { id: self, folder, logger } = this
     const { clock } = world
     const provider = new RaftProvider({
-      ...{ self, folder, logger, clock, bootstrap, initPeerset, random: new SeededRandom(world.seed++) },
+      ...{ self, folder, logger, clock, bootstrap, initPeerset, namedPeers, random: new SeededRandom(world.seed++) },
       network: this.#network(),
       remote: this.#remote(),
       raftTransport: world.raftNetwork.transport(self),
@@ -195,10 +196,10 @@ export class Machine {
   #network(): PeerNetwork {
     const world = this.#world
     const setMembers = async (members: readonly PeerId[]) => {
-      this.#peerstore = members.filter((peer) => peer !== this.id)
+      this.peerstore = members.filter((peer) => peer !== this.id)
     }
     return {
-      knownPeers: this.#peerstore,
+      knownPeers: this.peerstore,
       book: { addressesOf: (peer) => [addressOf(peer)], learn: nothing, forget: nothing, setMembers },
       connections: {
         keep: (peers) => {

@@ -50,6 +50,8 @@ export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
   readonly waitUntilReady?: boolean
   /** How long the initial peers wait for each other before the start fails. Default: 0, which waits indefinitely. */
   readonly bootstrapTimeoutMs?: number
+  /** With raft: peers that belong in this peer's cluster. It starts no cluster beside theirs, and reports a separate one. */
+  readonly namedPeers?: readonly PeerId[]
   /** Servers for the peer's API. They start before the peer waits for other peers, and stop before the peer does. */
   readonly listeners?: Startable
   /** Called when the peer has been removed from its cluster. The peer stops once the result has settled. */
