@@ -28,6 +28,7 @@ import { LastIndexes } from './start/last-index.ts'
 import { checkLeftOut } from './start/left-out.ts'
 import { type Entry, prepareEntry } from './start/prepare.ts'
 import { originOf, SecondClusterWatch } from './start/second-cluster.ts'
+import { SeparateClusters } from './start/separate-clusters.ts'
 import type { MemoryFolder } from './storage/memory-folder.ts'
 import type { Origin } from './storage/origin.ts'
 import { OwnLog } from './storage/own-log.ts'
@@ -239,13 +240,18 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     logStatuses.setOwn(own)
     const second = new SecondClusterWatch(this.#deps, own, { origin, wasAlwaysAlone })
     raft.onChange(({ configuration }) => configuration.servers.length > 1 && second.notAlone())
+    // After a bootstrap, a join or a restore, the peerstore still has the members of the former cluster.
+    const isResumed = bootstrap === undefined && admission === undefined && origin?.by !== 'operator'
+    const added = isResumed ? this.#deps.network.knownPeers.filter((peer) => !this.#members.includes(peer)) : []
+    const separate = new SeparateClusters(this.#deps, own, added)
     logStatuses.decided()
     const stopping = new AbortController()
     poller.watchQuorum(membership, own, stopping.signal)
     const unnotified = Promise.withResolvers<void>()
     return {
       ...session,
-      status: () => ({ ...session.status(), ...(second.isFound && { ready: false }) }),
+      status: () => ({ ...separate.addTo(session.status()), ...(second.isFound && { ready: false }) }),
+      alerts: () => [...(session.alerts?.() ?? []), ...separate.alerts],
       onFatal(listener) {
         session.onFatal(listener)
         void second.found.then(listener)
@@ -254,6 +260,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
         const signal = AbortSignal.any([stopping.signal, ...(options.signal ? [options.signal] : [])])
         await becomeReady({ ...this.#deps, signal }, session, entry)
         if (second.isFound) throw await second.found
+        await separate.start()
         // Until the peerstore file is written, only the join record has the addresses of the cluster.
         await this.#savingMembers
         await folder.forgetJoin()
@@ -271,7 +278,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
       },
       async stop() {
         stopping.abort(new ClusterError('STOPPED', {}))
-        await Promise.all([second.end(), session.stop()])
+        await Promise.all([second.end(), separate.stop(), session.stop()])
       },
     }
   }
