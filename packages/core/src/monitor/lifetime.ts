@@ -5,16 +5,6 @@ export const USUAL_TTL_MS = 30_000
 /** A received metric stays valid for at most this multiple of the expected TTL, whatever its expiry time says. */
 const TTL_FACTOR_MAX = 4
 /**
- * The tolerated clock skew between peers. Go peers in effect tolerate the same skew: a metric is republished when half
- * of its TTL is still left.
- */
-const TOLERATED_SKEW_MS = USUAL_TTL_MS / 2
-/**
- * The sender's clock counts as wrong after this many consecutive metrics with an implausible expiry time. A single such
- * metric may just have been delayed.
- */
-const SKEWED_IN_ROW = 3
-/**
  * The number of intervals between arrivals of a metric that are remembered. Their median is used, so that a single lost
  * metric does not matter.
  */
@@ -25,7 +15,6 @@ export interface Arrivals {
   readonly arrivedAt: number
   /** The intervals between the latest arrivals, newest first. */
   readonly gaps: readonly number[]
-  readonly skewedInRow: number
 }
 
 export interface Arrival {
@@ -40,8 +29,10 @@ export interface Arrival {
 
 export interface Lifetime {
   readonly lifetimeMs: number
-  /** The skew of the sender's clock. It is 0 until several consecutive metrics have shown a skew. */
-  readonly skewMs: number
+  /** The time until the metric says that it expires. */
+  readonly claimedMs: number
+  /** The TTL that the arrivals imply. */
+  readonly observedMs: number
   readonly arrivals: Arrivals
 }
 
@@ -66,14 +57,6 @@ export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arr
   const ordinary = [expectedMs, USUAL_TTL_MS].find((ttlMs) => Math.abs(claimedMs - ttlMs) <= ttlMs / 2)
   const observedMs = gap === undefined ? expectedMs : (ordinary ?? Math.min(2 * gap, observedMax))
   const longest = Math.max(expectedMs, observedMs, USUAL_TTL_MS)
-  const shortest = Math.min(expectedMs, observedMs, USUAL_TTL_MS)
   const lifetimeMs = Math.min(Math.max(claimedMs, expectedMs, observedMs), TTL_FACTOR_MAX * longest)
-  const isSkewed =
-    gap !== undefined && (claimedMs < shortest - TOLERATED_SKEW_MS || claimedMs > longest + TOLERATED_SKEW_MS)
-  const skewedInRow = isSkewed ? (before?.skewedInRow ?? 0) + 1 : 0
-  return {
-    lifetimeMs,
-    skewMs: skewedInRow < SKEWED_IN_ROW ? 0 : claimedMs - observedMs,
-    arrivals: { arrivedAt, gaps, skewedInRow },
-  }
+  return { lifetimeMs, claimedMs, observedMs, arrivals: { arrivedAt, gaps } }
 }

@@ -1,5 +1,6 @@
 import type { Clock, Metric, PeerId } from '@cluster/interface'
 import { type Arrivals, USUAL_TTL_MS } from './lifetime.ts'
+import type { SkewedRun } from './skew.ts'
 
 /** Maximum metric names per peer, to bound memory. */
 const NAMES_MAX = 64
@@ -14,6 +15,7 @@ export interface StoredMetric {
   /** When the metric expires, in monotonic milliseconds. */
   expiresAt: number
   readonly arrivals: Arrivals
+  readonly skewed?: SkewedRun | undefined
   /** When this peer got the metric. For a relayed one, that is later than `arrivals` says. */
   readonly storedAt: number
   /** Counts the metrics in the order of their arrival. 0 for a metric that is not meant for other peers. */

@@ -13,6 +13,7 @@ import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { AdminStates, LinksReport } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
+import { USUAL_TTL_MS } from './lifetime.ts'
 import type { MetricRelay } from './relay.ts'
 
 export interface MetricsPushDeps {
@@ -145,6 +146,7 @@ const pingMetric = ({
     pinsCompleted: tracker.pinsCompleted,
     space: capacity.own.report(),
     links: linksReport(),
+    ttlMs: pingLifetimeMs(pingIntervalMs) === USUAL_TTL_MS ? undefined : Math.round(pingLifetimeMs(pingIntervalMs)),
   }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),
   valid: true,

@@ -15,6 +15,7 @@ import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
 import { bytesOf, type MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'
+import { type PingTimes, type SkewedRun, skewOf } from './skew.ts'
 
 export const METRICS_TOPIC = 'monitor.metrics'
 const MESSAGE_MAX = 64 * 1024
@@ -142,26 +143,22 @@ export class PubSubMonitor implements Monitor {
   }
 
   #keep({ metric, ageMs }: AgedMetric, { isShared }: { isShared: boolean }): void {
-    const { clock, ttlMs, logger, self } = this.#deps
+    const { clock, ttlMs, logger } = this.#deps
     const { name, peer } = metric
     if (!this.#hasRoomFor(metric)) return
     const arrivedAt = clock.monotonic() - ageMs
     const nowMs = clock.now() - ageMs
     const before = this.#store.get(name, peer)
-    const { lifetimeMs, skewMs, arrivals } = lifetimeOf({
-      metric,
-      nowMs,
-      arrivedAt,
-      expectedMs: ttlMs.get(name) ?? USUAL_TTL_MS,
-      before: before?.arrivals,
-    })
-    if (skewMs !== 0 && peer !== self)
-      this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
+    const expectedMs = ttlMs.get(name) ?? USUAL_TTL_MS
+    const lifetime = lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before: before?.arrivals })
+    const { lifetimeMs, arrivals } = lifetime
+    const skewed = this.#checkClock(metric, { ...lifetime, expectedMs, gaps: arrivals.gaps }, before?.skewed)
     const received = { ...metric, receivedAt: nanosOf(nowMs) }
     const position = isShared ? ++this.#position : 0
     const isTrusted = !this.#deps.policy.distrusts(peer)
     const expiresAt = arrivedAt + lifetimeMs
-    if (!this.#store.put({ metric: received, expiresAt, arrivals, storedAt: clock.monotonic(), position, isTrusted })) {
+    const storedAt = clock.monotonic()
+    if (!this.#store.put({ metric: received, expiresAt, arrivals, skewed, storedAt, position, isTrusted })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
     }
@@ -170,6 +167,18 @@ export class PubSubMonitor implements Monitor {
     const isNew = before === undefined || before.position === 0 || before.expiresAt <= clock.monotonic()
     const hasChanged = (name === 'ping' || metric.partitionable) && newsIn(metric) !== newsIn(before?.metric)
     if (isShared && (isNew || hasChanged)) for (const listener of this.#changeListeners) listener(position)
+  }
+
+  /** Only pings are evidence: every peer sends them, and Go peers send their other metrics off schedule too. */
+  #checkClock(
+    { name, peer, value }: Metric,
+    times: Omit<PingTimes, 'statedMs'>,
+    before: SkewedRun | undefined,
+  ): SkewedRun | undefined {
+    if (name !== 'ping' || peer === this.#deps.self) return undefined
+    const { skewMs, run } = skewOf({ ...times, statedMs: statedTtlOf(value) }, before)
+    if (skewMs !== 0) this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
+    return run
   }
 
   async publish(metric: Metric): Promise<void> {
@@ -330,6 +339,12 @@ export class PubSubMonitor implements Monitor {
 
 const withoutOldPrefix = (data: Uint8Array): Uint8Array =>
   OLD_PREFIX.every((byte, i) => data[i] === byte) ? data.subarray(OLD_PREFIX.length) : data
+
+/** A pattern is enough to read this one field, and much cheaper than decoding every ping. */
+function statedTtlOf(ping: string): number | undefined {
+  const [, ms] = /[{,]"ttl_ms":(\d{1,12})[,}]/.exec(ping) ?? []
+  return ms === undefined ? undefined : Number(ms)
+}
 
 /** A metric's value without the counter in pings, which changes all the time and is not worth waking all members for. */
 const newsIn = (metric: Metric | undefined): string | undefined => metric?.value.replace(/"pins_completed":\d+/, '')

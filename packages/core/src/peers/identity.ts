@@ -111,9 +111,12 @@ export const encodePing = (
     pinsCompleted,
     space,
     links,
+    ttlMs,
   }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync' | 'isRelayed' | 'isEmbedded' | 'pinsCompleted'> & {
     space?: SpaceReport | undefined
     links?: LinksReport
+    /** An unusual TTL, which other peers could otherwise take for a wrong clock. */
+    ttlMs?: number | undefined
   },
 ): string =>
   JSON.stringify({
@@ -128,6 +131,7 @@ export const encodePing = (
     pins_completed: pinsCompleted,
     space,
     links,
+    ttl_ms: ttlMs,
   })
 
 /** Decodes another peer's ping. Invalid fields are left empty. */

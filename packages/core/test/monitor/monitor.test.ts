@@ -3,8 +3,11 @@ import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { MetricStore } from '../../src/monitor/metric-store.ts'
 import { PubSubMonitor } from '../../src/monitor/monitor.ts'
+import { encodePing } from '../../src/peers/index.ts'
 import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
+
+const NAMELESS = { peername: '', ipfsId: undefined, ipfsAddresses: [] }
 
 let clock: VirtualClock
 /** How long this process was suspended, including its timers. */
@@ -176,6 +179,39 @@ describe('clock skew', () => {
     expect(logger.lines.filter(({ level }) => level === 'warn')).toMatchObject([
       { text: 'the clock of a peer seems to be wrong', fields: { peer: 'b', skewMs: -90_000 } },
     ])
+  })
+
+  const sendAfter = async (gaps: readonly number[], fields: Parameters<typeof ping>[1]) => {
+    for (const gap of gaps) {
+      await clock.advance(gap)
+      receive(ping('b', fields))
+    }
+    return logger.lines.filter(({ text }) => text.includes('clock')).map(({ fields }) => fields?.skewMs)
+  }
+  const times = (count: number, gap: number) => Array<number>(count).fill(gap)
+  const stating = (ttlMs: number) => encodePing(NAMELESS, { leavesToOthers: [], upkeep: [], ttlMs })
+
+  it.each([40_000, 3_600_000])('of %i ms ahead is logged after four pings', async (skewMs) => {
+    expect(await sendAfter(times(4, 15_000), { ttlMs: 30_000 + skewMs })).toEqual([skewMs])
+  })
+
+  it.each([
+    ['a burst at the start', [0, 20, 500, 1_000, 1_000, 1_000, 1_000, 1_000, 15_000, ...times(5, 30_000)]],
+    ['news at odd times', Array.from({ length: 100 }, (_, i) => 1_000 + ((i * 3_700) % 9_000))],
+  ])('is not inferred from a long TTL and %s', async (_, gaps) => {
+    expect(await sendAfter(gaps, { ttlMs: 60_000 })).toEqual([])
+  })
+
+  it('is not inferred from other metrics, which may be sent after every few pins', async () => {
+    expect(await sendAfter(times(100, 2_000), { name: 'freespace', ttlMs: 60_000 })).toEqual([])
+  })
+
+  it.each([
+    [0, []],
+    [40_000, [40_000]],
+    [-25_000, [-25_000]],
+  ])('of %i ms is measured against the TTL that a ping states, however often it comes', async (skewMs, logged) => {
+    expect(await sendAfter(times(100, 2_000), { value: stating(60_000), ttlMs: 60_000 + skewMs })).toEqual(logged)
   })
 
   it('is not inferred from a single delayed metric', async () => {
