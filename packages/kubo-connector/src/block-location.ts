@@ -11,6 +11,7 @@ const DEPTH_MAX = 16
 const datastore = z.looseObject({
   type: z.string().optional(),
   path: z.string().optional(),
+  sync: z.unknown().optional(),
   child: z.unknown().optional(),
   mounts: z.array(z.looseObject({ mountpoint: z.string() })).optional(),
 })
@@ -25,13 +26,22 @@ const kuboConfig = z.object({
  */
 export type BlockLocation = { readonly folder: string } | 'repository' | 'unknown'
 
+/** Returns the datastore in a `Datastore.Spec` that has the blocks, or undefined if it does not keep them on a disk. */
+function blockstoreOf(spec: unknown, depth = 0): z.output<typeof datastore> | undefined {
+  const store = datastore.safeParse(spec).data
+  if (ON_DISK.has(store?.type)) return store
+  const at = (point: string) => store?.mounts?.find(({ mountpoint }) => mountpoint === point)
+  const inner = store?.child ?? at('/blocks') ?? at('/')
+  return inner === undefined || depth >= DEPTH_MAX ? undefined : blockstoreOf(inner, depth + 1)
+}
+
 /** Returns the directory that a `Datastore.Spec` keeps blocks in, or undefined if it does not keep them in one. */
-export function blocksPathOf(spec: unknown, depth = 0): string | undefined {
-  const { type, path, child, mounts } = datastore.safeParse(spec).data ?? {}
-  if (ON_DISK.has(type)) return path
-  const at = (point: string) => mounts?.find(({ mountpoint }) => mountpoint === point)
-  const inner = child ?? at('/blocks') ?? at('/')
-  return inner === undefined || depth >= DEPTH_MAX ? undefined : blocksPathOf(inner, depth + 1)
+export const blocksPathOf = (spec: unknown): string | undefined => blockstoreOf(spec)?.path
+
+/** Whether Kubo never flushes blocks. Before a pin it asks its datastores to flush, but flatfs ignores that. */
+export function hasUnflushedBlocks(config: unknown): boolean {
+  const store = blockstoreOf(kuboConfig.safeParse(config).data?.Datastore?.Spec)
+  return store?.type === 'flatfs' && store.sync === false
 }
 
 /** `config` is the reply to `config/show`, if Kubo allows that call. `repoPath` is Kubo's `IPFS_PATH`, or empty. */

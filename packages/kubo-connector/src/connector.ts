@@ -31,7 +31,7 @@ import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import { type BlockLocation, locateBlocks } from './block-location.ts'
+import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
 import { blockSizes } from './block-sizes.ts'
 import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
@@ -83,6 +83,15 @@ export interface KuboConnectorOptions {
    * metrics.
    */
   onManyChanges?: () => void
+}
+
+/** What `KuboConnector.inspect` finds. A member is undefined if Kubo refuses to tell. */
+export interface KuboFacts {
+  readonly version: string | undefined
+  /** Says that the version is too old, if it is. */
+  readonly unsupported: string | undefined
+  /** Whether a power failure can lose the blocks of an acknowledged pin. */
+  readonly hasUnflushedBlocks: boolean | undefined
 }
 
 /** `API.Authorizations` can forbid single commands. */
@@ -156,6 +165,13 @@ export class KuboConnector implements IpfsConnector {
   async id(options: AbortOptions = {}): Promise<IpfsId> {
     const { ID, Addresses } = await this.#json('id', identity, options)
     return { id: ID, addresses: (Addresses ?? []).filter((text) => this.#isAddress(text)), error: '' }
+  }
+
+  /** Finds out whether the daemon's version and datastore are fit for a cluster. */
+  async inspect(options: AbortOptions = {}): Promise<KuboFacts> {
+    const { version, unsupported } = (await this.#release.capabilities(options).catch(unlessRefused)) ?? {}
+    const config = await this.#json('config/show', z.unknown(), options).catch(unlessRefused)
+    return { version, unsupported, hasUnflushedBlocks: config === undefined ? undefined : hasUnflushedBlocks(config) }
   }
 
   async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
@@ -412,8 +428,20 @@ export class KuboConnector implements IpfsConnector {
     // Drop `onHold` if unpinning is disabled. The temporary pins that protect the blocks from garbage collection could
     // never be removed.
     const { onHold, ...others } = options
-    await this.#blocks.put(blocks, this.keepsPins ? others : options)
+    try {
+      await this.#blocks.put(blocks, this.keepsPins ? others : options)
+    } catch (cause) {
+      throw await this.#putFailure(cause, options)
+    }
     this.#changed()
+  }
+
+  /** An old Kubo's own message, such as "empty car, no roots", blames the content. */
+  async #putFailure(cause: unknown, options: AbortOptions): Promise<unknown> {
+    if (!isClusterError(cause, 'IPFS_FAILED')) return cause
+    const { unsupported } = (await this.#release.capabilities(options).catch(() => undefined)) ?? {}
+    if (unsupported === undefined) return cause
+    return new ClusterError('IPFS_FAILED', { why: `${unsupported}, so upgrade it (${cause.data.why})` }, { cause })
   }
 
   blockSizes(cids: readonly CidText[], options: AbortOptions = {}): Promise<readonly (number | undefined)[]> {

@@ -15,4 +15,4 @@
  */
 
 export { type IpfsHttpConfig, ipfsHttpConfig } from './config.ts'
-export { KuboConnector, type KuboConnectorOptions } from './connector.ts'
+export { KuboConnector, type KuboConnectorOptions, type KuboFacts } from './connector.ts'

@@ -6,11 +6,20 @@ import type { KuboRpc } from './rpc.ts'
 const CACHE_TTL_MS = 10_000
 const version = z.object({ Version: z.string() })
 
+/**
+ * The oldest supported Kubo is 0.20. Content is added with `dag/import`, which in earlier versions can deadlock with
+ * garbage collection, and in 0.12 refuses a CAR without roots.
+ */
+const OLDEST_MINOR = 20
+
 /** Where Kubo reports pin names: for individual CIDs (since 0.38), only in lists (since 0.26), or not at all. */
 export type PinNameSupport = 'per pin' | 'in lists' | 'never'
 
 /** Features that depend on the Kubo version. */
 export interface Capabilities {
+  readonly version: string
+  /** Says that this version is too old, if it is. */
+  readonly unsupported: string | undefined
   readonly names: PinNameSupport
   /** Whether Kubo announces content that was pinned with `offline=true`. */
   readonly announcesOffline: boolean
@@ -22,7 +31,9 @@ export const capabilitiesOf = (version: string): Capabilities => {
   const [major = 0, written = 0] = version.split('.').map(Number)
   const minor = major > 0 ? Number.POSITIVE_INFINITY : written
   const names = minor >= 38 ? 'per pin' : minor >= 26 ? 'in lists' : 'never'
-  return { names, announcesOffline: minor >= 37, writesThrough: minor >= 33 }
+  const unsupported =
+    minor < OLDEST_MINOR ? `Kubo ${version} is too old: the oldest supported version is 0.${OLDEST_MINOR}` : undefined
+  return { version, unsupported, names, announcesOffline: minor >= 37, writesThrough: minor >= 33 }
 }
 
 export interface ReleaseDeps {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
-import { blocksPathOf, locateBlocks } from '../src/block-location.ts'
+import { blocksPathOf, hasUnflushedBlocks, locateBlocks } from '../src/block-location.ts'
 
 const mounting = (blocks: object) => ({
   type: 'mount',
@@ -48,4 +48,14 @@ it('accepts any JSON as a datastore spec', () => {
     ),
   }))
   fc.assert(fc.property(spec, (json) => ['string', 'undefined'].includes(typeof blocksPathOf(json))))
+})
+
+it.each([
+  [true, mounting({ type: 'flatfs', path: 'blocks', sync: false })],
+  [true, mounting({ type: 'measure', child: { type: 'flatfs', path: 'blocks', sync: false } })],
+  [false, mounting({ type: 'flatfs', path: 'blocks', sync: true })],
+  [false, { type: 'measure', child: { type: 'badgerds', path: 'badgerds', syncWrites: false } }],
+  [false, undefined],
+])('blocks stay unflushed only in flatfs without sync: %s for %j', (expected, spec) => {
+  expect(hasUnflushedBlocks(configOf(spec))).toBe(expected)
 })

@@ -366,3 +366,18 @@ describe('storing blocks', () => {
     await eventually(() => put.done)
   })
 })
+
+it.each([
+  ['0.12.2', /^Kubo 0.12.2 is too old: the oldest supported version is 0.20, so upgrade it .*empty car/],
+  ['0.19.2', /^Kubo 0.19.2 is too old/],
+  ['0.20.0', /^IPFS .*empty car/],
+  ['1.0.0-rc1', /^IPFS .*empty car/],
+])('a failed add to Kubo %s blames the version only if it is unsupported', async (version, why) => {
+  const { fake, kubo } = await open()
+  fake.version = version
+  fake.fail('dag/import', { type: 'answer', status: 500, body: '{"Message":"empty car, no roots","Type":"error"}' })
+  await expect(kubo.blockPut(stream([rawBlock('a')]))).rejects.toMatchObject({
+    code: 'IPFS_FAILED',
+    data: { why: expect.stringMatching(why) },
+  })
+})
