@@ -23,6 +23,7 @@
  * ```
  */
 
+export { watchClusterName } from './cluster-name.ts'
 export type { CrdtContext } from './context.ts'
 export { CrdtFolder } from './folder.ts'
 export type { GossipHost } from './libp2p-transport.ts'
