@@ -132,6 +132,8 @@ export interface LogSink {
   /** Rate-limits repeated lines, except for facilities at debug level. If omitted, every line is written. */
   bursts?: Bursts
   write(line: string): void
+  /** Changes the text of each line before it is written. */
+  reword?: ((text: string) => string) | undefined
 }
 
 /** Writes lines in Go's format: time, level, facility and message separated by tabs, then the fields as JSON. */
@@ -180,8 +182,9 @@ export class LineLogger implements Logger {
     if (isWritten) this.#write(level, text, fields)
   }
 
-  #write(level: Level, text: string, fields: LogFields | undefined): void {
-    const { format, clock, write } = this.#sink
+  #write(level: Level, original: string, fields: LogFields | undefined): void {
+    const { format, clock, write, reword } = this.#sink
+    const text = reword?.(original) ?? original
     const time = formatTime(clock.now())
     if (format === 'json') {
       const line = { level, ts: time, logger: this.#facility, msg: text, ...fields }

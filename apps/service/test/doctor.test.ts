@@ -8,7 +8,7 @@ import { RaftFolder } from '@cluster/core'
 import { createHost, defaultPubSubConfig, secretFingerprint, startHost } from '@cluster/host'
 import { AddressBook } from '@cluster/peerstore'
 import { lockFolder } from '@cluster/runtime/lock'
-import { fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
+import { FakeKubo, fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
@@ -21,6 +21,7 @@ import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { changed, goldenFile, goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
+import { TestPeer } from './running.ts'
 
 const SELF = '12D3KooWNJUBeZDs1D3bymopUWr5P837kPRLUSpJkoJ2qJ8exYNe'
 const logger = new MemoryLogger()
@@ -177,6 +178,35 @@ describe('doctor', () => {
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))
     expect((await doctor(folder)).about('history')[0]).toMatch(/^WARN .*cannot query the running peer/)
+  })
+
+  it('does not take the answers of another peer for those of the running one', async () => {
+    const other = await TestPeer.create()
+    await (await other.start()).ready
+    const restapi = { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${new URL(other.restUrl).port}` }
+    const folder = folderWith({ api: { restapi } })
+    const lock = await lockFolder(folder)
+    onTestFinished(() => lock.release())
+    const { about } = await doctor(folder)
+    expect(about('history')).toEqual([
+      expect.stringMatching(`^WARN .*another peer answers .*${other.id} instead of ${SELF}`),
+    ])
+    expect(about('majority')).toEqual([])
+  })
+
+  it.each([
+    ['0.20.0', true, []],
+    ['0.19.2', true, [/^FAIL .*Kubo 0.19.2 is too old: the oldest supported version is 0.20/]],
+    ['0.43.1', false, [/^WARN .*"sync": false.*power failure/]],
+  ])('checks Kubo %s with sync %s', async (version, sync, lines) => {
+    await using kubo = await FakeKubo.start()
+    Object.assign(kubo, { version, config: { Datastore: { Spec: { type: 'flatfs', path: 'blocks', sync } } } })
+    const folder = folderWith({ ipfs_connector: { ipfshttp: { node_multiaddress: kubo.api } } })
+    expect((await doctor(folder)).about('Kubo')).toEqual(lines.map((line) => expect.stringMatching(line)))
+    for (const command of ['version', 'config/show'])
+      kubo.fail(command, { type: 'answer', status: 403, body: 'forbidden' })
+    const { code, about } = await doctor(folder)
+    expect([code, about('Kubo')]).toEqual([0, []])
   })
 
   it('finds an unusable lock file', async () => {

@@ -84,10 +84,15 @@ describe('collaborative.md', needs('jq', spawnSync('jq', ['--version']).status =
     expect((await run('ipfs-cluster-ctl ipfs gc')).stdout).toContain('permissions to call Cluster.RepoGCLocal')
     expect(follower.stderr + trusted.stderr).not.toContain('libp2p-http')
 
+    const doctor = async () => (await run('ipfs-cluster-follow archive doctor')).stdout
+    await run(`jq '.pin_tracker.stateless.concurrent_pins = 1' archive.json > next.json && mv next.json archive.json`)
+    expect(await doctor()).toMatch(/WARN .*the template has changed.*PASS {2}sync: synced.* 0 failed/s)
+
     expect((await follower.interrupt()).code).toBe(0)
     expect(await list()).toBe(`offline              ${cid} hello.txt\n`)
 
     web.close()
+    expect((await run('ipfs-cluster-follow archive state downgrade')).stderr).toContain('earlier releases can open')
     const restarted = await start('ipfs-cluster-follow archive run')
     expect(restarted.stderr).toContain('using the template from the last start')
     await trusted.interrupt()

@@ -24,6 +24,10 @@ export interface Session {
   env: Readonly<Record<string, string | undefined>>
   /** Replaces the daemon's way of loading the configuration. */
   loadConfig?: () => Promise<LoadedConfig>
+  /** Set if the directory is that of `ipfs-cluster-follow`. */
+  isFollower?: boolean
+  /** Adapts the commands in a piece of advice to this peer. Set for a follower. */
+  reword?: (text: string) => string
 }
 
 interface GlobalFlags {
@@ -63,7 +67,7 @@ export abstract class BaseCommand extends GoCommand {
     }),
   }
 
-  protected session(flags: GlobalFlags): Session {
+  protected session(flags: GlobalFlags, reword?: Session['reword']): Session {
     const bursts = new Bursts(systemClock)
     const logTail = new LogTail()
     process.once('exit', () => bursts.end())
@@ -76,6 +80,7 @@ export abstract class BaseCommand extends GoCommand {
         format: lineFormat(process.env, process.stderr.isTTY === true),
         clock: systemClock,
         bursts,
+        reword,
         write: (line) => {
           logTail.add(line)
           process.stderr.write(line)
@@ -84,6 +89,7 @@ export abstract class BaseCommand extends GoCommand {
       setLogLevels: (text) => levels.reset(levelsOf(flags, text)),
       logTail,
       env: process.env,
+      ...(reword && { reword }),
     }
   }
 

@@ -5,7 +5,6 @@ import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
-import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
 /** Tolerance for file timestamps, which are coarser than the clock and may come from another machine. */
@@ -36,18 +35,34 @@ export async function checkClock(folder: string, now: number): Promise<readonly 
 }
 
 const IPFS_TIMEOUT_MS = 5_000
+const UNFLUSHED = warn(
+  'Kubo',
+  'its flatfs datastore has "sync": false, the default since 0.33, so a power failure can lose blocks that were just stored',
+  `unless other machines keep replicas, set "sync": true in Datastore.Spec of Kubo's config and restart it; writes are then slower`,
+)
 
-export async function checkIpfs(config: ServiceConfig, logger: Logger): Promise<readonly Finding[]> {
+export async function checkIpfs(
+  config: ServiceConfig,
+  logger: Logger,
+  unreachableFix: string,
+): Promise<readonly Finding[]> {
   const { ipfshttp, embedded } = config.ipfs_connector
   if (embedded !== undefined) return checkEmbedded(embedded)
   if (ipfshttp === undefined) return []
   const connector = new KuboConnector({ config: ipfshttp, clock: systemClock, log: logger })
   try {
-    const { id } = await connector.id({ signal: AbortSignal.timeout(IPFS_TIMEOUT_MS) })
-    return [pass('IPFS', `${ipfshttp.node_multiaddress} is reachable, peer id ${id}`)]
+    const options = { signal: AbortSignal.timeout(IPFS_TIMEOUT_MS) }
+    const { id } = await connector.id(options)
+    const { version, unsupported, hasUnflushedBlocks } = await connector.inspect(options)
+    const kubo = version === undefined ? '' : `, Kubo ${version}`
+    return [
+      pass('IPFS', `${ipfshttp.node_multiaddress} is reachable, peer id ${id}${kubo}`),
+      ...(unsupported === undefined ? [] : [fail('Kubo', unsupported, 'upgrade Kubo')]),
+      ...(hasUnflushedBlocks ? [UNFLUSHED] : []),
+    ]
   } catch (err) {
     if (!isClusterError(err, 'IPFS_UNREACHABLE')) return [failed('IPFS', err)]
-    return [fail('IPFS', err.message, IPFS_UNREACHABLE_FIX)]
+    return [fail('IPFS', err.message, unreachableFix)]
   } finally {
     await connector.stop()
   }

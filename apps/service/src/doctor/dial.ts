@@ -1,3 +1,4 @@
+import { watchClusterName } from '@cluster/consensus-crdt'
 import { createRemotePeers, peerMethods } from '@cluster/core'
 import { createHost, defaultPubSubConfig } from '@cluster/host'
 import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
@@ -25,6 +26,8 @@ export interface DialResult {
   fix: string | undefined
   /** Undefined if the peer did not tell. */
   view?: PeerView | undefined
+  /** With crdt, whether the peer has the same `cluster_name`. Undefined if it did not tell. */
+  hasSameName?: boolean | undefined
 }
 
 /**
@@ -63,6 +66,7 @@ export async function dialPeers(
       return isClusterError(err, 'STARTING') ? { members: [], cluster: undefined } : undefined
     }
   }
+  const hasSameName = consensus.crdt && watchClusterName(host, consensus.crdt.cluster_name)
   await host.start()
   try {
     return await Promise.all(
@@ -70,7 +74,8 @@ export async function dialPeers(
         const peer = address.slice(address.lastIndexOf('/') + 1)
         try {
           await host.dial(multiaddr(address), { signal: AbortSignal.timeout(dialTimeoutMs) })
-          return { address, peer, error: undefined, fix: undefined, view: consensus.raft && (await viewOf(peer)) }
+          const told = { view: consensus.raft && (await viewOf(peer)), hasSameName: await hasSameName?.(peer) }
+          return { address, peer, error: undefined, fix: undefined, ...told }
         } catch (err) {
           const cause = dialCause(err)
           const fix = isClusterError(cause) ? cause.fix : undefined

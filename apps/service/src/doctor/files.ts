@@ -8,9 +8,10 @@ import { LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { checkCertificates } from '../config/certificates.ts'
 import { modeOf } from '../config/consensus.ts'
-import { CONFIG_FILE, type LoadedConfig, loadConfig } from '../config/load.ts'
+import { CONFIG_FILE, type LoadedConfig } from '../config/load.ts'
 import { withoutEffectWarnings } from '../config/no-effect.ts'
 import { crdtWarnings, peersetWarnings } from '../daemon/start-warnings.ts'
+import { configFor } from '../follow/session.ts'
 import { findIdentity, IDENTITY_FILE, type Identity } from '../identity.ts'
 import { firstStartWarning } from '../upgrade/former-data.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
@@ -59,7 +60,7 @@ export interface Checked<T> {
 export async function checkConfig(session: Session): Promise<Checked<LoadedConfig>> {
   const path = join(session.folder, CONFIG_FILE)
   try {
-    const value = await loadConfig(session)
+    const value = await configFor(session)
     const { config, warnings } = value
     const findings = [
       pass(CONFIG_FILE, `${path} (${modeOf(config).name}, ${config.cluster.peername})`),

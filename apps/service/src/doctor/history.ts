@@ -11,34 +11,52 @@ import { checkScrubs } from './scrub.ts'
 import { trustFindings } from './trusted-peers.ts'
 import { voterFindings } from './voters.ts'
 
-/** Returns the status of the running peer, or undefined if the request fails. */
-export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus | undefined> {
+interface Answer {
+  readonly status: PeerStatus
+  readonly members: number
+}
+
+/** Queries the running peer. Returns a warning if that fails, or if another peer has the address of its API. */
+export async function askRunningPeer(
+  config: ServiceConfig,
+  self: string | undefined,
+  subject: string,
+): Promise<Answer | Finding> {
   try {
-    return await clientOf(config).client.ready()
-  } catch {
-    // Ignore the error here, because the separate check `checkRunningPeer` reports an unreachable peer.
-    return undefined
+    const { client, host } = clientOf(config)
+    const status = await client.ready()
+    // A starting peer may not answer this yet.
+    const info = await (status.ready ? client.id() : client.id().catch(() => undefined))
+    if (!info?.id || self === undefined || info.id === self) return { status, members: info?.clusterPeers.length ?? 0 }
+    const text = `cannot query the running peer: another peer answers at ${host}: ${info.id} instead of ${self}`
+    return warn(subject, text, 'run `doctor` with the CLUSTER_* variables that the peer has')
+  } catch (err) {
+    return warn(subject, `cannot query the running peer: ${errorText(err)}`, 'check its log')
   }
 }
 
+/** Returns the status of the running peer, or undefined if the request fails, which `checkRunningPeer` reports. */
+export async function runningStatusOf(
+  config: ServiceConfig,
+  self: string | undefined,
+): Promise<PeerStatus | undefined> {
+  const answer = await askRunningPeer(config, self, 'history')
+  return 'status' in answer ? answer.status : undefined
+}
+
 /** Asks the running peer whether it is synced, any pinsets have diverged, any pins lack replicas, or any peers lack users. */
-export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
+export async function checkRunningPeer(config: ServiceConfig, self: string | undefined): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
+  const answer = await askRunningPeer(config, self, 'history')
+  if (!('status' in answer)) return [answer]
+  const { status, members } = answer
   const { client } = clientOf(config)
-  let status: PeerStatus
-  let members = 0
-  try {
-    status = await client.ready()
-    if (status.ready) members = (await client.id()).clusterPeers.length
-  } catch (err) {
-    return [warn('history', `cannot query the running peer: ${errorText(err)}`, 'check its log')]
-  }
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
   const { raft } = config.consensus
   return [
     ...(raft === undefined
-      ? syncFindings(status)
-      : [...historyFindings(status, self), ...voterFindings(status, raft, members)]),
+      ? syncFindings(status, SYNC_FIXES)
+      : [...historyFindings(status, self ?? 'this peer'), ...voterFindings(status, raft, members)]),
     ...trustFindings(status),
     ...replicaFindings(status),
     ...(status.ready ? await checkScrubs(client) : []),
@@ -53,13 +71,16 @@ const SYNC_FIXES = {
     'wait. If the number does not change, start the peer that made those writes. If it is lost for good, stop this peer and run `state crdt mark-clean`',
 } as const
 
-function syncFindings({ sync }: PeerStatus): readonly Finding[] {
+export function syncFindings(
+  { sync }: PeerStatus,
+  fixes: Readonly<Record<keyof typeof SYNC_FIXES, string>>,
+): readonly Finding[] {
   if (sync === undefined) return []
   const text = syncText(sync)
   return [
     sync.state === 'synced'
       ? pass('sync', text)
-      : warn('sync', `${text}; until then it unpins nothing`, SYNC_FIXES[sync.state]),
+      : warn('sync', `${text}; until then it unpins nothing`, fixes[sync.state]),
   ]
 }
 

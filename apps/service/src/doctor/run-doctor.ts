@@ -5,10 +5,13 @@ import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
+import { sessionFor } from '../follow/session.ts'
+import { FOLLOWER_IPFS_FIX, IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 import { Levels, LineLogger } from '../logging.ts'
 import { checkApiAccess } from './api-users.ts'
 import { checkBackups } from './backups.ts'
 import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
+import { clusterNameFindings } from './cluster-name.ts'
 import { dialPeers } from './dial.ts'
 import {
   checkConfig,
@@ -22,6 +25,7 @@ import {
   checkTls,
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
+import { checkFollower, neededAddresses } from './follower.ts'
 import { checkRunningPeer, runningStatusOf } from './history.ts'
 import { addressFindings, checkPorts } from './network.ts'
 import { checkQuorum } from './quorum.ts'
@@ -38,18 +42,20 @@ const silent = new LineLogger({
 })
 
 /** Runs all checks and returns the exit code. */
-export async function runDoctor(session: Session, print: (line: string) => void): Promise<ExitCode> {
+export async function runDoctor(given: Session, print: (line: string) => void): Promise<ExitCode> {
+  const session = await sessionFor(given)
   const counts = { PASS: 0, WARN: 0, FAIL: 0 }
   for await (const finding of checklist(session)) {
     counts[finding.level]++
-    print(findingLine(finding))
+    const line = findingLine(finding)
+    print(session.reword?.(line) ?? line)
   }
   print(`${counts.PASS} passed, ${counts.WARN} warnings, ${counts.FAIL} failed`)
   return counts.FAIL === 0 ? EXIT.ok : EXIT.config
 }
 
 async function* checklist(session: Session): AsyncGenerator<Finding> {
-  const { folder, env } = session
+  const { folder, env, isFollower = false } = session
   const environment = await runtimeEnvironmentOf(folder, env)
   const folderFindings = await checkFolder(session)
   yield* folderFindings
@@ -69,19 +75,23 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
   yield await checkStateDisk(config)
-  if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
+  const self = identity.value?.id
+  if (state.value !== undefined && isFollower) yield* await checkFollower(config, self, pid !== undefined)
+  else if (state.value !== undefined && pid !== undefined) yield* await checkRunningPeer(config, self)
   const newPeer = state.value === false ? identity.value : undefined
   yield* checkPeerset(loaded.value, newPeer)
-  const known = await checkPeerstore(folder, loaded.value, identity.value?.id)
+  const known = await checkPeerstore(folder, loaded.value, self)
   yield* known.findings
   yield* await checkPorts(config, pid !== undefined)
   for (const { text, fix } of addressWarnings(config, environment)) yield warn('address', text, fix)
-  const dials = await dialPeers(known.value ?? [], config, silent)
+  const addresses = known.value ?? []
+  const dials = await dialPeers(isFollower ? neededAddresses(addresses, config) : addresses, config, silent)
   // A leader that has just lost its quorum only notices when its lease ends.
   if (pid !== undefined && dials.some(({ error }) => error !== undefined))
     await sleep(config.consensus.raft?.leader_lease_timeout ?? 0)
-  const status = pid === undefined ? undefined : await runningStatusOf(config)
+  const status = pid === undefined ? undefined : await runningStatusOf(config, self)
   yield* addressFindings(dials, status)
+  yield* clusterNameFindings(config, dials)
   // Skip the quorum check if the state check failed, for example because the peer was removed.
   const mode = modeOf(config)
   if (mode.name === 'raft' && identity.value !== undefined && state.value !== undefined) {
@@ -89,6 +99,6 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
     yield* checkQuorum(config, { id: identity.value.id, isMember: state.value, cluster, status }, dials)
   }
   yield* await checkBackups(config, folder, systemClock)
-  yield* await checkIpfs(config, silent)
+  yield* await checkIpfs(config, silent, isFollower ? FOLLOWER_IPFS_FIX : IPFS_UNREACHABLE_FIX)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
 }

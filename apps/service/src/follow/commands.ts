@@ -1,18 +1,17 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { Args, Flags, homeFolder, UsageError } from '@cluster/cli'
+import { Args, Flags, UsageError } from '@cluster/cli'
 import type { Interfaces } from '@oclif/core'
 import { BaseCommand, type Session } from '../commands/base-command.ts'
+import { StateDowngrade } from '../commands/state/downgrade.ts'
 import { withSignals } from '../daemon/signals.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
-import { type Follower, print } from './follower.ts'
-
-export const NAME = 'ipfs-cluster-follow'
+import { rewordFor } from './advice.ts'
+import { defaultRoot, type Follower, NAME, print } from './follower.ts'
 
 type GlobalFlags = Interfaces.InferredFlags<typeof FollowCommand.baseFlags>
 
-const rootOf = ({ config }: GlobalFlags): string =>
-  resolve(config || join(homeFolder(process.env), '.ipfs-cluster-follow'))
+const rootOf = ({ config }: GlobalFlags): string => resolve(config || defaultRoot())
 
 export abstract class FollowCommand extends BaseCommand {
   static subject = '<clusterName>'
@@ -31,23 +30,28 @@ export abstract class FollowCommand extends BaseCommand {
   protected follower(flags: GlobalFlags): Follower & Session {
     const name = flags.clusterName
     if (name === undefined)
-      throw new UsageError(`the cluster's name is missing. Fix: use ${NAME} <clusterName> ${this.id}`)
+      throw new UsageError(
+        `the cluster's name is missing. Fix: use ${NAME} <clusterName> ${this.id?.replace(':', ' ')}`,
+      )
     if (/^\.{0,2}$|\//.test(name))
       throw new UsageError(
         `${JSON.stringify(name)} cannot be a folder's name. Fix: choose another name for the cluster`,
       )
-    return { ...this.session({ ...flags, config: join(rootOf(flags), name) }), name }
+    const folder = join(rootOf(flags), name)
+    return { ...this.session({ ...flags, config: folder }, rewordFor(folder)), name }
   }
 
   /** Runs an action on a follower that has been initialized. */
-  protected async ifInitialized({ name, folder }: Follower, action: () => Promise<void>): Promise<ExitCode> {
+  protected async ifInitialized(
+    { name, folder }: Follower,
+    action: () => Promise<ExitCode> | Promise<void>,
+  ): Promise<ExitCode> {
     if (!isInitialized(folder)) {
       print('', 'This cluster peer has not been initialized.', '')
       print(`Try running "${NAME} ${name} init <config-url>" first.`)
       return EXIT.config
     }
-    await action()
-    return EXIT.ok
+    return (await action()) ?? EXIT.ok
   }
 }
 
@@ -174,5 +178,36 @@ the pins are read from its folder, and their status is "offline".`
   async run(): Promise<ExitCode> {
     const follower = this.follower((await this.parse(List)).flags)
     return this.ifInitialized(follower, async () => (await import('./inspect.ts')).printPins(follower))
+  }
+}
+
+export class Doctor extends FollowCommand {
+  static override summary = 'diagnoses problems with this follower and suggests fixes'
+  static override description = `
+Checks the template, the trusted peers, the cluster's name, the sync, IPFS and
+the clock without changing anything. It is safe to run while the follower runs.
+
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.`
+
+  async run(): Promise<ExitCode> {
+    const follower = this.follower((await this.parse(Doctor)).flags)
+    const { runDoctor } = await import('../doctor/run-doctor.ts')
+    const { followerSession } = await import('./session.ts')
+    return this.ifInitialized(follower, () => runDoctor(followerSession(follower), print))
+  }
+}
+
+export class Downgrade extends FollowCommand {
+  static override summary = StateDowngrade.summary
+  static override description = StateDowngrade.description
+  static override strict = true
+
+  async run(): Promise<ExitCode> {
+    const follower = this.follower((await this.parse(Downgrade)).flags)
+    const { configOf, readOwn } = await import('./config.ts')
+    const { downgradePeer } = await import('../state/downgrade.ts')
+    // A template names no paths, so this works offline.
+    const loadConfig = async () => ({ ...configOf(follower, await readOwn(follower)), warnings: [] })
+    return this.ifInitialized(follower, () => downgradePeer({ ...follower, loadConfig }, this.say))
   }
 }

@@ -20,7 +20,7 @@ export async function printInfo(follower: Follower): Promise<void> {
   const describe = async (from: string) => {
     const url = publicUrl(from)
     try {
-      configOf(follower, own, await fetchTemplate(from), url)
+      configOf(follower, own, (await fetchTemplate(from)).part, url)
       return `Available (${url})`
     } catch (err) {
       process.stderr.write(`${oneLine(errorText(err))}\n`)

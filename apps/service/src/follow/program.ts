@@ -2,8 +2,10 @@ import { completionCommand, type Program, readCommandLine, readSecretFiles, watc
 import pjson from '../../package.json' with { type: 'json' }
 import { EXIT } from '../exit-codes.ts'
 import type { Fixes } from '../failure.ts'
+import { FOLLOWER_IPFS_FIX } from '../ipfs-fix.ts'
 import { perform, report } from '../program.ts'
-import { Clusters, FollowCommand, Info, Init, List, NAME, Run } from './commands.ts'
+import { Clusters, Doctor, Downgrade, FollowCommand, Info, Init, List, Run } from './commands.ts'
+import { NAME } from './follower.ts'
 
 const ABOUT = `${NAME} runs a follower peer of a collaborative cluster. A follower
 stores the content that the cluster's trusted peers pin. It cannot change the
@@ -37,10 +39,11 @@ const PROGRAM: Program = {
   usage: '[global options] <clusterName> [subcommand]...',
   about: ABOUT,
   examples: EXAMPLES,
-  topics: {},
+  topics: { state: "manages the follower's data" },
   groups: {
     'Follow a cluster': ['init', 'run'],
-    'Check a follower': ['info', 'list'],
+    'Check a follower': ['info', 'list', 'doctor'],
+    'Go back to an earlier release': ['state'],
     'Set up this program': ['completion', 'help'],
   },
   commands: {
@@ -48,6 +51,8 @@ const PROGRAM: Program = {
     init: Init,
     run: Run,
     list: List,
+    doctor: Doctor,
+    'state:downgrade': Downgrade,
     completion: completionCommand(NAME, undefined, FollowCommand.baseFlags),
     clusters: Clusters,
   },
@@ -57,10 +62,10 @@ const PROGRAM: Program = {
 const FIXES: Fixes = {
   CONFIG_INVALID:
     "correct your own settings; if the template is at fault, check its URL or tell the cluster's operator",
-  IPFS_UNREACHABLE: 'start the IPFS daemon, set CLUSTER_IPFSHTTP_NODEMULTIADDRESS, or use --ipfs embedded',
+  IPFS_UNREACHABLE: FOLLOWER_IPFS_FIX,
 }
 
-const COMMANDS = ['info', 'init', 'run', 'list', 'help', 'h']
+const COMMANDS = ['info', 'init', 'run', 'list', 'doctor', 'state', 'help', 'h']
 
 /** Returns the index of the first word from `from` on that is neither a global flag nor the value of one. */
 function nextWord(argv: readonly string[], from: number): number {

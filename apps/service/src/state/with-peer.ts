@@ -2,6 +2,7 @@ import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { loadLockedPeer, type PeerWithOrigins } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
+import { sessionFor } from '../follow/session.ts'
 import { rejectStrandedData } from '../upgrade/former-data.ts'
 
 /** Runs a command on the data of a stopped peer while holding the lock on its configuration directory. */
@@ -12,7 +13,7 @@ export async function withStoppedPeer<T>(
 ): Promise<T> {
   const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
   try {
-    return await run(await loadLockedPeer(session, say))
+    return await run(await loadLockedPeer(await sessionFor(session), say))
   } finally {
     lock.release()
   }

@@ -13,9 +13,9 @@ import type { FullRestClient } from '@cluster/rest-api/client'
 import { asError, systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { loadConfig } from '../config/load.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { during } from '../failure.ts'
+import { configFor } from '../follow/session.ts'
 import { readIdentityFile, withEnvironment } from '../identity.ts'
 import { clientOf } from './own-client.ts'
 import { replicaProblems } from './replica-problems.ts'
@@ -32,7 +32,7 @@ export async function runStatus(
   const waitMs = parseGoDuration(wait)
   if (waitMs === undefined || waitMs < 0)
     throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
-  const { config } = await during('loading configurations', () => loadConfig(session))
+  const { config } = await during('loading configurations', () => configFor(session))
   const { client, host } = clientOf(config)
   const end = systemClock.monotonic() + waitMs
   for (;;) {

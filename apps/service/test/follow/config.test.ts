@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { serviceSchema } from '../../src/config/schema.ts'
-import { type JsonObject, leaves, setAt } from '../../src/config/walk.ts'
+import { type Json, type JsonObject, leaves, setAt } from '../../src/config/walk.ts'
 import { loadFollowerConfig, merged } from '../../src/follow/config.ts'
-import { TEMPLATE_KEYS } from '../../src/follow/template.ts'
+import { LOAD_KEYS, TEMPLATE_KEYS } from '../../src/follow/template.ts'
 import { goldenText } from '../config/golden-file.ts'
 import { temporaryFolder } from '../folder.ts'
 
@@ -30,11 +30,14 @@ async function follower(own: JsonObject = {}, env: Record<string, string> = {}) 
   const folder = temporaryFolder()
   const write = (json: JsonObject) => writeFileSync(join(folder, 'service.json'), JSON.stringify(json))
   write({ source, ...own })
+  const logger = new MemoryLogger()
+  const self = { name: 'archive', folder, env, logger }
   const load = (template: JsonObject | string = TEMPLATE, status = 200, signal?: AbortSignal) => {
     Object.assign(answer, { status, body: typeof template === 'string' ? template : JSON.stringify(template) })
-    return loadFollowerConfig({ name: 'archive', folder, env, logger: new MemoryLogger() }, signal)
+    return loadFollowerConfig(self, signal)
   }
-  return { folder, source, server, write, load }
+  const ignored = () => logger.lines.flatMap(({ fields }) => (fields?.keys ? [fields.keys] : []))
+  return { folder, source, server, write, load, ignored }
 }
 
 describe("a follower's configuration", () => {
@@ -100,6 +103,67 @@ describe("a follower's configuration", () => {
     const { warnings } = await load(merged(TEMPLATE, { consensus: { crdt: { trusted_peers: ['*'] } } }))
     expect(warnings).toMatchObject([{ text: expect.stringContaining('all peers are trusted') }])
   })
+})
+
+describe("a template's settings for the load", () => {
+  const withKey = (key: string, value: Json, base: JsonObject = TEMPLATE) => {
+    const template = structuredClone(base)
+    setAt(template, key.split('.'), value)
+    return template
+  }
+  /** A key, a lighter value as written and as read, and a heavier value. */
+  const CASES: [string, Json, number, Json][] = [
+    ['pin_tracker.stateless.concurrent_pins', 1, 1, 11],
+    ['pin_tracker.stateless.max_pin_queue_size', 1_000, 1_000, 2_000_000],
+    ['ipfs_connector.embedded.storage_max', '1GB', 1e9, '1PB'],
+    ['cluster.scrub_bytes_per_second', 1_000, 1_000, 1e9],
+    ['cluster.history_max_bytes', 1e7, 1e7, 1e12],
+    ['cluster.history_retention', '48h', 172_800_000, '9999h'],
+    ['cluster.connection_manager.high_water', 50, 50, 4_000],
+    ['cluster.pubsub.d_factor', 1, 1, 8],
+    ['cluster.pubsub.heartbeat_interval', '1m', 60_000, '1s'],
+    ['monitor.pubsubmon.check_interval', '1m', 60_000, '1s'],
+    ['ipfs_connector.embedded.connect_swarms_delay', '1m', 60_000, '1s'],
+    ['ipfs_connector.ipfshttp.connect_swarms_delay', '1m', 60_000, '1s'],
+    ['informer.disk.reserve_bytes', 5e9, 5e9, 1],
+  ]
+
+  it.each(CASES)('may lower it with %s, but not raise it', async (key, lighter, read, heavier) => {
+    const { load, ignored } = await follower(key.includes('embedded') ? { ipfs_connector: { embedded: {} } } : {})
+    const { config: usual } = await load()
+    expect((await load(withKey(key, lighter))).config).toHaveProperty(key, read)
+    expect((await load('busy', 503)).config).toHaveProperty(key, read)
+    expect(ignored()).toEqual([])
+    for (const value of [heavier, 0, 'lots']) expect((await load(withKey(key, value))).config).toEqual(usual)
+    expect(ignored()[0]).toEqual([key])
+  })
+
+  it('are those that the guide lists', () => {
+    const page = readFileSync(new URL('../../../../docs/operations/collaborative.md', import.meta.url), 'utf8')
+    const listed = [...page.matchAll(/^\| a (lower|higher) value \| (.*) \|$/gm)].flatMap(([, direction, keys = '']) =>
+      keys.split(', ').map((key) => [key.slice(1, -1), direction]),
+    )
+    expect(Object.fromEntries(listed)).toEqual(LOAD_KEYS)
+    expect(CASES.map(([key]) => key)).toEqual(Object.keys(LOAD_KEYS))
+  })
+
+  it('give way to the own file', async () => {
+    const key = 'pin_tracker.stateless.concurrent_pins'
+    const { load } = await follower(withKey(key, 20, {}))
+    expect((await load(withKey(key, 1))).config).toHaveProperty(key, 20)
+  })
+})
+
+it('the ignored keys of a template are logged once, without their values and without those that change nothing', async () => {
+  const { load, ignored } = await follower()
+  const template = merged(TEMPLATE, {
+    api: { restapi: { basic_auth_credentials: { admin: 'password' } } },
+    cluster: { replication_factor_min: 2, peer_watch_interval: '5000ms', typo: 1, constructor: {} },
+    pin_tracker: { stateless: { concurrent_pins: 10 } },
+  })
+  await load(template)
+  await load(template)
+  expect(ignored()).toEqual([['cluster.replication_factor_min', 'cluster.typo', 'cluster.constructor', 'api']])
 })
 
 describe('a bad template', () => {

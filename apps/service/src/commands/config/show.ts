@@ -8,10 +8,10 @@ variable, or "default". Secrets are hidden.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(ConfigShow)
-    const { loadConfig } = await import('../../config/load.ts')
+    const { configFor } = await import('../../follow/session.ts')
     const { shownValues } = await import('../../config/show.ts')
     const { during } = await import('../../failure.ts')
-    const loaded = await during('loading configurations', () => loadConfig(this.session(flags)))
+    const loaded = await during('loading configurations', () => configFor(this.session(flags)))
     for (const { key, value, origin } of shownValues(loaded)) process.stdout.write(`${key} = ${value}  (${origin})\n`)
   }
 }

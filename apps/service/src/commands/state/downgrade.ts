@@ -14,17 +14,7 @@ It does nothing on a peer with Kubo, and does not change the consensus data.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(StateDowngrade)
-    const session = this.session(flags)
-    const { resolve } = await import('node:path')
-    const { during } = await import('../../failure.ts')
-    const { withStoppedPeer } = await import('../../state/with-peer.ts')
-    await withStoppedPeer(session, this.say, async ({ config }) => {
-      const { embedded } = config.ipfs_connector
-      if (embedded === undefined) return session.logger.info('this peer has no embedded IPFS node: nothing to convert')
-      const { downgradeRepo } = await import('@cluster/ipfs-connector/embedded')
-      const folder = resolve(session.folder, embedded.folder)
-      await during('converting the IPFS repository', () => downgradeRepo(folder, session.logger))
-      session.logger.info('earlier releases can open the IPFS repository now', { folder })
-    })
+    const { downgradePeer } = await import('../../state/downgrade.ts')
+    await downgradePeer(this.session(flags), this.say)
   }
 }
